@@ -67,6 +67,9 @@ export async function openSource(name: string, options: SourceOptions = {}): Pro
   const format = all.format ?? BANK_STATEMENT_FORMATS[ending] ?? tableFormatOf(from);
   if (format && !TEXT_FORMATS.includes(format))
     sourceError('SOURCE_INVALID', name, `"format" is none of ${TEXT_FORMATS.join(', ')}`);
+  const inner = BANK_STATEMENT_FORMATS[extname(from.slice(0, -ending.length)).toLowerCase()];
+  if (ending === '.gz' && !['csv', 'json', undefined].includes(all.format ?? inner))
+    sourceError('SOURCE_INVALID', name, 'statements are not read from gzip: unpack the file, or use ZIP');
   if (format === 'csv' || format === 'json') return { ...(await openTable(from, format, all)), name };
   const source =
     format && ending !== '.zip'

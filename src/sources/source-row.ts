@@ -17,7 +17,7 @@ export interface SourceRow {
   readonly member?: string | undefined;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
-  /** @internal Whether each cell of a CSV file was in quotes, if that matters to the dialect's `nulls`. */
+  /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */
   readonly quoted?: readonly boolean[];
   /** @internal Set if a quoted cell of a CSV file has a line end. */
   readonly spansLines?: boolean;
@@ -56,6 +56,8 @@ export interface TableInfo {
   readonly name: string;
   /** The names of the columns. */
   readonly header: SourceRow;
+  /** @internal The file's own header, if the dialect skips it and names the columns itself. */
+  readonly skippedHeader?: readonly string[] | undefined;
   /**
    * Notices about assumptions made while reading, without the table's name. The list is complete after the
    * last row.

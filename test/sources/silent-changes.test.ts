@@ -137,6 +137,13 @@ describe('a null word', () => {
     );
   });
 
+  it('spares a JSON text, unless it is declared for the field', async () => {
+    const rowsWith = async (nulls: object) =>
+      (await read(PARTIES, 'a.json', '{"id":"1","land":"NA","rate":"NA"}', { nulls })).rows;
+    expect(await rowsWith(['NA'])).toMatchObject([{ land: 'NA', rate: null }]);
+    expect(await rowsWith({ land: ['NA'], '*': ['NA'] })).toMatchObject([{ land: null }]);
+  });
+
   it('of an unknown field is refused', async () => {
     await expect(parties('', { nulls: { lnd: ['NA'] } })).rejects.toThrow('"lnd", which is not a field');
   });
@@ -152,12 +159,21 @@ it.each([
 });
 
 describe('a second header', () => {
-  it.each(['id,land,rate', '\ufeff"id","land","rate"', 'ID,LAND,RATE'])(
+  it.each(['id,land,rate', '\ufeff"id","land","rate"', 'ID,LAND,RATE', 'Id, Land, Rate '])(
     '%j is passed over',
     async (header) => {
       const { rows, said } = await parties(`1,a,1\n${header}\n2,b,2`);
       expect(rows).toHaveLength(2);
       expect(said).toContain('repeats the header is passed over, in line 3');
+    },
+  );
+
+  it.each(['Nr,Staat\n"open\n--,--\n1,a\nNr,Staat\n2,b', 'Title\nID,Land\nkey,code\n1,a\nID,Land\n2,b'])(
+    'is passed over if the dialect skips the first: %j',
+    async (text) => {
+      const dialect = { skipLines: 3, columns: ['id', 'land'] };
+      const { rows } = await read(PARTIES, 'a.csv', text, dialect);
+      expect(rows.map(({ id }) => id)).toEqual(['1', '2']);
     },
   );
 
@@ -171,6 +187,8 @@ it.each([
   ['true NO', 'string', true],
   ['Yes no', 'boolean', true],
   ['true FALSE', 'boolean', false],
+  ['0E-10 1.50 1.2345678E7', 'decimal', true],
+  ['1.23E+11 1.50', 'string', true],
 ])('inference takes %s for a %s, with a question: %s', async (cells, type, asks) => {
   const file = join(folder, 'b.csv');
   writeFileSync(file, ['id,v', ...cells.split(' ').map((cell, i) => `k${i},${cell}`), 'id,v'].join('\n'));

@@ -3,7 +3,7 @@ import { compileDateFormat } from '../../data/schema/date-format.js';
 import { DEFAULT_PIVOT, MAX_SCALE } from '../../data/schema/field.js';
 import { NULL_WORD } from '../../data/schema/plain-forms.js';
 import { type Dialect, defineDialect, meansNull, PLAIN_DIALECT } from '../dialects/dialect.js';
-import { plainNumber } from '../dialects/plain-number.js';
+import { plainNumber, withoutExponent } from '../dialects/plain-number.js';
 import type { SourceRow } from '../source-row.js';
 import { USUAL_FORMATS } from '../table/cell-hint.js';
 
@@ -74,7 +74,7 @@ export function guessColumns(sample: SampledRows): {
       .map((row) => ({
         line: row.line,
         isTyped: row.typed?.[c] ?? false,
-        text: cellAt(given, sample, row, c).trim(),
+        text: writtenOut(cellAt(given, sample, row, c).trim()),
       }))
       .filter(({ text }) => text !== ''),
   );
@@ -132,6 +132,12 @@ export function cellAt(
   return meansNull(dialect, columns[c]!.toLowerCase(), cells[c]!.trim(), quoted?.[c]) ? '' : cells[c]!;
 }
 
+/** Writes out the exponents that only programs print, which a number field of any scale takes as exact. */
+function writtenOut(text: string): string {
+  const isExact = /^-?(0E-\d\d|\d(\.\d+)?E[-+]\d|\d\.\d+E\d\d?)$/.test(text);
+  return (isExact ? withoutExponent(text) : null) ?? text;
+}
+
 /** A boolean is written as true or false, so any other word is a question. `NO` alone is as likely to be Norway. */
 function asBoolean(cells: readonly Cell[]): ColumnGuess {
   const words = new Set(cells.map(({ text }) => text.toLowerCase()));
@@ -153,7 +159,8 @@ export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect:
   const isEmpty = once((text) => text === '');
   if (type === 'string') return [isEmpty];
   const readDay = format === undefined ? null : compileDateFormat(format);
-  const readNumber = (text: string, isTyped: boolean) => plainNumber(isTyped ? PLAIN_DIALECT : dialect, text);
+  const readNumber = (text: string, isTyped: boolean) =>
+    plainNumber(isTyped ? PLAIN_DIALECT : dialect, writtenOut(text));
   const read = (text: string, isTyped: boolean): unknown => {
     if (type === 'boolean') return BOOLEAN.exec(text);
     if (type === 'timestamp') return parseTimestamp(text);

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { type Node, type ParseError, parseTree } from 'jsonc-parser';
+import { columnKey } from '../../data/schema/normalise.js';
 import { nextTurn } from '../../system/time.js';
 import { MAX_CELLS } from '../dialects/csv-parser.js';
 import { withoutExponent } from '../dialects/plain-number.js';
@@ -35,13 +36,22 @@ interface JsonObject {
  */
 export async function jsonSource(file: SourceBytes, { dialect, schema }: SourceOptions): Promise<Source> {
   const columns = new Set<string>();
+  const parents = new Set<string>();
+  const leaves = new Set<string>();
   let count = 0;
   for (const object of objectsOf(file)) {
-    for (const name of membersOf(file, object).keys()) columns.add(name);
+    for (const [name, { type }] of membersOf(file, object)) {
+      columns.add(name);
+      if (type === 'object') parents.add(name);
+      else if (type !== 'null') leaves.add(name);
+    }
     if (columns.size > MAX_CELLS)
       refuse(file, object.line, `there are more than ${MAX_CELLS} columns: export fewer`);
     if (++count % BATCH_ROWS === 0) await nextTurn();
   }
+  // A nested object is not a column, but a field that asks for it must get an error and not an empty cell.
+  const asked = new Set(schema?.fields.flatMap((field) => field.columns.map(columnKey)));
+  for (const name of parents) if (!leaves.has(name) && !asked.has(columnKey(name))) columns.delete(name);
   // A file without objects names no column, and lacks none.
   const unwritten = schema?.fields.filter(({ name }) => !Object.hasOwn(dialect?.constants ?? {}, name));
   const names = count === 0 && unwritten ? unwritten.map((field) => field.columns[0]!) : [...columns];
@@ -50,6 +60,7 @@ export async function jsonSource(file: SourceBytes, { dialect, schema }: SourceO
     header: { line: 1, cells: names },
     dialect,
     notices: [],
+    hint: () => (count === 1 ? `if the file's only object wraps the records, ${REMEDY}` : null),
     batches: () => inBatches(rowsOf(file, names)),
     close: async () => file.close(),
   };
@@ -66,6 +77,7 @@ function* rowsOf(file: SourceBytes, names: readonly string[]): Generator<SourceR
       line: object.line,
       cells: values.map((node) => (node?.children ? node.type : String(node?.value ?? ''))),
       typed: values.map((node) => node?.type === 'number'),
+      quoted: values.map((node) => node?.type === 'string'),
       cellErrors,
     };
   }

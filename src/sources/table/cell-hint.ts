@@ -45,6 +45,8 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   if (found.length > 0) return `in a dialect, ${found.join(', ')}`;
   if (directionSuffix(text) !== null)
     return 'a number may have one sign only; in a dialect, "negative": ["DR"] or ["CR"] names the suffix that is a minus';
+  if (/^\d+[{}A-Rp-y]$/.test(text) && (dialect.fixedWidth || !DIRECTION_WORD.test(text.at(-1)!)))
+    return 'its last character may be a digit with a sign, so do not remove it: "signed" under "fixedWidth" reads such columns';
   const bare = text.replace(/^[\p{L}\p{Sc}'\s]+|[\p{L}\p{Sc}%\s]+$/gu, '');
   const isNumber =
     bare !== text && (plainNumber(dialect, bare) ?? otherNumbers(field, bare, dialect)[0]) !== undefined;

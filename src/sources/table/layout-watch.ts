@@ -3,11 +3,13 @@ import type { SourceRow, TableInfo } from '../source-row.js';
 import { tableError } from '../table-error.js';
 import { RowCounter } from './row-loader.js';
 
+const initialOf = (text: string): string => text.trimStart().charAt(0);
+
 /** Finds the rows of a file that parse, but are not one record each: repeated headers, and rows joined by stray quotes. */
 export class LayoutWatch {
   readonly #columns: readonly string[];
-  /** The usual spellings of the columns' names, which rule out nearly every row at one look. */
-  readonly #spellings: ReadonlySet<string>;
+  /** The first letters of the columns' names in both cases, which rule out nearly every row at one look. */
+  readonly #initials: ReadonlySet<string>;
   readonly #headers = new RowCounter();
   readonly #joined = new RowCounter();
 
@@ -15,11 +17,10 @@ export class LayoutWatch {
     private readonly info: TableInfo,
     private readonly delimiter: string,
   ) {
-    const names = info.header.cells;
+    const names = info.skippedHeader ?? info.header.cells;
     this.#columns = names.map(columnKey);
     const spellings = names.flatMap((name) => [name, name.toUpperCase(), columnKey(name)]);
-    // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
-    this.#spellings = new Set(info.footer ? spellings : []);
+    this.#initials = new Set(spellings.map(initialOf));
   }
 
   /**
@@ -28,7 +29,9 @@ export class LayoutWatch {
    */
   passesOver({ line, cells, spansLines }: SourceRow): boolean {
     if (spansLines && this.#looksLikeRecords(cells)) this.#joined.add(line);
-    if (cells.length !== this.#columns.length || !this.#spellings.has(cells.at(-1)!)) return false;
+    // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
+    if (!this.info.footer || cells.length !== this.#columns.length) return false;
+    if (!cells.every((cell) => this.#initials.has(initialOf(cell)) || cell[0] === '\ufeff')) return false;
     // The byte-order mark of an appended file hides the quotes of its first cell from the parser.
     const names = cells.map((cell) => columnKey(cell.replace(/^\ufeff(["']?)(.*)\1$/, '$2')));
     if (!this.#columns.every((column) => names.includes(column))) return false;

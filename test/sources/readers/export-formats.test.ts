@@ -31,6 +31,7 @@ const abs = (n: bigint) => (n < 0n ? -n : n);
 const decimal = (n: bigint) =>
   `${n < 0n ? '-' : ''}${abs(n) / 100n}.${String(abs(n) % 100n).padStart(2, '0')}`;
 const positions = { type: [1, 1], reference: [2, 6], amount: [7, 24] };
+const RECORD = `600001${'12J'.padStart(18, '0')}`;
 const fixed = (more = {}) => ({
   impliedDecimals: { amount: 2 },
   fixedWidth: { positions, signed: ['amount'], types: { column: 'type', read: ['6'], skip: ['1'] }, ...more },
@@ -94,9 +95,38 @@ test.each([
   ['a.dat', '1\n7\n', /record 2: .*unknown/, fixed()],
   ['a.dat', '60000112\n', /ends before byte 24/, fixed()],
   ['a.dat', '6'.repeat(48), /goes on after byte 24/, fixed()],
+  ['a.dat', `${RECORD}\n${RECORD}\n`, /record 1: .*line end within/, fixed({ recordLength: 50 })],
+  ['a.dat', RECORD, /digit with a sign/, fixed({ signed: [] })],
+  ['a.json', '{"data":[{"reference":1}]}', /wraps the records/, {}],
+  ['a.json', '{"reference":1,"amount":1}{"reference":2,"amount":{}}', /is a JSON object/, {}],
+  ['a.bai.gz', gzipSync(bai2([5n])), /unpack the file/, {}],
   ['a.csv.gz', gzipSync(Buffer.alloc(2 ** 21)), /unpacks to more/, {}],
 ])('a faulty %s is refused (%#)', async (name, content, message, dialect) => {
   await expect(read(name, content, dialect)).rejects.toThrow(message);
+});
+
+test('a record that is padded by characters does not lose a digit', async () => {
+  const fixedWidth = { positions: { reference: [1, 1], name: [2, 4], amount: [5, 8], filler: [9, 10] } };
+  await expect(read('a.dat', '1Léa  45  ', { fixedWidth })).rejects.toThrow('may be shifted');
+  expect(await read('a.dat', '1Zé  45  ', { fixedWidth })).toEqual(['45.00']);
+});
+
+test.each(['END', '1', 'TOTAL'.repeat(9)])(
+  'the footer %s has its own layout, and costs no record',
+  async (footer) => {
+    expect(await read('a.dat', `${RECORD}\n${footer}\n`, { ...fixed(), footerRows: 1 })).toEqual(['-1.21']);
+  },
+);
+
+test('the end-of-file mark of DOS is passed over', async () => {
+  expect(await read('a.dat', `${RECORD}\r\n\u001a`, fixed())).toEqual(['-1.21']);
+  expect(await read('a.bai', `${bai2([5n])}\u001a`)).toEqual(['0.05']);
+});
+
+test('inference proposes the members of a nested object, and not the object', async () => {
+  writeFileSync(join(folder, 'west.jsonl'), '{"id":1,"sum":{"value":2}}\n{"id":2,"sum":null}');
+  const { fields } = inferSchema('entries', [await readSample('west', join(folder, 'west.jsonl'), 10)]);
+  expect(Object.keys(fields)).toEqual(['id', 'sum_value']);
 });
 
 test('inference follows the positions and implied decimals of a dialect', async () => {

@@ -67,6 +67,8 @@ class Records {
   }
 
   expectEnd(): void {
+    // DOS ends a text file with this character.
+    if (this.#next === '\u001a') this.#advance();
     if (this.#next) this.refuse('text follows the file trailer');
   }
 

@@ -1,4 +1,5 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { columnKey } from '../../../data/schema/normalise.js';
 import { hasSensitive } from '../../../data/schema/redaction.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
@@ -102,6 +103,7 @@ export function csvTable(
   return {
     name: file,
     header: headerRow(rows, file, dialect),
+    skippedHeader: skippedHeader(text, dialect),
     notices,
     footer,
     hint: hinted(missingHint),
@@ -114,6 +116,24 @@ function headerRow(rows: Generator<CsvRow>, file: string, { columns, skipLines }
   if (columns !== null) return { line: skipLines + 1, cells: columns };
   const first = rows.next();
   return first.done ? tableError({ code: 'CSV_EMPTY', file }) : first.value;
+}
+
+/** Returns the file's own header: the skipped line with the declared names, or else the last with as many names. */
+function skippedHeader(text: string, dialect: Dialect): readonly string[] | undefined {
+  if (dialect.columns === null) return undefined;
+  const declared = dialect.columns.map(columnKey).join();
+  let header: readonly string[] | undefined;
+  for (const line of text.split(/\r\n?|\n/, dialect.skipLines)) {
+    try {
+      const [row] = parseCsv(line, dialect);
+      if (row?.cells.map(columnKey).join() === declared) return dialect.columns;
+      if (row?.cells.length === dialect.columns.length && /\p{L}/u.test(line)) header = row.cells;
+    } catch (error) {
+      // Skipped lines need not be CSV.
+      if (!(error instanceof ConcordatError)) throw error;
+    }
+  }
+  return header;
 }
 
 /** Parses the rows, and adds the file name and a hint to syntax errors. */
@@ -141,12 +161,12 @@ function* rowsOf(
 }
 
 /** Yields all rows except the last `count`, which remain in `waiting`. The header is never held back. */
-export function* withoutFooter(
-  rows: Generator<CsvRow>,
+export function* withoutFooter<Row>(
+  rows: Iterable<Row>,
   count: number,
   hasHeader: boolean,
-  waiting: CsvRow[],
-): Generator<CsvRow> {
+  waiting: Row[],
+): Generator<Row> {
   let isHeader = hasHeader;
   for (const row of rows) {
     if (isHeader) {
