@@ -72,12 +72,12 @@ export const DERIVATIONS: readonly Derivation[] = [
   {
     value: 'Seed of a bank for a pair',
     key: 'vault key',
-    context: 'consortium, period, counterparty, rows, manual actions',
+    context: 'random bytes of this start, counterparty, announcement',
   },
   {
     value: 'Salts and positions in a pair result',
     key: 'seeds of both banks',
-    context: 'consortium, period, both commitments, manual actions',
+    context: 'both commitments, manual matches',
   },
   {
     value: 'Keys of the ids and the sketch in a row exchange',

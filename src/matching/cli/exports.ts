@@ -45,7 +45,7 @@ export function addExportOptions(command: Command): void {
     );
 }
 
-/** What the options say about one party's file. */
+/** The options for one party's file. */
 export interface Declaration extends Pick<BookExport, 'kind' | 'from'> {
   readonly cancelledWhere: readonly string[];
   readonly closing: string | undefined;

@@ -185,14 +185,14 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
 }
 
 /** A finished run. */
-interface Run {
+interface FinishedMatch {
   readonly parties: readonly PartyFile[];
   readonly imports: readonly ImportSummary[];
   readonly period: SimulatedMatching;
   readonly written: readonly string[];
 }
 
-function printSummary({ parties, imports, period, written }: Run, flags: MatchFlags): void {
+function printSummary({ parties, imports, period, written }: FinishedMatch, flags: MatchFlags): void {
   const { schema } = period.manifest;
   const results = period.parties.map((party) => ({
     ...party,

@@ -9,7 +9,7 @@
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import { formatValue, type Value } from '../../data/schema/value.js';
-import type { SharedRow } from './types.js';
+import type { ReconciledTotal, SharedRow } from './types.js';
 
 /** The oldest age in days of each band of open items. One more band holds the items that are older still. */
 export const AGE_BANDS = [7, 30, 90] as const;
@@ -24,13 +24,6 @@ export interface OursAndTheirs<T> {
 export interface RowTotal {
   readonly rows: number;
   readonly amount: bigint;
-}
-
-/** The totals of the reconciled rows of one account. Amounts are in this bank's orientation: negative if it pays. */
-export interface ReconciledTotal extends OursAndTheirs<bigint> {
-  /** The account and the currency as text, or null if the rules have no such field. */
-  readonly account: string | null;
-  readonly currency: string | null;
 }
 
 /** The proof for one account: `ours − theirs = open.ours.amount − open.theirs.amount + accepted`. */

@@ -6,7 +6,6 @@
  */
 
 import type { Value } from '../../data/schema/value.js';
-import type { ReconciledTotal } from './balance-proof.js';
 
 /**
  * One of a party's rows for {@link simulateMatching}, as the party has booked it.
@@ -34,6 +33,15 @@ export interface BothSides<T> {
   readonly first: T;
   /** The side of the other bank. */
   readonly second: T;
+}
+
+/** The totals of the reconciled rows of one account. Amounts are in this bank's orientation: negative if it pays. */
+export interface ReconciledTotal {
+  readonly ours: bigint;
+  readonly theirs: bigint;
+  /** The account and the currency as text, or null if the rules have no such field. */
+  readonly account: string | null;
+  readonly currency: string | null;
 }
 
 /** All kinds of match. */

@@ -1,7 +1,7 @@
 /** The part of a book that faces one counterparty. */
 
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import { addReconciled, type BalanceProof, proveBalances, type ReconciledTotal } from '../balance-proof.js';
+import { addReconciled, type BalanceProof, proveBalances } from '../balance-proof.js';
 import { findOffsets } from '../matcher/preparation.js';
 import { reconcilingMatches } from '../pair/body.js';
 import {
@@ -23,6 +23,7 @@ import type {
   PairInput,
   PairOutcome,
   PeriodTerms,
+  ReconciledTotal,
   SharedRow,
   Withdrawal,
 } from '../types.js';

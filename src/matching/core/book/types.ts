@@ -89,11 +89,11 @@ export type Approval = { readonly id: string; readonly counterparty: string } & 
   | { readonly type: 'reject'; readonly rows: ManualMatch }
   /** Withdraws a match, or consents to the counterparty's withdrawal of an old one. */
   | ({ readonly type: 'unmatch' } & MatchName)
-  /** It has no effect unless the rows are open, and as the checker saw them. */
+  /** A write-off has no effect unless the rows are open, and as the checker saw them. */
   | { readonly type: 'write-off'; readonly ours: readonly BookRow[] }
   /** Undoes the {@link Clearing} with this id. */
   | { readonly type: 'reopen'; readonly clearing: string }
-  /** It is offered to the counterparty once a complete export has been imported. */
+  /** A restart is offered to the counterparty once a complete export has been imported. */
   | { readonly type: 'restart' }
 );
 

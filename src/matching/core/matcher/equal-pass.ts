@@ -81,7 +81,7 @@ interface Point extends Pick<Candidate, 'side'> {
   readonly high: SharedRow;
   /** Twice the middle of those in the window's first field. All distances here are doubled, and so stay whole. */
   readonly place: bigint;
-  /** Its rows' references, and with those the name of their batch, which may be the other party's reference. */
+  /** The rows' references, and with those the name of their batch, which may be the other party's reference. */
   readonly references: ReadonlySet<Value>;
   /** The distance from which it has not been compared with all that the window holds, if there is one. */
   horizon: bigint | null;

@@ -20,8 +20,8 @@ import { formatDay } from '../../../data/schema/date.js';
 import { formatAmount } from '../../../data/schema/matching/amounts.js';
 import { matchingRules } from '../../../data/schema/matching/compile.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import type { ReconciledTotal } from '../balance-proof.js';
 import { manifestsAfter } from '../succession.js';
+import type { ReconciledTotal } from '../types.js';
 import {
   balanceDigest,
   balanceSalt,

@@ -18,9 +18,8 @@ import {
 } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { MAX_NAME_BYTES } from '../../../data/schema/field.js';
-import type { ReconciledTotal } from '../balance-proof.js';
 import { SIDES } from '../rows.js';
-import type { BothSides, PairOutcome } from '../types.js';
+import type { BothSides, PairOutcome, ReconciledTotal } from '../types.js';
 
 /**
  * A pair result. `first` and `second` are the banks' names. Through `parent`, `withdrawals` and `body` it commits to all
