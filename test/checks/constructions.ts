@@ -223,6 +223,16 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/cli/commands/oprf-key.test.ts'],
   },
   {
+    name: 'A pair’s chain of co-signed results, with withdrawals, restarts and a salted tree of matches',
+    files: ['src/matching/core/pair/chain.ts', 'src/matching/core/pair/body.ts'],
+    testedAgainst: 'a model, scripted attacks and random histories',
+    tests: [
+      'test/model/pair-chain.test.ts',
+      'test/matching/core/bank.test.ts',
+      'test/campaign/matching/campaign.test.ts',
+    ],
+  },
+  {
     name: 'GMAC over the pages of a dataset on disk',
     files: ['src/node/datasets/page-file.ts'],
     testedAgainst: 'damaged and swapped pages',

@@ -77,6 +77,8 @@ export function sampleSize(
   differences: number,
   rowBytes: number,
 ): number {
+  // A column makes both banks hash all rows again, which a few differing rows are not worth.
+  if (16 * differences < counts.opener + counts.responder) return 0;
   const loose = looseFields(rules).length;
   // This is enough to meet several rows that differ.
   const wanted = 8 + Math.ceil((4 * (counts.opener + counts.responder)) / differences);
