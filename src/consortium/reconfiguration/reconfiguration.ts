@@ -16,6 +16,9 @@ import { MAX_BANKS, Manifest } from '../manifest/manifest.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
 
+/** The `format` of a reconfiguration's file. This string and the member name `succession` are part of the file format. */
+export const RECONFIGURATION_FORMAT = 'concordat-handover';
+
 /** The reasons to refuse a reconfiguration. */
 export type ReconfigurationError =
   /** The predecessor is not the manifest in force. */

@@ -8,12 +8,12 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import {
   checkReconfiguration,
   decodeReconfiguration,
+  RECONFIGURATION_FORMAT,
   type Reconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 
 function malformed(reason: string): never {
   throw new ConcordatError<DocumentError>(

@@ -12,6 +12,7 @@ import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import {
   assembleReconfiguration,
   encodeReconfiguration,
+  RECONFIGURATION_FORMAT,
   type Reconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -22,7 +23,6 @@ import { encodeFrame } from '../../host/transport/channels.js';
 import type { LinkEvent, Membership, PeerTransport } from '../../host/transport/types.js';
 import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
-import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';

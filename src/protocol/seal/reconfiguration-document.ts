@@ -3,7 +3,10 @@
 import { type ChainState, genesisChain, parentOf } from '../../consortium/manifest/chain.js';
 import type { DocumentError } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { decodeReconfiguration } from '../../consortium/reconfiguration/reconfiguration.js';
+import {
+  decodeReconfiguration,
+  RECONFIGURATION_FORMAT,
+} from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -11,9 +14,6 @@ import { checkSeal } from './check-seal.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
 import { baseAfter } from './sealed-epoch.js';
-
-/** The document's `format`. This string and the member name `succession` are part of the file format. */
-export const RECONFIGURATION_FORMAT = 'concordat-handover';
 
 /** A manifest and the chain state of its first epoch. */
 interface Configuration {

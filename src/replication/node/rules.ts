@@ -1,12 +1,14 @@
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import { Manifest } from '../../consortium/manifest/manifest.js';
-import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
+import {
+  expectCompatibleSuccessor,
+  RECONFIGURATION_FORMAT,
+} from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isTable } from '../../data/schema/schema.js';
 import { type ConsortiumRules, nextManifestNumber } from '../../node/service/consortium-rules.js';
-import { RECONFIGURATION_FORMAT } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { isCertified } from '../core/linear/checkpoints.js';
 import { votersOf } from '../core/linear/context.js';

@@ -3,6 +3,7 @@
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import {
   encodeReconfiguration,
+  RECONFIGURATION_FORMAT,
   reconfigurationStatement,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { statementDigest } from '../../../src/consortium/signing/statement.js';
@@ -14,7 +15,6 @@ import { issueMatchReceipt } from '../../../src/matching/core/receipt.js';
 import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { RECONFIGURATION_FORMAT } from '../../../src/protocol/seal/reconfiguration-document.js';
 import { facing, rules, schema, TODAY } from '../node/ledger-rows.js';
 
 export const suite = await loadSuite();

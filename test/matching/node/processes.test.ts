@@ -81,6 +81,7 @@ it('the guide leads two banks to a period whose result verifies', async () => {
   world.write('north.csv', 'id,bank,ref,amount\n');
   world.alter('north/node.json', { epochs: {} });
   expect(await type(nodes!.slice(0, 1))).toEqual([1]);
+  process.exitCode = 0;
   const [confirm] = /node confirm \w+/.exec(JSON.stringify(world.lines))!;
   expect(await type([`${confirm} --config north/node.json`])).toEqual([0]);
   expect(await type(nodes!)).toEqual([0, 0]);

@@ -6,15 +6,13 @@ import { KeyRotation } from '../../../src/consortium/reconfiguration/key-rotatio
 import {
   assembleReconfiguration,
   encodeReconfiguration,
+  RECONFIGURATION_FORMAT,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
-import {
-  followReconfiguration,
-  RECONFIGURATION_FORMAT,
-} from '../../../src/protocol/seal/reconfiguration-document.js';
+import { followReconfiguration } from '../../../src/protocol/seal/reconfiguration-document.js';
 import { searchSuccessors } from '../../model/base/successors.js';
 import { consortium, Net } from '../../protocol/fixtures/network.js';
 import type { Attacks } from './attack.js';

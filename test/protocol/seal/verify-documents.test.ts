@@ -3,16 +3,14 @@ import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import {
   encodeReconfiguration,
+  RECONFIGURATION_FORMAT,
   reconfigurationStatement,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import * as root from '../../../src/index.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
-import {
-  followReconfiguration,
-  RECONFIGURATION_FORMAT,
-} from '../../../src/protocol/seal/reconfiguration-document.js';
+import { followReconfiguration } from '../../../src/protocol/seal/reconfiguration-document.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import * as verify from '../../../src/verify.js';
 import { consortium, type Fixture, Net } from '../fixtures/network.js';
