@@ -36,6 +36,7 @@ const ALONE = [
   'test/host/storage/file-system.test.ts',
   'test/host/pkcs11/*.test.ts',
   'test/node/features.test.ts',
+  'test/matching/node/features.test.ts',
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
   'test/sim/metrics/processor-meter.test.ts',
