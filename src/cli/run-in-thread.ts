@@ -17,8 +17,8 @@ export interface CommandThreadData {
 /** The interval at which the elapsed time in the progress line is updated. */
 const TICK_MS = 1000;
 
-/** V8's settings for `reconcile`. They affect only its cost. Every supported V8 must know each, or it prints an error. */
-const RECONCILE_FLAGS = [
+/** V8's settings for `reconcile` and `match`. They affect only the cost. Every supported V8 must know each, or it prints an error. */
+const BATCH_FLAGS = [
   // The records are in buffers outside a small heap, and by default every few megabytes start a full collection.
   '--initial-old-space-size=128',
   // If one batch of short-lived objects survives a collection, V8 would allocate all later ones in the old space.
@@ -40,9 +40,9 @@ const SMALL_INPUT_FLAGS = [
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
 
-function tuneForReconcile(args: readonly string[]): void {
+function tuneForBatch(args: readonly string[]): void {
   const bytes = args.filter((arg) => existsSync(arg)).reduce((sum, path) => sum + statSync(path).size, 0);
-  for (const flag of [...RECONCILE_FLAGS, ...(bytes < SMALL_INPUT_BYTES ? SMALL_INPUT_FLAGS : [])])
+  for (const flag of [...BATCH_FLAGS, ...(bytes < SMALL_INPUT_BYTES ? SMALL_INPUT_FLAGS : [])])
     setFlagsFromString(flag);
 }
 
@@ -51,7 +51,7 @@ function tuneForReconcile(args: readonly string[]): void {
  * its thread, so the main thread handles signals and draws the progress line.
  */
 export async function runInThread(args: readonly string[]): Promise<number> {
-  if (args[0] === 'reconcile') tuneForReconcile(args);
+  if (args[0] === 'reconcile' || args[0] === 'match') tuneForBatch(args);
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const workerData: CommandThreadData = {
