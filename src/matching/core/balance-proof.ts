@@ -8,7 +8,6 @@
 
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
-import { formatValue, type Value } from '../../data/schema/value.js';
 import type { ReconciledTotal, SharedRow } from './types.js';
 
 /** The oldest age in days of each band of open items. One more band holds the items that are older still. */
@@ -40,42 +39,42 @@ const PARTIES = ['ours', 'theirs'] as const;
 const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
   signedAmount(rules, row) ?? (row[rules.amount] as bigint);
 
-const textOf = (rules: MatchingRules, row: SharedRow, field: number | null): string | null =>
-  field === null ? null : formatValue(rules.fields[field]!, row[field] as Value);
+const textOf = (row: SharedRow, field: number | null): string | null =>
+  field === null ? null : `${row[field]}`;
 
-/** Groups rows by account and currency. Each of `earlier` has a group, even without rows. */
-function byAccount(
+/** Adds each row to the group of its account and currency, and returns the groups sorted. Each of `earlier` has one. */
+function byAccount<Group extends Pick<ReconciledTotal, 'account' | 'currency'>>(
   rules: MatchingRules,
   earlier: readonly ReconciledTotal[],
   rows: OursAndTheirs<readonly SharedRow[]>,
-) {
-  const groups = new Map<string, { total: ReconciledTotal } & OursAndTheirs<SharedRow[]>>();
-  const groupOf = (total: ReconciledTotal) => {
-    const key = JSON.stringify([total.account, total.currency]);
-    if (!groups.has(key)) groups.set(key, { total, ours: [], theirs: [] });
-    return groups.get(key)!;
+  {
+    create,
+    add,
+  }: {
+    create(total: ReconciledTotal): Group;
+    add(group: Group, party: (typeof PARTIES)[number], row: SharedRow): void;
+  },
+): Group[] {
+  const groups = new Map<string | null, Map<string | null, Group>>();
+  const groupOf = (total: ReconciledTotal): Group => {
+    const group = create(total);
+    groups.set(total.account, (groups.get(total.account) ?? new Map()).set(total.currency, group));
+    return group;
   };
   for (const total of earlier) groupOf(total);
   for (const party of PARTIES) {
-    // Looking a row up by its values saves formatting them.
-    const lists = new Map<Value, Map<Value, SharedRow[]>>();
+    let group: Group | undefined;
     for (const row of rows[party]) {
-      const account = rules.account === null ? null : row[rules.account]!;
-      const currency = rules.currency === null ? null : row[rules.currency]!;
-      if (lists.get(account)?.get(currency)?.push(row)) continue;
-      const names = {
-        account: textOf(rules, row, rules.account),
-        currency: textOf(rules, row, rules.currency),
-      };
-      const list = groupOf({ ...names, ours: 0n, theirs: 0n })[party];
-      list.push(row);
-      lists.set(account, (lists.get(account) ?? new Map()).set(currency, list));
+      const account = textOf(row, rules.account);
+      const currency = textOf(row, rules.currency);
+      if (group?.account !== account || group.currency !== currency)
+        group = groups.get(account)?.get(currency) ?? groupOf({ account, currency, ours: 0n, theirs: 0n });
+      add(group, party, row);
     }
   }
-  return [...groups.values()].sort(
-    ({ total: a }, { total: b }) =>
-      compareValues(a.account, b.account) || compareValues(a.currency, b.currency),
-  );
+  return [...groups.values()]
+    .flatMap((each) => [...each.values()])
+    .sort((a, b) => compareValues(a.account, b.account) || compareValues(a.currency, b.currency));
 }
 
 /** Counts rows, and adds up their amounts. */
@@ -99,9 +98,13 @@ export function addReconciled(
   rows: OursAndTheirs<readonly SharedRow[]>,
   sign = 1n,
 ): ReconciledTotal[] {
-  return byAccount(rules, earlier, rows).map(({ total, ...added }) => {
-    const { ours, theirs } = totalsOf(rules, added);
-    return { ...total, ours: total.ours + sign * ours.amount, theirs: total.theirs + sign * theirs.amount };
+  return byAccount(rules, earlier, rows, {
+    create: (total) => ({ ...total }),
+    add(total, party, row) {
+      const amount = sign === 1n ? amountOf(rules, row) : -amountOf(rules, row);
+      if (party === 'ours') total.ours += amount;
+      else total.theirs += amount;
+    },
   });
 }
 
@@ -119,7 +122,11 @@ export function proveBalances(
   const bands = date === null ? [] : [...AGE_BANDS.keys(), AGE_BANDS.length];
   const isIn = (band: number) => (row: SharedRow) =>
     AGE_BANDS.filter((days) => today - (row[date!] as bigint) > days).length === band;
-  return byAccount(rules, reconciled, openRows).map(({ total, ours, theirs }) => {
+  const groups = byAccount(rules, reconciled, openRows, {
+    create: (total) => ({ ...total, rows: { ours: [] as SharedRow[], theirs: [] as SharedRow[] } }),
+    add: (group, party, row) => group.rows[party].push(row),
+  });
+  return groups.map(({ rows: { ours, theirs }, ...total }) => {
     const open = totalsOf(rules, { ours, theirs });
     return {
       ...total,

@@ -94,7 +94,9 @@ export class RowLocator {
   constructor(private readonly rows: BothSides<readonly SharedRow[]>) {}
 
   hasAny(wanted: BothSides<readonly SharedRow[]>): boolean {
-    return SIDES.some((side) => wanted[side].some((row) => this.#isAt(side, this.#startOf(side, row), row)));
+    return SIDES.some((side) =>
+      wanted[side].some((row) => this.#isAt(side, startOf(this.rows[side], row), row)),
+    );
   }
 
   /** Returns whether all these rows are there, each as often as it is wanted, and not taken. */
@@ -102,7 +104,7 @@ export class RowLocator {
     return SIDES.every((side) => {
       const counts = new Map<number, number>();
       return wanted[side].every((row) => {
-        const start = this.#startOf(side, row);
+        const start = startOf(this.rows[side], row);
         const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
         counts.set(start, before + 1);
         return this.#isAt(side, start + before, row);
@@ -115,7 +117,7 @@ export class RowLocator {
     if (!this.hasAll(wanted)) return false;
     for (const side of SIDES)
       for (const row of wanted[side]) {
-        const start = this.#startOf(side, row);
+        const start = startOf(this.rows[side], row);
         const before = this.#counts[side].get(start) ?? 0;
         this.#counts[side].set(start, before + 1);
         this.taken[side].push(start + before);
@@ -126,14 +128,15 @@ export class RowLocator {
   #isAt(side: Side, index: number, row: SharedRow): boolean {
     return index < this.rows[side].length && compareRows(this.rows[side][index]!, row) === 0;
   }
+}
 
-  #startOf(side: Side, row: SharedRow): number {
-    let low = 0;
-    for (let high = this.rows[side].length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (compareRows(this.rows[side][middle]!, row) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+/** Returns the first index in a sorted list whose row is not below `row`. */
+export function startOf(rows: readonly SharedRow[], row: SharedRow): number {
+  let low = 0;
+  for (let high = rows.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (compareRows(rows[middle]!, row) < 0) low = middle + 1;
+    else high = middle;
   }
+  return low;
 }

@@ -7,7 +7,7 @@ import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../repor
 import { reconcilingMatches } from '../core/pair/body.js';
 import { pairResultDocument } from '../core/pair/document.js';
 import { otherSide, sharedRow } from '../core/rows.js';
-import type { SharedRow } from '../core/types.js';
+import type { IndexedMatch, SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
 import {
   breakStatus,
@@ -48,7 +48,7 @@ export const UNMASKED_BREAKS = 'breaks-unmasked.csv';
  * result itself.
  *
  * @param style `unmaskedBreaks` adds {@link UNMASKED_BREAKS} if a field is sensitive
- * @returns the texts; tables are iterables of lines that can be read once
+ * @returns the texts; tables are iterables of pieces that can be read once
  */
 export function partyFiles(
   period: PartyPeriod,
@@ -75,31 +75,41 @@ export function partyFiles(
   return files;
 }
 
+/** The number of matches whose lines are formatted together. */
+const MATCHES_AT_ONCE = 128;
+
 /** A match, break or proposal, with the cells that describe it. */
 type Entry = readonly [rows: PairedRows & { id?: string }, ...cells: string[]];
 
 /** Returns the cell of the `status` column, or no cell if the rules name no statuses. */
 const statusCell = ({ statuses }: MatchingRules, text = ''): string[] => (statuses ? [text] : []);
 
-function matchedCsv(findings: PartyFindings): Iterable<string> {
-  const heads = ['match', 'kind', ...statusCell(findings.rules, 'status'), 'pass'];
-  return sideBySide(findings, heads, matchEntries(findings), { isMasked: false, hasIds: true });
-}
-
-function* matchEntries({ rules, outcomes }: PartyFindings): Generator<Entry> {
+function* matchedCsv({ rules, outcomes }: PartyFindings): Generator<string> {
+  const table = new SideBySide(rules, false);
   const status = statusCell(rules, rules.statuses?.reconciled);
-  for (const outcome of outcomes)
-    for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
-      const { counterparty, period, side, ownRows } = outcome;
-      const id = `${counterparty}/${period}/${leaf}`;
-      const own = ownRows[match[side][0]!]!;
-      // In an exact match, the counterparty's row reads like ours.
-      const paired =
-        match.kind === 'exact'
-          ? { counterparty, ours: [own], theirs: [own.values], differences: match.differences, id }
-          : { ...pairedRows(rules, outcome, match), id };
-      yield [paired, match.kind, ...status, passName(outcome.rules, match)];
+  yield table.header(['match', 'kind', ...statusCell(rules, 'status'), 'pass'], true);
+  for (const outcome of outcomes) {
+    const { counterparty, period, side, ownRows } = outcome;
+    const labelsOf = (match: Pick<IndexedMatch, 'kind' | 'pass'>) =>
+      table.labels([match.kind, ...status, passName(outcome.rules, match)], counterparty);
+    const exact = labelsOf({ kind: 'exact', pass: null });
+    const id = `,${textCell(`${counterparty}/${period}/0`)}\n`;
+    const [before, after] = [id.slice(0, id.lastIndexOf('0')), id.slice(id.lastIndexOf('0') + 1)];
+    const matches = reconcilingMatches(outcome);
+    for (let start = 0; start < matches.length; start += MATCHES_AT_ONCE) {
+      const batch = matches.slice(start, start + MATCHES_AT_ONCE);
+      // The rows are scattered in memory. In short loops, the processor fetches many of them at the same time.
+      const own = batch.map((match) => ownRows[match[side][0]!]!);
+      const values = own.map((row) => row.values).map((row) => row.slice());
+      yield batch
+        .map((match, i) => {
+          const end = `${before}${start + i}${after}`;
+          if (match.kind === 'exact') return table.lineOfEqual(exact, own[i]!.line, values[i]!, end);
+          return table.lines(labelsOf(match), pairedRows(rules, outcome, match), end);
+        })
+        .join('');
     }
+  }
 }
 
 const fieldNames = ({ rules }: PartyFindings, { differences }: PairedRows): string =>
@@ -167,71 +177,104 @@ function balancesJson({ rules, book, checks }: PartyFindings): string {
   });
 }
 
-/** Wraps a formatter so that it runs once for a run of equal values, of which sorted rows have many. */
-function rememberingLast<T>(format: (value: T) => string): (value: T) => string {
-  let last: T | undefined;
-  let text: string | undefined;
-  return (value) => {
-    if (text === undefined || value !== last) text = format(value);
-    last = value;
-    return text;
-  };
-}
-
-/**
- * Generates a table with our row and theirs on one line. Entries are numbered from 1 in the first column. A group
- * takes as many lines as its longer side, and has its difference only in the first, so every column can be summed.
- */
 function* sideBySide(
   { rules }: PartyFindings,
   heads: readonly string[],
-  entries: Iterable<Entry>,
+  entries: readonly Entry[],
   { isMasked = true, hasIds = false } = {},
 ): Generator<string> {
-  const { fields, shared, currency } = rules;
-  const own = [...fields.keys()].filter((field) => field !== rules.counterparty);
-  yield csvLine([
-    ...heads,
-    'counterparty',
-    'difference',
-    'line',
-    ...own.map((field) => `our_${fields[field]!.name}`),
-    ...shared.map((field) => `their_${fields[field]!.name}`),
-    ...(hasIds ? ['id'] : []),
-  ]);
-  // Rows are sorted, and most equal their partners, so a cell is often that of the row before.
-  let last: SharedRow = [];
-  const cells: string[] = [];
-  const cellsOf = (row: SharedRow | undefined, columns: readonly number[]): string => {
-    if (!row) return ','.repeat(columns.length);
-    const isOtherCurrency = currency !== null && row[currency] !== last[currency];
-    for (const field of own) {
-      if (row[field] === last[field] && !isOtherCurrency) continue;
-      const text = (isMasked ? maskedCell : formatCell)(rules, row, field);
-      cells[field] = `,${typeof row[field] === 'string' ? csvCell(neutralise(text)) : text}`;
-    }
-    last = row;
-    return columns.reduce((line, field) => line + cells[field], '');
-  };
-  const labelCells = heads.map(() => rememberingLast((label: string) => csvCell(neutralise(label))));
-  let number = 0;
-  for (const entry of entries) {
-    const [paired] = entry;
-    const { counterparty, ours, theirs, id } = paired;
-    const masked = (text: string) => (isMasked ? maskedRole(rules, rules.counterparty, text) : text);
-    let start = String(++number);
-    for (let i = 1; i < entry.length; i++) start += `,${labelCells[i]!(entry[i] as string)}`;
-    start += `,${labelCells[0]!(masked(counterparty))}`;
-    const end = hasIds ? `,${csvCell(neutralise(masked(id!)))}\n` : '\n';
-    const amount =
-      ours.length === 1 && theirs.length === 1 && ours[0]!.values === theirs[0]
-        ? 0n
-        : differenceOf(rules, paired);
+  const table = new SideBySide(rules, isMasked);
+  yield table.header(heads, hasIds);
+  for (const [paired, ...labels] of entries) {
+    const end = hasIds ? `,${textCell(maskedRole(rules, rules.counterparty, paired.id!))}\n` : '\n';
+    yield table.lines(table.labels(labels, paired.counterparty), paired, end);
+  }
+}
+
+const textCell = (text: string): string => csvCell(neutralise(text));
+
+/**
+ * Formats a table with our row and theirs on one line. Entries are numbered from 1 in the first column. A group takes as
+ * many lines as its longer side, and has its difference only in the first, so every column can be summed.
+ */
+class SideBySide {
+  readonly #own: readonly number[];
+  #number = 0;
+  /** The row that was formatted last, with its cells and a zero in its currency. Sorted rows share many cells. */
+  #last: SharedRow = [];
+  readonly #cells: string[];
+  #zero: string;
+
+  constructor(
+    private readonly rules: MatchingRules,
+    private readonly isMasked: boolean,
+  ) {
+    this.#own = [...rules.fields.keys()].filter((field) => field !== rules.counterparty);
+    this.#cells = rules.fields.map(() => '');
+    this.#zero = formatAmount(rules, 0n, null);
+  }
+
+  header(heads: readonly string[], hasIds: boolean): string {
+    const { fields, shared } = this.rules;
+    const ours = this.#own.map((field) => `our_${fields[field]!.name}`);
+    const theirs = shared.map((field) => `their_${fields[field]!.name}`);
+    return csvLine([
+      ...heads,
+      'counterparty',
+      'difference',
+      'line',
+      ...ours,
+      ...theirs,
+      ...(hasIds ? ['id'] : []),
+    ]);
+  }
+
+  /** Returns the cells between an entry's number and its difference, with the commas around them. */
+  labels(labels: readonly string[], counterparty: string): string {
+    const name = this.isMasked ? maskedRole(this.rules, this.rules.counterparty, counterparty) : counterparty;
+    return ['', ...labels, name, ''].map(textCell).join();
+  }
+
+  lines(labels: string, paired: PairedRows, end: string): string {
+    const { rules, isMasked } = this;
+    const { ours, theirs } = paired;
+    const start = `${++this.#number}${labels}`;
+    const amount = differenceOf(rules, paired);
     const difference =
       amount === null
         ? ''
         : (isMasked ? maskedAmount : formatAmount)(rules, amount, currencyOf(rules, paired));
-    for (let i = 0; i < Math.max(ours.length, theirs.length); i++)
-      yield `${start},${i === 0 ? difference : ''},${ours[i]?.line ?? ''}${cellsOf(ours[i]?.values, own)}${cellsOf(theirs[i], shared)}${end}`;
+    let lines = '';
+    for (let i = 0; i < Math.max(ours.length, theirs.length); i++) {
+      const cells = this.#cellsOf(ours[i]?.values, this.#own) + this.#cellsOf(theirs[i], rules.shared);
+      lines += `${start}${i === 0 ? difference : ''},${ours[i]?.line ?? ''}${cells}${end}`;
+    }
+    return lines;
+  }
+
+  /** Returns the line of an exact match, in which the counterparty's row reads like ours. */
+  lineOfEqual(labels: string, line: number | undefined, row: SharedRow, end: string): string {
+    const cells = this.#cellsOf(row, this.#own) + this.#cellsOf(row, this.rules.shared);
+    return `${++this.#number}${labels}${this.#zero},${line ?? ''}${cells}${end}`;
+  }
+
+  #cellsOf(row: SharedRow | undefined, columns: readonly number[]): string {
+    if (!row) return ','.repeat(columns.length);
+    if (row !== this.#last) this.#format(row);
+    let text = '';
+    for (const field of columns) text += this.#cells[field];
+    return text;
+  }
+
+  #format(row: SharedRow): void {
+    const { rules, isMasked } = this;
+    const isOtherCurrency = rules.currency !== null && row[rules.currency] !== this.#last[rules.currency];
+    if (isOtherCurrency) this.#zero = formatAmount(rules, 0n, row[rules.currency!]!);
+    for (const field of this.#own) {
+      if (row[field] === this.#last[field] && !isOtherCurrency) continue;
+      const text = (isMasked ? maskedCell : formatCell)(rules, row, field);
+      this.#cells[field] = `,${typeof row[field] === 'string' ? textCell(text) : text}`;
+    }
+    this.#last = row;
   }
 }

@@ -17,6 +17,8 @@ export const PROOFS_FILE = 'proofs.jsonl';
 /** The most that Node reads from a file at once. */
 export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
 
+const LEAVES_AT_ONCE = 256;
+
 const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
 
 const pairCodec = struct<{ coSigned: CoSignedResult; bodyKey: Uint8Array; matches: number }>({
@@ -35,10 +37,15 @@ export function* proofLines(rules: MatchingRules, pairs: readonly CoSignedPair[]
     const contents = leafContents(rules, outcome);
     if (contents.length === 0) continue;
     yield `"${toHex(encode(pairCodec, { coSigned, bodyKey, matches: contents.length }))}"\n`;
-    const { buffer, byteOffset, length } = contents.bytes;
-    const bytes = Buffer.from(buffer, byteOffset, length);
-    for (let leaf = 0; leaf < contents.length; leaf++)
-      yield `"${bytes.toString('hex', contents.offsets[leaf], contents.offsets[leaf + 1])}"\n`;
+    const { bytes, offsets, length } = contents;
+    for (let start = 0; start < length; start += LEAVES_AT_ONCE) {
+      const batch = [...offsets.subarray(start, start + LEAVES_AT_ONCE + 1)];
+      const digits = Buffer.from(bytes.subarray(batch[0], batch.at(-1))).toString('hex');
+      const lines = batch
+        .slice(1)
+        .map((end, i) => digits.slice(2 * (batch[i]! - batch[0]!), 2 * (end - batch[0]!)));
+      yield `"${lines.join('"\n"')}"\n`;
+    }
   }
 }
 

@@ -27,8 +27,8 @@ export const matching = [
     edits: [
       {
         file: 'matching/core/exchange/row-exchange.ts',
-        find: "this.#areTheirs(rows.sort(compareRows)) ? rows : fail('wrong-rows')",
-        replace: 'rows.sort(compareRows)',
+        find: "this.#areTheirs(rows) ? rows : fail('wrong-rows')",
+        replace: 'rows',
       },
     ],
     campaign: 'matching',

@@ -31,7 +31,7 @@ import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
-import { compareRows, otherSide } from '../rows.js';
+import { compareRows, otherSide, startOf } from '../rows.js';
 import type { BothSides, SharedRow } from '../types.js';
 import { compress, decompress } from './compression.js';
 import {
@@ -255,7 +255,7 @@ export class RowExchange {
     const { byId: common, byRow } = this.#copyCommon(order);
     readColumns(reader, rules, common, ids.columns);
     reader.finish();
-    const theirs = this.#checked(byRow.concat(extra));
+    const theirs = this.#checked(this.#joined(byRow, extra));
     const isKnown = this.#last === 'rows' || (lacking.length === 0 && ids.columns.length === 0);
     if (isKnown) return { type: 'done', send: null, rows: theirs };
 
@@ -315,7 +315,7 @@ export class RowExchange {
 
   #answerRows(received: SharedRow[], columns: number[]): ExchangeStep {
     // The check comes first, because rows that were chosen after the keys could make their ids collide.
-    const rows = this.#checked(received);
+    const rows = this.#checked(received.sort(compareRows));
     const { bytes } = new RowIds(this.#options.rules, this.#keys, rows, columns);
     return { type: 'done', send: this.#answerIds(bytes, columns), rows };
   }
@@ -373,7 +373,7 @@ export class RowExchange {
       );
     }
     reader.finish();
-    return { type: 'done', send: null, rows: this.#checked(byRow.concat(lacking)) };
+    return { type: 'done', send: null, rows: this.#checked(this.#joined(byRow, lacking)) };
   }
 
   // Both.
@@ -395,9 +395,11 @@ export class RowExchange {
   #copyCommon(order: readonly number[]): Record<'byId' | 'byRow', Value[][]> {
     const { rows } = this.#options;
     const copies = this.#ids!.columns.length > 0 ? rows.map((row) => row.slice()) : (rows as Value[][]);
+    const isCommon = new Uint8Array(rows.length);
+    for (const index of order) isCommon[index] = 1;
     return {
       byId: order.map((index) => copies[index]!),
-      byRow: Array.from(Uint32Array.from(order).sort(), (index) => copies[index]!),
+      byRow: copies.filter((_, index) => isCommon[index]),
     };
   }
 
@@ -424,8 +426,20 @@ export class RowExchange {
     );
   }
 
-  /** Sorts rows, and returns them if they are those of the other bank's commitment. */
+  /** Sorts the other bank's rows. Without columns the common ones are sorted already, and most need not be read. */
+  #joined(common: SharedRow[], others: SharedRow[]): SharedRow[] {
+    if (this.#ids!.columns.length > 0) return common.concat(others).sort(compareRows);
+    const rows: SharedRow[] = [];
+    let at = 0;
+    for (const row of others.sort(compareRows)) {
+      for (const end = startOf(common, row); at < end; at++) rows.push(common[at]!);
+      rows.push(row);
+    }
+    return rows.concat(common.slice(at));
+  }
+
+  /** Returns sorted rows if they are those of the other bank's commitment. */
   #checked(rows: SharedRow[]): SharedRow[] {
-    return this.#areTheirs(rows.sort(compareRows)) ? rows : fail('wrong-rows');
+    return this.#areTheirs(rows) ? rows : fail('wrong-rows');
   }
 }

@@ -30,17 +30,13 @@ export function fillReference(rules: MatchingRules, values: readonly Value[]): r
 export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): number[][] {
   const { reference, account, currency, date } = rules;
   if (reference === null) return [];
-  const indexes = [...rows.keys()].filter((index) => rows[index]![reference] !== null);
   const amountAt = (index: number): bigint => signedAmount(rules, rows[index]!) ?? 0n;
-  const paid = new Set(
-    indexes.filter((index) => amountAt(index) < 0n).map((index) => rows[index]![reference]),
-  );
-  const inBothDirections = new Set<Value>();
-  for (const index of indexes)
-    if (amountAt(index) > 0n && paid.has(rows[index]![reference]))
-      inBothDirections.add(rows[index]![reference]!);
-  if (inBothDirections.size === 0) return [];
-  const candidates = indexes.filter((index) => inBothDirections.has(rows[index]![reference]!));
+  const seen = new Set<Value>();
+  const repeated = new Set<Value>();
+  for (const row of rows) if (seen.size === seen.add(row[reference]!).size) repeated.add(row[reference]!);
+  repeated.delete(null);
+  if (repeated.size === 0) return [];
+  const candidates = [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
   if (date !== null) candidates.sort((a, b) => compareValues(rows[a]![date]!, rows[b]![date]!));
 
   const scope = [reference, account, currency].filter((field) => field !== null);
