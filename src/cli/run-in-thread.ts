@@ -61,6 +61,8 @@ export async function runInThread(args: readonly string[]): Promise<number> {
   };
   const { worker, exited } = new Thread(builtProgram('cli/worker.js'), {
     workerData,
+    // Most of what `match` allocates lives to its end, so a larger young generation only takes memory.
+    ...(args[0] === 'match' && { resourceLimits: { maxYoungGenerationSizeMb: 12 } }),
     stdout: true,
     stderr: true,
   });

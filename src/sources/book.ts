@@ -20,7 +20,7 @@ const MAX_ROWS = 5_000_000;
 /** A party's rows under a schema with matching rules. */
 export interface ExportedBook extends TableFindings {
   /** The rows in file order. Equal rows are all kept. */
-  readonly rows: readonly ExportedRow[];
+  readonly rows: ExportedRow[];
   /** Returns a digest of the rows, as 32 hexadecimal digits. */
   digest(): string;
   /** The closing balances that a bank statement states, in the unit and with the sign of the rules' amount. */

@@ -120,7 +120,10 @@ export function closingBalances(
   return [{ account: accounts[0]!.account ?? '', currency: accounts[0]!.currency ?? '', amount }];
 }
 
-/** @throws `INPUT_UNREADABLE` if the book refuses the file */
+/**
+ * Moves a file's rows into a book, so that they are not in memory twice.
+ * @throws `INPUT_UNREADABLE` if the book refuses the file
+ */
 export function importFile(
   book: Book,
   party: PartyFile,
@@ -129,13 +132,13 @@ export function importFile(
 ): ImportSummary {
   const { kind, from, exported, file } = party;
   const balances = closingBalances(book, party);
-  if (!state) return book.import({ kind: 'full', rows: exported.rows, balances, digest: '', day });
+  if (!state) return book.import({ kind: 'full', rows: exported.rows.splice(0), balances, digest: '', day });
   const digest = exported.digest();
   try {
     return book.import({
       kind,
       from,
-      rows: exported.rows,
+      rows: exported.rows.splice(0),
       balances,
       digest,
       day,

@@ -14,6 +14,7 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import type { ItemHasher } from '../../../data/sketch/sketch-key.js';
+import { MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import type { BothSides, SharedRow } from '../types.js';
 import { encodeRows, PackedBytes, sharedRowCodec } from './row-codec.js';
 
@@ -127,6 +128,8 @@ export class RowIds {
   /** The rateless sketch of the ids. */
   get sketch(): Sketch<ItemHasher> {
     this.#sketch ??= new Sketch(SketchItems.fromJoined<ItemHasher>(this.keys, this.bytes));
+    // Each extension is a pass over all ids, so the first one computes the symbols that a usual day needs.
+    this.#sketch.first(Math.min(this.#order.length >>> 3, MAX_SKETCH_SYMBOLS));
     return this.#sketch;
   }
 
