@@ -2,7 +2,7 @@ import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
 
-it('only the operator’s server loads the HTTP packages, and it is imported on use', async () => {
+it('only the operator’s server and the review page load the HTTP packages, and both are imported on use', async () => {
   const { metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: [
@@ -26,6 +26,7 @@ it('only the operator’s server loads the HTTP packages, and it is imported on 
     for (const [file, { imports }] of Object.entries(metafile.inputs))
       if (imports.some(({ path, kind }) => path === loaded && kind === 'import-statement')) loading.add(file);
   expect([...loading].filter((name) => name.startsWith('src/')).sort()).toEqual([
+    'src/matching/cli/review.ts',
     'src/node/operator/metrics.ts',
     'src/node/operator/router.ts',
     'src/node/operator/server.ts',

@@ -28,7 +28,8 @@ export function checkClaims(banks: number, faults: number, profile: Profile): Ch
       key: ['id'],
       fields: { id: { type: 'integer' } },
     });
-    const manifest = { faults, schema, profile, disclosureRateLimit: 1 } as Manifest;
+    const members: readonly { id: string }[] = everybody.map((bank) => ({ id: `bank-${bank}` }));
+    const manifest = { banks: members, faults, schema, profile, disclosureRateLimit: 1 } as Manifest;
     for (let size = quorum(banks, faults); size <= banks; size++) {
       const inputs = everybody.slice(0, size);
       const rule = tableRule(manifest, chain, { inputs });
