@@ -45,6 +45,8 @@ export interface ClosingBalance {
   readonly account: string;
   readonly currency: string;
   readonly amount: bigint;
+  /** The date of the balance in days since 1970-01-01, if the statement gives it. */
+  readonly day?: bigint | null | undefined;
 }
 
 /**

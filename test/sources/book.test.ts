@@ -86,7 +86,7 @@ describe('readBook', () => {
     const text = day(1, '10,', '11,50') + day(2, '11,50', '13,');
     const balances = async (dialect: object) =>
       (await readBook(schemaWith({}), await open(text, dialect, 'a.sta'))).balances;
-    expect(await balances({})).toEqual([{ account: 'ACC', currency: 'EUR', amount: 1300n }]);
+    expect(await balances({})).toMatchObject([{ account: 'ACC', currency: 'EUR', amount: 1300n }]);
     expect(await balances({ negate: ['amount'] })).toMatchObject([{ amount: -1300n }]);
     expect(await balances({ where: ['reference != R1'] })).toEqual([]);
   });

@@ -335,7 +335,12 @@ function outputFiles(
   { out, asOf, unmaskedBreaks }: MatchFlags,
 ): OutputFiles {
   const members = parties.map(({ name }) => name);
-  const balances = parties.map((party, i) => closingBalances(period.parties[i]!.book, party));
+  const balances = parties.map((party, i) => {
+    const { book } = period.parties[i]!;
+    // The balance of an earlier statement would give the other party a wrong expected one.
+    const latest = new Set(book.checks().map(({ closing }) => closing));
+    return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
+  });
   const files = new Map<string, string | Iterable<string>>();
   for (const [i, { name, exported }] of parties.entries()) {
     const { book, coSigned } = period.parties[i]!;

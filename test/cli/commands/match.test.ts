@@ -167,6 +167,33 @@ describe('runs with --state', () => {
     const [digest] = /[\da-f]{32}/.exec(refusal(await day(115, book('a.csv'), book('b.csv', 3)), 2))!;
     expect((await day(115, '--confirm', digest, 'a.csv', 'b.csv')).stdout).toContain('3 cancelled');
   });
+
+  // Each statement is its account, its day, its opening and its closing balance, and then the difference to report.
+  it.each([
+    ['a gap before a statement without entries', 'X 1 0 100; X 3 600 600 500.00'],
+    ['a gap before a second such statement', 'X 1 0 0; X 2 0 100; X 4 600 600 500.00'],
+    ['a gap after a statement of another account', 'X 1 0 100; X 3 600 607 500.00; Y 3 0 1 500.00'],
+    ['no gap once the missing statement has come', 'X 1 0 100; X 3 600 607 500.00; X 2 100 600'],
+    ['no gap if the first two statements are swapped', 'X 2 100 600; X 1 0 100; X 3 600 607'],
+  ])('report %s', async (_, statements) => {
+    folder.write('schema.json', readyRules('nostro'));
+    writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-100']);
+    let latest = 0;
+    for (const statement of statements.split('; ')) {
+      const [account, day, opening, closing, gap] = statement.split(' ');
+      const amount = Number(closing) - Number(opening);
+      const lines = [
+        `:20:S\n:25:${account}\n:28C:${day}/1\n:60F:C25090${day}EUR${opening},00`,
+        ...(amount > 0 ? [`:61:25090${day}C${amount},00NTRFNONREF`] : []),
+        `:62F:C25090${day}EUR${closing},00\n-\n`,
+      ];
+      folder.write('b.sta', lines.join('\n'));
+      const { code, stderr } = await match(...state, '--export', 'b=additions', 'a.csv', 'b.sta');
+      expect([code, stderr]).toEqual(gap ? [1, expect.stringContaining(`b X is ${gap} off`)] : [0, '']);
+      latest = Math.max(latest, Number(day));
+      expect(folder.text('out/a/report.html').includes('>expected<')).toBe(Number(day) === latest);
+    }
+  });
 });
 
 describe('two parties', () => {

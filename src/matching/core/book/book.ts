@@ -114,7 +114,9 @@ export class Book {
           'a restart needs all rows, and this export has only some; confirm that the book has the rest',
         );
       if (this.isOutdated) this.#reset(source);
-      const isRepeat = source.kind === 'additions' && this.#imported.get(source.digest) !== undefined;
+      // All statements without entries have one digest, but each has its own closing balance.
+      const isRepeat =
+        source.kind === 'additions' && rows.size > 0 && this.#imported.get(source.digest) !== undefined;
       const counts = isRepeat ? { added: 0, amended: 0, cancelled: 0 } : this.#change(source, rows);
       for (const pair of restarting) pair.updateRestart({ isComplete: true });
       // An old statement that is read again must not bring its closing balance back.

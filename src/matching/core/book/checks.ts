@@ -8,14 +8,20 @@ import type { BookBalance, BookExport } from './types.js';
 
 type Account = Pick<BookBalance, 'account' | 'currency'>;
 
+type Closing = Pick<Stated, 'day'> & { readonly amount: bigint };
+
 /** The figures that exports have stated for one account and currency, over all counterparties. */
 export interface Stated extends Account {
   /** The total of the last export, if that had all rows. */
   readonly total: bigint | null;
   /** The balance before the book's first row. It is the first closing balance, less the book's total at the time. */
   readonly opening: bigint | null;
-  /** The closing balance that came with the account's last rows. */
+  /** The latest closing balance, or null if the account's total has since changed without one. */
   readonly closing: bigint | null;
+  /** The date of the latest closing balance, if it had one. */
+  readonly day: bigint | null;
+  /** The total of the book's live rows after the last export. */
+  readonly imported: bigint;
   /** Whether `opening` comes from this very closing balance, which therefore checks nothing. */
   readonly isFirst: boolean;
 }
@@ -58,30 +64,47 @@ export function recordStated(
   const totals = new Map(
     addReconciled(rules, [], { ours, theirs: [] }).map((each) => [keyOf(each), each.ours]),
   );
-  const closings = new Map<string, Account & { amount: bigint }>();
-  for (const { account, currency, amount } of source.balances ?? []) {
+  const closings = new Map<string, Account & Closing>();
+  for (const { account, currency, amount, day = null } of source.balances ?? []) {
     const name = {
       account: rules.account === null ? null : account,
       currency: rules.currency === null ? null : currency,
     };
-    closings.set(keyOf(name), { ...name, amount: amount + (closings.get(keyOf(name))?.amount ?? 0n) });
+    closings.set(keyOf(name), { ...name, day, amount: amount + (closings.get(keyOf(name))?.amount ?? 0n) });
   }
   for (const { account, currency } of [...after.balances, ...closings.values()]) {
-    const blank = { account, currency, total: null, opening: null, closing: null, isFirst: true };
+    const blank = {
+      account,
+      currency,
+      total: null,
+      opening: null,
+      closing: null,
+      day: null,
+      imported: 0n,
+      isFirst: true,
+    };
     if (!stated.get(keyOf(blank))) stated.set(keyOf(blank), blank);
   }
   for (const { live, unexplained, ...known } of checkBalances(stated, after.balances)) {
     const key = keyOf(known);
-    const closing = closings.get(key)?.amount ?? (after.hasChanged ? null : known.closing);
-    // Until the book changes, a first closing balance that was mistyped can be given again.
-    const isFirst = known.opening === null || (known.isFirst && !after.hasChanged);
-    const opening = isFirst && closing !== null ? closing - live : known.opening;
-    stated.set(key, {
-      ...known,
-      total: after.isComplete ? (totals.get(key) ?? 0n) : null,
-      opening,
-      closing,
-      isFirst,
-    });
+    const closing = closings.get(key);
+    const next = { ...known, total: after.isComplete ? (totals.get(key) ?? 0n) : null, imported: live };
+    if (!closing) {
+      // A statement of another account must not hide a difference in this one.
+      if (live !== known.imported) stated.set(key, { ...next, closing: null, isFirst: false });
+      else stated.set(key, next);
+    } else if (source.kind === 'additions' && isEarlier(closing, known)) {
+      // A statement that arrives late fills a gap before the latest balance. If that is the first, the book begins earlier.
+      stated.set(key, { ...next, opening: known.isFirst ? known.closing! - live : known.opening });
+    } else {
+      // Until the book changes, a first closing balance that was mistyped can be given again.
+      const isFirst =
+        known.opening === null || (known.isFirst && !after.hasChanged && !isEarlier(known, closing));
+      const opening = isFirst ? closing.amount - live : known.opening;
+      stated.set(key, { ...next, opening, closing: closing.amount, day: closing.day, isFirst });
+    }
   }
 }
+
+const isEarlier = (a: Pick<Stated, 'day'>, b: Pick<Stated, 'day'>): boolean =>
+  a.day !== null && b.day !== null && a.day < b.day;

@@ -33,6 +33,7 @@ export interface BookExport {
     readonly account: string;
     readonly currency: string;
     readonly amount: bigint;
+    readonly day?: bigint | null | undefined;
   }[];
   /** Set if no export will follow, so that a row need not be recognised again. */
   readonly isOnly?: boolean;

@@ -176,8 +176,8 @@ export function entryRow(
 /** Returns the closing balance of each account's last statement, if that states one. */
 export function lastBalances(bankStatements: readonly BankStatement[]): ClosingBalance[] {
   const last = new Map(bankStatements.map((each) => [`${each.closing.currency} ${each.account}`, each]));
-  return [...last.values()].flatMap(({ account, closing: { currency, amount } }) =>
-    amount === null ? [] : [{ account, currency, amount }],
+  return [...last.values()].flatMap(({ account, day, closing: { currency, amount } }) =>
+    amount === null ? [] : [{ account, currency, amount, day }],
   );
 }
 
