@@ -341,6 +341,8 @@ export class NodePeriods {
       this.#failure = null;
       const { number: period, rows, added, amended, cancelled, skipped } = this.#reading;
       if (skipped > 0) service.log.alert('warn', 'rows left out', { period, rows: skipped });
+      const accounts = this.#book.checks().filter(({ unexplained }) => unexplained).length;
+      if (accounts > 0) service.log.alert('warn', 'balance unexplained', { period, accounts });
       service.log.write('info', 'export read', { period, rows, added, amended, cancelled });
       this.#offerReading();
     } catch (error) {

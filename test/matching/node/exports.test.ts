@@ -166,6 +166,20 @@ it('a row that is left out as unreadable is not cancelled without a confirmation
   });
 });
 
+it('a missing statement alerts the operator', async () => {
+  const world = await openBanks({ ...ADDITIONS, source: '{epoch}.sta' });
+  for (const day of [1, 2]) {
+    const balance = `C25090${day}EUR${100 * day},00`;
+    for (const bank of 'ab') {
+      world.write(`${bank}/${day}.sta`, `:20:S\n:25:X\n:28C:${day}\n:60F:${balance}\n:62F:${balance}\n-\n`);
+      await world.bank(bank).periods.request();
+    }
+    for (const bank of 'ab') await world.summary(bank, day);
+  }
+  const alerts = world.lines.filter(({ bank, msg }) => bank === 'a' && msg === 'balance unexplained');
+  expect(alerts).toMatchObject([{ period: 2, accounts: 1 }]);
+});
+
 it.each(Object.entries(CASES))('%s', async (_, { data, days, matched, breaks }) => {
   const world = await openBanks(data);
   for (const [index, day] of days.entries()) {
