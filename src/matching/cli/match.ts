@@ -172,7 +172,7 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     if (written.size > 0) {
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, written);
-      state?.record(period, day);
+      state?.record(period, day, flags.out);
     }
     progress.clear();
     printSummary({ parties, imports, period, written: [...written.keys()] }, flags);

@@ -4,7 +4,7 @@
  * and the manifests of the dry run, one for each change of the rules or the parties.
  */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
@@ -29,6 +29,7 @@ import { networkPreset } from '../../sim/network/presets.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import {
   expectDirectory,
+  type FileContent,
   makeDirectory,
   replaceDirectory,
   replaceFile,
@@ -41,6 +42,7 @@ import type { SqliteBookStore } from '../node/book-store.js';
 import { periodLedgerFiles } from '../node/period-breaks.js';
 import { PeriodLedger } from '../node/period-ledger.js';
 import { bookFile, openBookStore } from '../node/store.js';
+import { PROOFS_FILE } from '../report/proofs-file.js';
 import { type MatchBooksOptions, matchBooks } from '../sim/simulate-matching.js';
 import type { SimulatedMatching } from '../sim/types.js';
 
@@ -236,13 +238,25 @@ export class StateFolder {
     return matchBooks(books, day, { ...options, schema, consortium });
   }
 
-  /** Passes the breaks to the ledgers, and forgets the details of the results. Call it once their files are written. */
-  record({ manifest, parties }: SimulatedMatching, day: number): void {
+  /**
+   * Passes the breaks to the ledgers, and forgets the details of the results. Call it once their files are in `out`.
+   * The next run replaces those, so the files that receipts need are copied.
+   */
+  record({ manifest, parties }: SimulatedMatching, day: number, out: string): void {
     for (const { name, book, coSigned } of parties) {
       const results = join(this.folder, name, 'results');
       const period = Number(basename(epochFolders(results).at(-1) ?? '0')) + 1;
       const files = periodLedgerFiles({ book, manifest, period, day, results: coSigned });
-      replaceDirectory(epochFolder(results, period), files, 0o700);
+      const copies = [
+        join(out, 'manifest.json'),
+        join(out, name, 'matched.csv'),
+        join(out, name, PROOFS_FILE),
+      ].map((file) => [basename(file), [asOutput(file, () => readFileSync(file))]] as const);
+      replaceDirectory(
+        epochFolder(results, period),
+        new Map<string, FileContent>([...files, ...copies]),
+        0o700,
+      );
       markReported(book, coSigned);
     }
   }

@@ -168,6 +168,14 @@ describe('runs with --state', () => {
     expect((await day(115, '--confirm', digest, 'a.csv', 'b.csv')).stdout).toContain('3 cancelled');
   });
 
+  it('give a receipt for a match of an earlier run', async () => {
+    const files = writeNostro();
+    await summary(...state, ...files);
+    await summary(...state, ...files);
+    const { stdout } = await concordat(folder.path, 'receipt', 'state/ours/results/000001', '--match', '1');
+    expect(stdout).toContain('matched these rows in period 1');
+  });
+
   // Each statement is its account, its day, its opening and its closing balance, and then the difference to report.
   it.each([
     ['a gap before a statement without entries', 'X 1 0 100; X 3 600 600 500.00'],
