@@ -175,7 +175,7 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     if (written.size > 0) {
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, written);
-      state?.record(period, day);
+      state?.record(period, day, flags.out);
     }
     progress.clear();
     printSummary({ parties, imports, period, written: [...written.keys()] }, flags);
@@ -338,7 +338,12 @@ function outputFiles(
   { out, asOf, unmaskedBreaks }: MatchFlags,
 ): OutputFiles {
   const members = parties.map(({ name }) => name);
-  const balances = parties.map((party, i) => closingBalances(period.parties[i]!.book, party));
+  const balances = parties.map((party, i) => {
+    const { book } = period.parties[i]!;
+    // The balance of an earlier statement would give the other party a wrong expected one.
+    const latest = new Set(book.checks().map(({ closing }) => closing));
+    return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
+  });
   const files = new Map<string, string | Iterable<string>>();
   for (const [i, { name, exported }] of parties.entries()) {
     const { book, coSigned } = period.parties[i]!;

@@ -33,6 +33,7 @@ export interface BookExport {
     readonly account: string;
     readonly currency: string;
     readonly amount: bigint;
+    readonly day?: bigint | null | undefined;
   }[];
   /** The day of the reading. */
   readonly day: number;
