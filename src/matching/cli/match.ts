@@ -303,7 +303,9 @@ async function readParties(
 ): Promise<PartyFile[]> {
   usableRules(source, names.length);
   const declarations = declarationsOf(names, flags);
-  const selected = applySelection(tableFiles(files, names, source), source.schema, flags);
+  const selected = tableFiles(files, names, source).flatMap((each, i) =>
+    applySelection([each], source.schema, flags, declarations[i]!.kind),
+  );
   const results = await readBookFiles(
     source.schema,
     selected.map((each, i) => ({ ...each, ...declarations[i]! })),

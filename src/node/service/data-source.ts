@@ -116,7 +116,7 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
   if (cut > 0) expectAtCut(from, cut);
   const files = tableFiles([file], [bank], { file, schema, dialects: {} });
   return {
-    table: applySelection(files, schema, { asOf, where: data.where })[0]!,
+    table: applySelection(files, schema, { asOf, where: data.where }, data.export)[0]!,
     expiresAt,
     isCurrent: (): boolean =>
       before === undefined || (existsSync(from) && modifiedAt() === before && !isOld()),

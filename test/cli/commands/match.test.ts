@@ -146,6 +146,23 @@ describe('runs with --state', () => {
     expect(folder.text('out/b/withdrawn.csv')).toContain('\n1,them,changed,a,0.00,');
   });
 
+  it('keep additions after --as-of, and count a file once although it changes its kind', async () => {
+    folder.write('schema.json', readyRules('nostro'));
+    const head = 'account,currency,value_date,amount';
+    await summary(...state, writeCsv('a.csv', [head, 'X,EUR,2025-09-20,1']), writeCsv('b.csv', [head]));
+    const later = writeCsv('b.csv', [head, 'X,EUR,2025-10-01,2']);
+    const { read } = await summary(
+      ...state,
+      '--export',
+      'additions',
+      '--as-of',
+      '2025-09-30',
+      'a.csv',
+      later,
+    );
+    expect(read).toMatchObject([{ isRepeat: true }, { added: 1 }]);
+  });
+
   it('end at the closing balance, and hold an empty export back', async () => {
     folder.write('schema.json', readyRules('nostro'));
     const book = (name: string, ...amounts: number[]) =>

@@ -186,7 +186,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [withFile('titles.csv'), 'declare "skipLines": 1 in a dialect'],
   [withFile('sep.csv'), 'declare "skipLines": 1'],
   [withFile('no-header.csv'), 'declare its "columns" in a dialect'],
-  [withFile('fixed.csv'), 'columns of fixed width have to be separated first'],
+  [withFile('fixed.csv'), 'for columns of fixed width, declare "fixedWidth"'],
   [withFile('short.csv'), 'short.csv:1: no column for "sum"'],
   [withFile('twice.csv'), 'twice.csv:1: more than one column for "id"'],
   [withFile('utf16.csv'), 'declare "encoding": "utf-16" in a dialect'],

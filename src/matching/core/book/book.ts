@@ -44,7 +44,7 @@ export class Book {
   readonly #heads: Table<Head>;
   readonly #parties: Table<string>;
   readonly #closed: Table<ClosedRow>;
-  /** The digests of the imported additions, each with its day. */
+  /** The digests of the imported exports, each with its day. */
   readonly #imported: Table<number>;
   readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
   readonly #stated: Table<Stated>;
@@ -232,7 +232,7 @@ export class Book {
     for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
     for (const item of changed) this.pairWith(item.counterparty).open.set(item.id, item);
     this.#heads.set('book', { ...head, arrived, digest: source.digest });
-    if (source.kind === 'additions') this.#imported.set(source.digest, source.day);
+    this.#imported.set(source.digest, source.day);
     for (const pair of this.pairs) pair.offset(source.day);
     return { added: arrived - head.arrived, amended: replaced.length, cancelled: cancelled.length };
   }

@@ -50,14 +50,15 @@ export const reconcilingMatches = ({ matches }: Pick<PairOutcome, 'matches'>): I
 /** The contents of a result's leaves, in an array or packed. */
 export type LeafContents = { readonly length: number; at(leaf: number): Uint8Array | undefined };
 
-const contentsByMatches = new WeakMap<PairMatches, PackedBytes>();
+const contentsByMatches = new WeakMap<PairMatches, { rows: PairOutcome['rows']; contents: PackedBytes }>();
 
 /** Returns the content of each leaf, as {@link reconciledMatchCodec} has it, from the bytes of the rows. */
 export function leafContents(
   rules: MatchingRules,
   outcome: Pick<PairOutcome, 'rows' | 'matches'>,
 ): PackedBytes {
-  if (contentsByMatches.has(outcome.matches)) return contentsByMatches.get(outcome.matches)!;
+  const known = contentsByMatches.get(outcome.matches);
+  if (known?.rows === outcome.rows) return known.contents;
   const matches = reconcilingMatches(outcome);
   const first = encodeRows(rules, outcome.rows.first);
   const second = encodeRows(rules, outcome.rows.second, outcome.rows.first);
@@ -72,7 +73,7 @@ export function leafContents(
     writeRows(writer, first, match.first);
     writeRows(writer, second, match.second);
   });
-  contentsByMatches.set(outcome.matches, contents);
+  contentsByMatches.set(outcome.matches, { rows: outcome.rows, contents });
   return contents;
 }
 
