@@ -196,7 +196,10 @@ async function exchange(
     }
   }
   await deliverAll();
-  // A server that still refuses a client polls the others, as in a node.
+  // As in a node, a client that was refused asks once more, and a server that still refuses polls the others.
+  for (const [bank, client] of clients.entries())
+    await deliver(bank, { machine: client, call: () => client.tick() });
+  await deliverAll();
   for (const [bank, server] of servers.entries())
     await deliver(bank, { machine: server, call: () => server.tick() });
   await deliverAll();
