@@ -155,6 +155,13 @@ export function define(command: Command): void {
   );
 }
 
+/** Opens the ledger of a state folder, for each job that has one outside a node. */
+const STATE_FOLDERS: Partial<
+  Record<string, (folder: string) => Promise<{ ledger: Ledger; sign: SignFunction }>>
+> = {
+  matching: async (folder) => (await import('../../matching/cli/state-folder.js')).openPartyLedger(folder),
+};
+
 /** Opens the ledger. `asBank` unlocks the keystore and lends a function that signs with the bank's identity key. */
 async function open(
   flags: BreaksFlags,
@@ -162,8 +169,8 @@ async function open(
   // The ledger's files contain the bank's records.
   process.umask(process.umask(0o027) | 0o027);
   if (flags.state !== undefined) {
-    const { openPartyLedger } = await import('../../matching/cli/state-folder.js');
-    const { ledger, sign } = await openPartyLedger(flags.state);
+    const openFolder = STATE_FOLDERS.matching ?? usageError('--state: this build has no matching');
+    const { ledger, sign } = await openFolder(flags.state);
     return { ledger, asBank: async (use) => use(sign) };
   }
   const config = readConfig(flags.config).orThrow();
