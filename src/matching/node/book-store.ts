@@ -5,7 +5,15 @@
 
 import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
-import { type Database, inTransaction, isDamage, loadSqlite, type PreparedQuery, plainBytes, resultCodeOf } from '../../host/storage/sqlite.js';
+import {
+  type Database,
+  inTransaction,
+  isDamage,
+  loadSqlite,
+  type PreparedQuery,
+  plainBytes,
+  resultCodeOf,
+} from '../../host/storage/sqlite.js';
 import { inputError, outputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
@@ -26,7 +34,8 @@ const PAGE_VALUES = 1024;
 
 type Entry = { readonly key?: string; readonly value: unknown; readonly checksum?: unknown };
 
-const checksumOf = (name: string, key: string, bytes: Uint8Array): number => crc32(bytes, crc32(`${name} ${key}`));
+const checksumOf = (name: string, key: string, bytes: Uint8Array): number =>
+  crc32(bytes, crc32(`${name} ${key}`));
 
 /** One process may write, and any number may read. Methods throw `INPUT_UNREADABLE` or `OUTPUT_FAILED`. */
 export class SqliteBookStore implements BookStore {
