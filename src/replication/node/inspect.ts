@@ -54,7 +54,7 @@ async function inspectReplication({
 }
 
 /** Checks that the replica's store is there, unless the operator has stated why it is not. */
-export async function checkReplica(checked: CheckedConfig, { log, thorough }: InspectOptions): Promise<void> {
+async function checkReplica(checked: CheckedConfig, { log, thorough }: InspectOptions): Promise<void> {
   const { directory } = checked.valid;
   if (directory && !log && !hasReplica(directory) && isUsable(checked, 'directory'))
     checked.report(

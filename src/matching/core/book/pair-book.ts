@@ -3,7 +3,6 @@
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { addReconciled, type BalanceProof, proveBalances } from '../balance-proof.js';
 import { findOffsets } from '../matcher/preparation.js';
-import { reconcilingMatches } from '../pair/body.js';
 import {
   actionRows,
   contentsOf,
@@ -246,7 +245,8 @@ export class PairBook {
 
   #addMatches(outcome: PairOutcome): void {
     const { period, day } = outcome;
-    for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+    const reconciling = outcome.matches.matches.filter(({ kind }) => kind !== 'with-differences');
+    for (const [leaf, match] of reconciling.entries()) {
       const { counterparty, ours, theirs } = this.#rowsAt(outcome, match);
       const name = { period, leaf };
       this.matches.set(keyOf(name), {

@@ -102,7 +102,7 @@ const MIN_PATIENCE_TICKS = 6;
 /** The ticks after which a bank gives up an attempt in which it has not signed. */
 const DEADLINE_TICKS = 60;
 /** The most attempts for one reading. They bound the work that a counterparty can cause, and survive its crashes. */
-export const MAX_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 /** Returns the state of each chain, by the counterparty's name. */
 export const chainsIn = (store: BookStore) => store.table<ChainState>('chains');
