@@ -94,7 +94,9 @@ function* matchedCsv({ rules, outcomes }: PartyFindings): Generator<string> {
       table.labels([match.kind, ...status, passName(outcome.rules, match)], counterparty);
     const exact = labelsOf({ kind: 'exact', pass: null });
     const id = `,${textCell(`${counterparty}/${period}/0`)}\n`;
-    const [before, after] = [id.slice(0, id.lastIndexOf('0')), id.slice(id.lastIndexOf('0') + 1)];
+    // The cell may be quoted, so each leaf's number takes the place of this last zero.
+    const before = id.slice(0, id.lastIndexOf('0'));
+    const after = id.slice(before.length + 1);
     const matches = reconcilingMatches(outcome);
     for (let start = 0; start < matches.length; start += MATCHES_AT_ONCE) {
       const batch = matches.slice(start, start + MATCHES_AT_ONCE);
