@@ -363,8 +363,11 @@ function writeSynced(path: string, content: FileContent | Uint8Array, mode?: num
 
 /** Writes all of `content`, repeating after a short write. */
 function writeAll(file: number, content: string | Uint8Array): void {
+  // A text is written without a buffer if it can be, because the buffers of a large file cause full collections.
+  let at = typeof content === 'string' ? writeSync(file, content) : 0;
+  if (at === Buffer.byteLength(content)) return;
   const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at);
+  while (at < bytes.length) at += writeSync(file, bytes, at);
 }
 
 /**

@@ -156,11 +156,12 @@ export class FileCalls {
 
   writeSync(
     descriptor: number,
-    bytes: Uint8Array,
+    content: Uint8Array | string,
     offset = 0,
-    length = bytes.length - offset,
+    length = Buffer.byteLength(content) - offset,
     position: number | null = null,
   ): number {
+    const bytes = typeof content === 'string' ? Buffer.from(content) : content;
     const opened = this.#opened(descriptor);
     this.#change(descriptor, true).write(
       bytes.subarray(offset, offset + length),
