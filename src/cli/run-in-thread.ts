@@ -31,19 +31,19 @@ const BATCH_FLAGS = [
 const SMALL_INPUT_BYTES = 2 ** 25;
 /** Further settings for a small input, for which most optimisation and parallel collection cost more than they save. */
 const SMALL_INPUT_FLAGS = [
-  '--always-sparkplug',
   '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
-  '--no-turbo-inline-array-builtins',
   '--no-parallel-scavenge',
   // Later versions of Node.js lack this setting.
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
+/** Those that pay only for `reconcile`. `match` has an object for each row, so more of its loops run for long. */
+const SMALL_TABLE_FLAGS = ['--always-sparkplug', '--no-turbo-inline-array-builtins'];
 
 function tuneForBatch(args: readonly string[]): void {
   const bytes = args.filter((arg) => existsSync(arg)).reduce((sum, path) => sum + statSync(path).size, 0);
-  for (const flag of [...BATCH_FLAGS, ...(bytes < SMALL_INPUT_BYTES ? SMALL_INPUT_FLAGS : [])])
-    setFlagsFromString(flag);
+  const small = [...SMALL_INPUT_FLAGS, ...(args[0] === 'reconcile' ? SMALL_TABLE_FLAGS : [])];
+  for (const flag of [...BATCH_FLAGS, ...(bytes < SMALL_INPUT_BYTES ? small : [])]) setFlagsFromString(flag);
 }
 
 /**
@@ -62,7 +62,7 @@ export async function runInThread(args: readonly string[]): Promise<number> {
   const { worker, exited } = new Thread(builtProgram('cli/worker.js'), {
     workerData,
     // Most of what `match` allocates lives to its end, so a larger young generation only takes memory.
-    ...(args[0] === 'match' && { resourceLimits: { maxYoungGenerationSizeMb: 12 } }),
+    ...(args[0] === 'match' && { resourceLimits: { maxYoungGenerationSizeMb: 24 } }),
     stdout: true,
     stderr: true,
   });

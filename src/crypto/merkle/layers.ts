@@ -22,12 +22,11 @@ export function leafHash(data: Uint8Array): Uint8Array {
   });
 }
 
-/** Returns the {@link leafHash} of `head ‖ tail`, without allocating that. */
-export function joinedLeafHash(head: Uint8Array, tail: Uint8Array): Uint8Array {
-  return sha256Written(1 + head.length + tail.length, (memory, at) => {
+/** Returns the {@link leafHash} of the `length` bytes that `write` puts into a shared buffer. */
+export function writtenLeafHash(length: number, write: (memory: Uint8Array, at: number) => void): Uint8Array {
+  return sha256Written(1 + length, (memory, at) => {
     memory[at] = LEAF_PREFIX;
-    memory.set(head, at + 1);
-    memory.set(tail, at + 1 + head.length);
+    write(memory, at + 1);
   });
 }
 

@@ -113,7 +113,6 @@ export function closingBalances(
   const known = book.checks().map((each) => ({ ...each, ours: 0n, theirs: 0n }));
   const accounts = addReconciled(rules, known, {
     ours: exported.rows.map(({ values }) => values),
-    theirs: [],
   });
   if (accounts.length !== 1)
     usageError(`--closing-balance needs one account in one currency, and ${name} has ${accounts.length}`);

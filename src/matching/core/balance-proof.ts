@@ -10,31 +10,15 @@ import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import type { ReconciledTotal, SharedRow } from './types.js';
 
-/** The oldest age in days of each band of open items. One more band holds the items that are older still. */
-export const AGE_BANDS = [7, 30, 90] as const;
-
-/** One thing for this bank, and one for its counterparty. */
-export interface OursAndTheirs<T> {
-  readonly ours: T;
-  readonly theirs: T;
-}
-
-/** A number of rows, and the total of their amounts. */
-export interface RowTotal {
-  readonly rows: number;
-  readonly amount: bigint;
-}
-
-/** The proof for one account: `ours − theirs = open.ours.amount − open.theirs.amount + accepted`. */
+/** The proof for one account: `ours − theirs = open.ours − open.theirs + accepted`. */
 export interface BalanceProof extends ReconciledTotal {
-  readonly open: OursAndTheirs<RowTotal>;
+  readonly open: Pick<ReconciledTotal, 'ours' | 'theirs'>;
   /** Our amounts less theirs in the reconciled rows: the differences that a tolerance or a manual match accepted. */
   readonly accepted: bigint;
-  /** The open items by the age of their value date, as in {@link AGE_BANDS}. Empty if the rules have no date. */
-  readonly ages: readonly OursAndTheirs<RowTotal>[];
 }
 
-const PARTIES = ['ours', 'theirs'] as const;
+/** Rows of this bank, rows of its counterparty, and rows that each of them has. */
+type RowsByParty = Partial<Record<'ours' | 'theirs' | 'both', readonly SharedRow[]>>;
 
 const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
   signedAmount(rules, row) ?? (row[rules.amount] as bigint);
@@ -42,101 +26,65 @@ const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
 const textOf = (row: SharedRow, field: number | null): string | null =>
   field === null ? null : `${row[field]}`;
 
-/** Adds each row to the group of its account and currency, and returns the groups sorted. Each of `earlier` has one. */
-function byAccount<Group extends Pick<ReconciledTotal, 'account' | 'currency'>>(
-  rules: MatchingRules,
-  earlier: readonly ReconciledTotal[],
-  rows: OursAndTheirs<readonly SharedRow[]>,
-  {
-    create,
-    add,
-  }: {
-    create(total: ReconciledTotal): Group;
-    add(group: Group, party: (typeof PARTIES)[number], row: SharedRow): void;
-  },
-): Group[] {
-  const groups = new Map<string | null, Map<string | null, Group>>();
-  const groupOf = (total: ReconciledTotal): Group => {
-    const group = create(total);
-    groups.set(total.account, (groups.get(total.account) ?? new Map()).set(total.currency, group));
-    return group;
-  };
-  for (const total of earlier) groupOf(total);
-  for (const party of PARTIES) {
-    let group: Group | undefined;
-    for (const row of rows[party]) {
-      const account = textOf(row, rules.account);
-      const currency = textOf(row, rules.currency);
-      if (group?.account !== account || group.currency !== currency)
-        group = groups.get(account)?.get(currency) ?? groupOf({ account, currency, ours: 0n, theirs: 0n });
-      add(group, party, row);
-    }
-  }
-  return [...groups.values()]
-    .flatMap((each) => [...each.values()])
-    .sort((a, b) => compareValues(a.account, b.account) || compareValues(a.currency, b.currency));
-}
+/** Returns the factor that turns one party's total into the signs of the other. */
+export const counterpartySign = ({ payer, mirrors, amount }: MatchingRules): bigint =>
+  payer || mirrors[amount] ? -1n : 1n;
 
-/** Counts rows, and adds up their amounts. */
-export const totalOf = (rules: MatchingRules, rows: readonly SharedRow[]): RowTotal => ({
-  rows: rows.length,
-  amount: rows.reduce((sum, row) => sum + amountOf(rules, row), 0n),
-});
+/** Adds up the amounts of rows. A payer's are negative. */
+export const totalOf = (rules: MatchingRules, rows: readonly SharedRow[]): bigint =>
+  rows.reduce((sum, row) => sum + amountOf(rules, row), 0n);
 
-const totalsOf = (
-  rules: MatchingRules,
-  rows: OursAndTheirs<readonly SharedRow[]>,
-): OursAndTheirs<RowTotal> => ({
-  ours: totalOf(rules, rows.ours),
-  theirs: totalOf(rules, rows.theirs),
-});
-
-/** Adds rows in this bank's orientation to the totals, or takes them out again if `sign` is −1. */
+/**
+ * Adds rows in this bank's orientation to the totals, or takes them out again if `sign` is −1.
+ * @returns the totals, sorted by account and currency
+ */
 export function addReconciled(
   rules: MatchingRules,
   earlier: readonly ReconciledTotal[],
-  rows: OursAndTheirs<readonly SharedRow[]>,
+  rows: RowsByParty,
   sign = 1n,
 ): ReconciledTotal[] {
-  return byAccount(rules, earlier, rows, {
-    create: (total) => ({ ...total }),
-    add(total, party, row) {
-      const amount = sign === 1n ? amountOf(rules, row) : -amountOf(rules, row);
-      if (party === 'ours') total.ours += amount;
-      else total.theirs += amount;
-    },
-  });
+  type Group = {
+    readonly total: ReconciledTotal;
+    readonly added: [ours: bigint, theirs: bigint, both: bigint];
+  };
+  const groups = new Map<string | null, Map<string | null, Group>>();
+  const create = (total: ReconciledTotal): Group => {
+    const group: Group = { total, added: [0n, 0n, 0n] };
+    groups.set(total.account, (groups.get(total.account) ?? new Map()).set(total.currency, group));
+    return group;
+  };
+  for (const total of earlier) create(total);
+  let group: Group | undefined;
+  for (const [party, list = []] of [rows.ours, rows.theirs, rows.both].entries())
+    for (let at = 0; at < list.length; at++) {
+      const row = list[at]!;
+      const account = textOf(row, rules.account);
+      const currency = textOf(row, rules.currency);
+      if (group?.total.account !== account || group.total.currency !== currency)
+        group = groups.get(account)?.get(currency) ?? create({ account, currency, ours: 0n, theirs: 0n });
+      group.added[party]! += amountOf(rules, row);
+    }
+  return [...groups.values()]
+    .flatMap((each) => [...each.values()])
+    .map(({ total, added: [ours, theirs, both] }) => ({
+      ...total,
+      ours: total.ours + sign * (ours + both),
+      theirs: total.theirs + sign * (theirs + both),
+    }))
+    .sort((a, b) => compareValues(a.account, b.account) || compareValues(a.currency, b.currency));
 }
 
-/**
- * Returns the proof for each account and currency of a pair, sorted by these.
- * @param today the day, since 1970-01-01, on which ages are taken
- */
+/** Returns the proof for each account and currency of a pair, sorted by these. */
 export function proveBalances(
   rules: MatchingRules,
   reconciled: readonly ReconciledTotal[],
-  openRows: OursAndTheirs<readonly SharedRow[]>,
-  today: bigint,
+  openRows: RowsByParty,
 ): BalanceProof[] {
-  const { date } = rules;
-  const bands = date === null ? [] : [...AGE_BANDS.keys(), AGE_BANDS.length];
-  const isIn = (band: number) => (row: SharedRow) =>
-    AGE_BANDS.filter((days) => today - (row[date!] as bigint) > days).length === band;
-  const groups = byAccount(rules, reconciled, openRows, {
-    create: (total) => ({ ...total, rows: { ours: [] as SharedRow[], theirs: [] as SharedRow[] } }),
-    add: (group, party, row) => group.rows[party].push(row),
-  });
-  return groups.map(({ rows: { ours, theirs }, ...total }) => {
-    const open = totalsOf(rules, { ours, theirs });
-    return {
-      ...total,
-      ours: total.ours + open.ours.amount,
-      theirs: total.theirs + open.theirs.amount,
-      open,
-      accepted: total.ours - total.theirs,
-      ages: bands.map((band) =>
-        totalsOf(rules, { ours: ours.filter(isIn(band)), theirs: theirs.filter(isIn(band)) }),
-      ),
-    };
+  const zeros = reconciled.map((each) => ({ ...each, ours: 0n, theirs: 0n }));
+  const open = addReconciled(rules, zeros, openRows);
+  return addReconciled(rules, reconciled, openRows).map((total, at) => {
+    const { ours, theirs } = open[at]!;
+    return { ...total, open: { ours, theirs }, accepted: total.ours - ours - (total.theirs - theirs) };
   });
 }

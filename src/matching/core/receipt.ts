@@ -26,12 +26,12 @@ import { formatCell } from '../../data/schema/matching/amounts.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import { type Row, toRow } from '../../data/schema/row.js';
 import type { Value } from '../../data/schema/value.js';
+import type { PackedBytes } from './exchange/row-codec.js';
 import {
   BODY_DEPTH,
   BODY_SIZE,
   type BodyProof,
   BodyTree,
-  type LeafContents,
   reconciledMatchCodec,
   saltedLeaf,
 } from './pair/body.js';
@@ -69,7 +69,7 @@ export interface ReceiptSource {
   readonly coSigned: CoSignedResult;
   readonly bodyKey: Uint8Array;
   /** The contents of all leaves. */
-  readonly contents: LeafContents;
+  readonly contents: PackedBytes;
 }
 
 /**
@@ -200,7 +200,7 @@ export function issueMatchReceipt(
   suite: SignatureSuite,
 ): MatchReceiptDocument {
   const proof = new BodyTree(bodyKey, contents).proof(leaf);
-  return openReceipt(manifests, { coSigned, proof, content: contents.at(leaf)! }, suite).document;
+  return openReceipt(manifests, { coSigned, proof, content: contents.at(leaf) }, suite).document;
 }
 
 /**

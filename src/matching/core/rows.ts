@@ -3,7 +3,6 @@
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
-import { sortRows } from './sort-rows.js';
 import type { BookRow, BothSides, SharedRow } from './types.js';
 
 /** One of the two banks of a pair. */
@@ -47,23 +46,22 @@ export function compareRows(a: SharedRow, b: SharedRow): number {
   return 0;
 }
 
-/**
- * Returns a bank's rows for one pair in canonical order, both as shared and as booked. Rows that are equal in all
- * shared fields keep their order, and the matcher pairs the earlier ones first. So list the oldest rows first.
- */
-export function canonicalRows<Booked extends Pick<BookRow, 'values'>>(
-  rules: MatchingRules,
-  rows: readonly Booked[],
-  side: Side,
-): { readonly shared: SharedRow[]; readonly own: Booked[] } {
-  const shared = rows.map(({ values }) => sharedRow(rules, values, side));
-  const { order } = sortRows(shared, rules.shared);
-  return { shared: shared.map((_, at) => shared[order[at]!]!), own: rows.map((_, at) => rows[order[at]!]!) };
-}
-
 /** Puts one thing of the bank on `side`, and one of the other bank, in their places. */
 export const bothSides = <T>(side: Side, ours: T, theirs: T): BothSides<T> =>
   side === 'first' ? { first: ours, second: theirs } : { first: theirs, second: ours };
+
+/** Returns one thing for each side. */
+export const mapSides = <T>(map: (side: Side) => T): BothSides<T> => ({
+  first: map('first'),
+  second: map('second'),
+});
+
+/** Returns the items at these indexes. Unlike `map`, the loop does not wait for each item to be fetched from memory. */
+export function pick<T>(items: readonly T[], indexes: ArrayLike<number>): T[] {
+  const picked = items.slice(0, indexes.length);
+  for (let at = 0; at < indexes.length; at++) picked[at] = items[indexes[at]!]!;
+  return picked;
+}
 
 /** Returns a text that two rows of one schema share only if they are equal. */
 export const rowText = (row: readonly Value[]): string =>

@@ -88,7 +88,9 @@ export interface IndexedProposal extends BothSides<readonly number[]> {
 
 /** The matcher's result for one pair. Every row is in exactly one match, or is ambiguous, or is unpaired. */
 export interface PairMatches {
-  /** The matches, in an order that depends only on the contents of the rows. */
+  /** The exact matches: row `first[i]` equals row `second[i]`. They are nearly all matches, so none is an object. */
+  readonly equal: BothSides<Uint32Array>;
+  /** The other matches. The order of both lists depends only on the contents of the rows. */
   readonly matches: readonly IndexedMatch[];
   /** The rows that tied between unequal candidates, and those candidates. */
   readonly ambiguous: BothSides<readonly number[]>;

@@ -7,6 +7,7 @@ import { type ColumnHead, dataTable, decimalCell } from '../../report/html/table
 import { grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import type { ClosingBalance } from '../../sources/source-row.js';
+import { counterpartySign } from '../core/balance-proof.js';
 import { toleratedTotals } from '../core/matcher/match-rows.js';
 import { maskedAmount, maskedRole, type PartyFindings } from './party-period.js';
 
@@ -38,7 +39,7 @@ export function balanceSection(findings: PartyFindings): Html {
   if (proofs.length === 0) return html`<p>None: no confirmed pair has rows.</p>${checksTable(findings)}`;
   const rows = proofs.slice(0, MAX_LISTED).map((proof) => {
     const { ours, theirs, open, accepted } = proof;
-    const amounts = [ours, open.ours.amount, open.theirs.amount, accepted, theirs];
+    const amounts = [ours, open.ours, open.theirs, accepted, theirs];
     return html`<tr>${accountCell(rules, proof)}${amounts.map((amount) => amountCell(rules, amount, proof.currency))}</tr>`;
   });
   const heads: ColumnHead[] = [
@@ -118,7 +119,7 @@ function statedBalance(
 function closingTable(findings: PartyFindings): Html {
   const { rules, proofs } = findings;
   const balances = findings.book.balances();
-  const theirSign = rules.mirrors[rules.amount] ? -1n : 1n;
+  const theirSign = counterpartySign(rules);
   const rows = proofs.slice(0, MAX_LISTED).flatMap((proof) => {
     const ours = statedBalance(findings, proof, findings.balances);
     const stated = statedBalance(findings, proof, findings.theirBalances);

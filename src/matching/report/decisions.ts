@@ -74,8 +74,8 @@ export function obstacleToMatch(rules: MatchingRules, rows: RowsOfPair): string 
 
 /** Describes the total amount of each bank's rows, and their difference. */
 export function totalsText(rules: MatchingRules, rows: RowsOfPair, names = ['ours', 'theirs']): string {
-  const own = totalOf(rules, allRows({ ours: rows.ours })).amount;
-  const other = totalOf(rules, rows.theirs).amount;
+  const own = totalOf(rules, allRows({ ours: rows.ours }));
+  const other = totalOf(rules, rows.theirs);
   const currency = allRows(rows)[0]?.[rules.currency ?? -1] ?? null;
   const shown = (amount: bigint) =>
     redactValue(rules.fields[rules.amount], formatAmount(rules, amount, currency));

@@ -2,6 +2,7 @@
 
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { fewNames } from '../../report/text/findings.js';
+import { isReconciling } from '../core/matcher/candidates.js';
 import type { Side } from '../core/rows.js';
 import type { PairOutcome } from '../core/types.js';
 import type { PartyResults } from './summary.js';
@@ -37,7 +38,7 @@ export function setupHints(rules: MatchingRules, parties: readonly PartyResults[
 /** Returns whether few rows are reconciled, and many amounts have their opposite, but not their equal, on the other side. */
 function hasInvertedSigns(rules: MatchingRules, { rows, matches }: PairOutcome): boolean {
   const size = Math.min(rows.first.length, rows.second.length);
-  if (2 * matches.matches.filter(({ kind }) => kind !== 'with-differences').length >= size) return false;
+  if (2 * (matches.equal.first.length + matches.matches.filter(isReconciling).length) >= size) return false;
   const amountsOf = (side: Side): bigint[] =>
     rows[side].slice(0, MAX_EXAMINED).map((row) => row[rules.amount] as bigint);
   const first = new Set(amountsOf('first'));

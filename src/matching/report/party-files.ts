@@ -4,9 +4,9 @@ import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js'
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
-import { reconcilingMatches } from '../core/pair/body.js';
+import { isReconciling } from '../core/matcher/candidates.js';
 import { pairResultDocument } from '../core/pair/document.js';
-import { otherSide, sharedRow } from '../core/rows.js';
+import { otherSide, pick, sharedRow } from '../core/rows.js';
 import type { IndexedMatch, SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
 import {
@@ -97,20 +97,16 @@ function* matchedCsv({ rules, outcomes }: PartyFindings): Generator<string> {
     // The cell may be quoted, so each leaf's number takes the place of this last zero.
     const before = id.slice(0, id.lastIndexOf('0'));
     const after = id.slice(before.length + 1);
-    const matches = reconcilingMatches(outcome);
-    for (let start = 0; start < matches.length; start += MATCHES_AT_ONCE) {
-      const batch = matches.slice(start, start + MATCHES_AT_ONCE);
+    const endOf = (leaf: number): string => `${before}${leaf}${after}`;
+    const equal = outcome.matches.equal[side];
+    for (let start = 0; start < equal.length; start += MATCHES_AT_ONCE) {
       // The rows are scattered in memory. In short loops, the processor fetches many of them at the same time.
-      const own = batch.map((match) => ownRows[match[side][0]!]!);
+      const own = pick(ownRows, equal.subarray(start, start + MATCHES_AT_ONCE));
       const values = own.map((row) => row.values).map((row) => row.slice());
-      yield batch
-        .map((match, i) => {
-          const end = `${before}${start + i}${after}`;
-          if (match.kind === 'exact') return table.lineOfEqual(exact, own[i]!.line, values[i]!, end);
-          return table.lines(labelsOf(match), pairedRows(rules, outcome, match), end);
-        })
-        .join('');
+      yield own.map(({ line }, i) => table.lineOfEqual(exact, line, values[i]!, endOf(start + i))).join('');
     }
+    for (const [at, match] of outcome.matches.matches.filter(isReconciling).entries())
+      yield table.lines(labelsOf(match), pairedRows(rules, outcome, match), endOf(equal.length + at));
   }
 }
 

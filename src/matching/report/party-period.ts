@@ -3,12 +3,12 @@
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
 import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
-import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import type { ClosingBalance } from '../../sources/source-row.js';
-import type { BalanceProof } from '../core/balance-proof.js';
+import { type BalanceProof, totalOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import type { BalanceCheck } from '../core/book/checks.js';
 import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
@@ -78,7 +78,7 @@ export function partyFindings(period: PartyPeriod): PartyFindings {
     breaks: breaks.map((each) => withFigures(rules, each, today)).sort(compareBreaks),
     proposals: book.proposals(),
     proofs: book.pairs.flatMap((pair) =>
-      (pair.proofs(today) ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
+      (pair.proofs() ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
     ),
     checks: book.checks(),
   };
@@ -108,13 +108,17 @@ function latestDay(
   breaks: readonly Break[],
 ): bigint {
   if (date === null) return 0n;
-  const latestOf = (rows: readonly SharedRow[]): bigint | null =>
-    rows.reduce<bigint | null>((latest, row) => {
-      const day = row[date] as bigint;
-      return latest === null || day > latest ? day : latest;
-    }, null);
-  const own = breaks.flatMap(valuesOf).concat(...outcomes.map(({ rows, side }) => rows[side]));
-  return latestOf(own) ?? latestOf(breaks.flatMap(({ theirs }) => theirs)) ?? 0n;
+  const latestOf = (lists: readonly (readonly SharedRow[])[]): bigint | null => {
+    let latest: bigint | null = null;
+    for (const rows of lists)
+      for (let at = 0; at < rows.length; at++) {
+        const day = rows[at]![date] as bigint;
+        if (latest === null || day > latest) latest = day;
+      }
+    return latest;
+  };
+  const own = [breaks.flatMap(valuesOf), ...outcomes.map(({ rows, side }) => rows[side])];
+  return latestOf(own) ?? latestOf(breaks.map(({ theirs }) => theirs)) ?? 0n;
 }
 
 const valuesOf = ({ ours }: PairedRows): SharedRow[] => ours.map(({ values }) => values);
@@ -122,9 +126,7 @@ const valuesOf = ({ ours }: PairedRows): SharedRow[] => ours.map(({ values }) =>
 /** Returns our amounts less theirs, where a payer's is negative, or null if the currencies differ. */
 export function differenceOf(rules: MatchingRules, paired: PairedRows): bigint | null {
   if (rules.currency !== null && paired.differences.includes(rules.currency)) return null;
-  const total = (rows: readonly SharedRow[]): bigint =>
-    rows.reduce((sum, row) => sum + (signedAmount(rules, row) ?? (row[rules.amount] as bigint)), 0n);
-  return total(valuesOf(paired)) - total(paired.theirs);
+  return totalOf(rules, valuesOf(paired)) - totalOf(rules, paired.theirs);
 }
 
 /** Returns whether ages may be shown: they would reveal a sensitive date. */

@@ -8,6 +8,7 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import { PackedBytes } from '../core/exchange/row-codec.js';
 import { leafContents } from '../core/pair/body.js';
 import { type CoSignedPair, type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';
 import type { ReceiptSource } from '../core/receipt.js';
@@ -38,12 +39,14 @@ export function* proofLines(rules: MatchingRules, pairs: readonly CoSignedPair[]
     if (contents.length === 0) continue;
     yield `"${toHex(encode(pairCodec, { coSigned, bodyKey, matches: contents.length }))}"\n`;
     const { bytes, offsets, length } = contents;
+    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     for (let start = 0; start < length; start += LEAVES_AT_ONCE) {
-      const batch = [...offsets.subarray(start, start + LEAVES_AT_ONCE + 1)];
-      const digits = Buffer.from(bytes.subarray(batch[0], batch.at(-1))).toString('hex');
-      const lines = batch
-        .slice(1)
-        .map((end, i) => digits.slice(2 * (batch[i]! - batch[0]!), 2 * (end - batch[0]!)));
+      const end = Math.min(start + LEAVES_AT_ONCE, length);
+      const first = offsets[start]!;
+      const digits = buffer.toString('hex', first, offsets[end]);
+      const lines: string[] = [];
+      for (let leaf = start; leaf < end; leaf++)
+        lines.push(digits.slice(2 * (offsets[leaf]! - first), 2 * (offsets[leaf + 1]! - first)));
       yield `"${lines.join('"\n"')}"\n`;
     }
   }
@@ -74,13 +77,13 @@ export function findMatch(
   let before = 0;
   for (const line of lines) {
     const { coSigned, bodyKey, matches } = decode(pairCodec, unquoted(line));
-    const isWanted = match <= before + matches;
-    const contents: Uint8Array[] = [];
-    for (let leaf = 0; leaf < matches; leaf++) {
-      const content = lines.next().value ?? damaged('it ends too early');
-      if (isWanted) contents.push(unquoted(content));
+    const nextLine = (): string => lines.next().value ?? damaged('it ends too early');
+    if (matches > bytes.length) damaged('it ends too early');
+    if (match <= before + matches) {
+      const contents = PackedBytes.of(matches, (writer) => writer.bytes(unquoted(nextLine())));
+      return { source: { coSigned, bodyKey, contents }, leaf: match - before - 1 };
     }
-    if (isWanted) return { source: { coSigned, bodyKey, contents }, leaf: match - before - 1 };
+    for (let leaf = 0; leaf < matches; leaf++) nextLine();
     before += matches;
   }
   return before;

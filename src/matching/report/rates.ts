@@ -4,9 +4,11 @@ import { type Figure, legendItem } from '../../report/html/figures.js';
 import { type Html, html } from '../../report/html/html.js';
 import { dataTable, numberCell } from '../../report/html/table.js';
 import { counted, grouped, percent } from '../../report/text/numbers.js';
-import { AGE_BANDS } from '../core/balance-proof.js';
+import { isReconciling } from '../core/matcher/candidates.js';
 import { hasAges, maskedRole, type PartyFindings, passName } from './party-period.js';
 
+/** The oldest age in days of each band of open items. One more band holds the items that are older still. */
+const AGE_BANDS = [7, 30, 90] as const;
 /** The most counterparties in the plot. The table has all. */
 const MAX_BARS = 15;
 
@@ -28,6 +30,17 @@ export const rowsOf = (rate: Omit<CounterpartyRate, 'counterparty'>): number =>
 /** Formats a share of rows, or a dash if there are none. */
 export const rateText = (part: number, whole: number): string => (whole === 0 ? '–' : percent(part / whole));
 
+/** Returns the number of the party's rows that a result has reconciled, by the name of the pass. */
+function rowsByPass({ rules, side, matches }: PartyFindings['outcomes'][number]): Map<string, number> {
+  const { length } = matches.equal[side];
+  const counts = new Map(length > 0 ? [['exact', length]] : []);
+  for (const match of matches.matches.filter(isReconciling)) {
+    const name = passName(rules, match);
+    counts.set(name, (counts.get(name) ?? 0) + match[side].length);
+  }
+  return counts;
+}
+
 /** Returns the rates with each member with which there are rows, those with the most open rows first. */
 export function ratesByCounterparty({ outcomes, breaks }: PartyFindings): CounterpartyRate[] {
   const rates = new Map<string, { -readonly [K in keyof CounterpartyRate]: CounterpartyRate[K] }>();
@@ -36,9 +49,8 @@ export function ratesByCounterparty({ outcomes, breaks }: PartyFindings): Counte
       rates.set(counterparty, { counterparty, reconciled: 0, withDifferences: 0, open: 0, theirOpen: 0 });
     return rates.get(counterparty)!;
   };
-  for (const { counterparty, side, matches } of outcomes)
-    for (const match of matches.matches)
-      if (match.kind !== 'with-differences') rateOf(counterparty).reconciled += match[side].length;
+  for (const outcome of outcomes)
+    for (const rows of rowsByPass(outcome).values()) rateOf(outcome.counterparty).reconciled += rows;
   for (const { kind, counterparty, ours, theirs, match } of breaks) {
     if (kind === 'outside' || match) continue;
     const rate = rateOf(counterparty);
@@ -76,13 +88,10 @@ export function passesFigure({ rules, outcomes }: PartyFindings, total: number):
   const names = ['exact', ...rules.passes.map(({ name }) => name)];
   const passes = new Map(names.map((name) => [name, 0]));
   let open = total;
-  for (const { side, matches, rules: signedUnder } of outcomes)
-    for (const match of matches.matches) {
-      if (match.kind === 'with-differences') continue;
-      const name = passName(signedUnder, match);
-      passes.set(name, (passes.get(name) ?? 0) + match[side].length);
-      open -= match[side].length;
-    }
+  for (const [name, rows] of outcomes.flatMap((outcome) => [...rowsByPass(outcome)])) {
+    passes.set(name, (passes.get(name) ?? 0) + rows);
+    open -= rows;
+  }
   const counts = [...passes.values()];
   const rows = [...passes, ['still open', open] as const].map(
     ([name, count]) => html`<tr><td>${name}</td>${numberCell(count)}${shareCell(count, total)}</tr>`,

@@ -123,7 +123,7 @@ function differs(rules: MatchingRules, sides: readonly (readonly SharedRow[])[],
   if (!rules.shared.includes(field) || sides.some(({ length }) => length === 0)) return false;
   const values =
     field === rules.amount
-      ? sides.map((rows) => totalOf(rules, rows).amount)
+      ? sides.map((rows) => totalOf(rules, rows))
       : sides.flat().map((row) => row[field]);
   return new Set(values).size > 1;
 }

@@ -6,7 +6,7 @@ import { byteSize, counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
 import { printable } from '../../report/text/printable.js';
 import type { Book } from '../core/book/book.js';
-import { reconcilingMatches } from '../core/pair/body.js';
+import { isReconciling } from '../core/matcher/candidates.js';
 import { bothSides } from '../core/rows.js';
 import type { MatchKind, PairOutcome } from '../core/types.js';
 import { rateText } from './rates.js';
@@ -65,8 +65,13 @@ export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts
       // A review has several results, and a later one may withdraw a match of an earlier one.
       const isLast = outcomes[i + 1]?.counterparty !== counterparty;
       add('withdrawn', outcome.withdrawn.length);
-      for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
-        if (!isLast && !pair.match({ period: outcome.period, leaf })) continue;
+      const stands = (leaf: number) => isLast || pair.match({ period: outcome.period, leaf });
+      const equal = matches.equal.first;
+      const exact = (isLast ? equal : equal.filter((_, leaf) => stands(leaf))).length;
+      add('exact', exact);
+      for (const party of [first, second]) party.reconciled += exact;
+      for (const [at, match] of matches.matches.filter(isReconciling).entries()) {
+        if (!stands(equal.length + at)) continue;
         add(match.kind, 1);
         first.reconciled += match.first.length;
         second.reconciled += match.second.length;

@@ -5,11 +5,11 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { MatchingEffects, MatchingInput } from '../core/bank.js';
 import type { Book } from '../core/book/book.js';
-import { rowCommitmentCodec } from '../core/exchange/row-codec.js';
+import { canonicalRows, rowCommitmentCodec } from '../core/exchange/row-codec.js';
 import { RowExchange } from '../core/exchange/row-exchange.js';
 import { chainsIn } from '../core/pair/chain.js';
 import { type PairMessage, pairMessageCodec, readPairMessage, revealCodec } from '../core/pair/messages.js';
-import { bothSides, canonicalRows } from '../core/rows.js';
+import { bothSides } from '../core/rows.js';
 import { NO_EFFECTS, type StepFilter } from './matching-node.js';
 import type { MatchingAdversary } from './types.js';
 

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
 import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { sharedRow } from '../../../src/matching/core/rows.js';
 import { readBook } from '../../../src/sources/book.js';
@@ -33,16 +34,16 @@ const LEDGER = [
 
 it.each(['servicer.xml', 'owner.sta'])('matches the statement %s against a ledger', async (file) => {
   const statement = await readBook(schema, await openSource(`examples/statements/${file}`));
-  const { matches, unpaired } = matchRows(rules, {
+  const result = matchRows(rules, {
     first: statement.rows.map(({ values }) => sharedRow(rules, values, 'first')),
     second: LEDGER.map((values) => sharedRow(rules, values, 'second')),
   });
-  expect(matches.map(({ kind, second }) => [kind, second.toSorted()])).toEqual([
+  expect(allMatches(result).map(({ kind, second }) => [kind, second.toSorted()])).toEqual([
     ['exact', [4]],
     ['exact', [5]],
     ['within-tolerance', [3]],
     ['grouped', [0, 1, 2]],
   ]);
-  expect(unpaired.first.map((index) => statement.rows[index]!.values[rules.amount])).toEqual([-250n]);
-  expect(unpaired.second).toEqual([]);
+  expect(result.unpaired.first.map((index) => statement.rows[index]!.values[rules.amount])).toEqual([-250n]);
+  expect(result.unpaired.second).toEqual([]);
 });

@@ -4,6 +4,8 @@ import { fromHex, toHex, uint64, utf8 } from '../../../src/crypto/encoding/bytes
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
+import { PackedBytes } from '../../../src/matching/core/exchange/row-codec.js';
+import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import {
   BODY_DEPTH,
   BODY_SIZE,
@@ -69,7 +71,7 @@ describe('a receipt', () => {
   });
 
   it('does not exist for rows that are paired with differences', () => {
-    expect(withEast.outcome.matches.matches).toHaveLength(4);
+    expect(allMatches(withEast.outcome.matches)).toHaveLength(4);
     expect(leafContents(rules, withEast.outcome)).toHaveLength(3);
   });
 });
@@ -78,7 +80,7 @@ describe('the body of a result', () => {
   const treeOf = (count: number, key = 0) =>
     new BodyTree(
       hash('simulation', uint64(key)),
-      Array.from({ length: count }, (_, index) => uint64(index)),
+      PackedBytes.of(count, (writer, index) => writer.bytes(uint64(index))),
     );
 
   it.each([1, 2, 3, 8, 1025])('proves its first and last of %i leaves by paths of one length', (count) => {

@@ -2,6 +2,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { define } from '../../../src/cli/commands/breaks.js';
+import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { PairOutcome } from '../../../src/matching/core/types.js';
 import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
@@ -13,7 +14,7 @@ import { atNorth, atSouth, type Desk, twoDesks } from './ledger-fixture.js';
 import { PAYEE } from './ledger-rows.js';
 
 const BATCH = ['BATCH', 'INV-1', 'INV-2'];
-const kinds = ({ matches }: PairOutcome) => matches.matches.map(({ kind }) => kind);
+const kinds = ({ matches }: PairOutcome) => allMatches(matches).map(({ kind }) => kind);
 const offered = ({ ownRows }: PairOutcome) => ownRows.map(({ id }) => id).sort();
 
 describe('a manual match', () => {

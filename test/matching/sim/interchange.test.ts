@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
 import { MATCHING_ADVERSARIES, type SimulatedMatching } from '../../../src/matching/sim/types.js';
@@ -62,7 +63,7 @@ const confirmedCounts = (
     parties
       .flatMap(({ name, coSigned }) => (among.has(name) ? coSigned.map(({ outcome }) => outcome) : []))
       .filter(({ side, counterparty }) => side === 'first' && among.has(counterparty))
-      .flatMap(({ matches }) => matches.matches.map(({ kind }) => kind)),
+      .flatMap(({ matches }) => allMatches(matches).map(({ kind }) => kind)),
   );
 
 describeWithExternalData('one period among 62 grid operators', () => {

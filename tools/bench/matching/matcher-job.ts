@@ -56,8 +56,8 @@ async function match(): Promise<void> {
   done('read', `${SIDES.map((side) => books[side].length).join(' and ')} rows`);
   const rowsOf = (side: Side) => books[side].map(({ values }) => sharedRow(rules, values, side));
   const rows = { first: rowsOf('first'), second: rowsOf('second') };
-  const { matches } = matchRows(rules, rows);
-  done('mirror and match', `${matches.length} matches`);
+  const { equal, matches } = matchRows(rules, rows);
+  done('mirror and match', `${equal.first.length + matches.length} matches`);
 }
 
 /** Runs `concordat match`, which prints its summary before this process prints the stages. */

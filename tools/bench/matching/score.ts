@@ -1,9 +1,11 @@
 /** Scores the matcher against the truth of two generated books. */
 
 import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { canonicalRows } from '../../../src/matching/core/exchange/row-codec.js';
+import { allMatches, isReconciling } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { findOffsets } from '../../../src/matching/core/matcher/preparation.js';
-import { canonicalRows, SIDES, type Side } from '../../../src/matching/core/rows.js';
+import { SIDES, type Side } from '../../../src/matching/core/rows.js';
 import type { GeneratedBooks } from './generate-books.js';
 
 /** The quality of the automatic matches. Pairs with differences are breaks, and do not count as matched. */
@@ -39,17 +41,13 @@ export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherS
   // As in a book, a booking and its reversal are not offered.
   const offsetsOf = (side: Side) => findOffsets(rules, sides[side].shared).flat();
   const history = { handOnly: { first: offsetsOf('first'), second: offsetsOf('second') }, withdrawn: [] };
-  const { matches, ambiguous, proposals } = matchRows(
-    rules,
-    { first: sides.first.shared, second: sides.second.shared },
-    [],
-    history,
-  );
+  const result = matchRows(rules, { first: sides.first.shared, second: sides.second.shared }, [], history);
+  const { ambiguous, proposals } = result;
   const paymentsOf = (match: Record<Side, readonly number[]>) =>
     SIDES.flatMap((side) => match[side].map((i) => paymentsWith.get(contents(side, i))!));
   const isRight = (rows: readonly number[][]) =>
     rows[0]!.some((payment) => rows.every((payments) => payments.includes(payment)));
-  const reconciled = matches.filter(({ kind }) => kind !== 'with-differences').map(paymentsOf);
+  const reconciled = allMatches(result).filter(isReconciling).map(paymentsOf);
   const correct = reconciled.filter(isRight);
   const [ofFirst, ofSecond] = SIDES.map(
     (side) => new Set(sides[side].own.map(({ id }) => truth.get(id)!.payment)),

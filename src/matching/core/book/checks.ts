@@ -61,9 +61,7 @@ export function recordStated(
   },
 ): void {
   const ours = source.rows.filter(({ isCancelled }) => !isCancelled).map(({ values }) => values);
-  const totals = new Map(
-    addReconciled(rules, [], { ours, theirs: [] }).map((each) => [keyOf(each), each.ours]),
-  );
+  const totals = new Map(addReconciled(rules, [], { ours }).map((each) => [keyOf(each), each.ours]));
   const closings = new Map<string, Account & Closing>();
   for (const { account, currency, amount, day = null } of source.balances ?? []) {
     const name = {

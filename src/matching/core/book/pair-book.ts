@@ -1,7 +1,8 @@
 /** The part of a book that faces one counterparty. */
 
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import { addReconciled, type BalanceProof, proveBalances } from '../balance-proof.js';
+import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
+import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';
 import {
   actionRows,
@@ -57,8 +58,6 @@ interface LastResult {
   readonly requested: readonly MatchName[];
   readonly dissolved: readonly DissolvedMatch[];
   readonly agreed: readonly ReconciledTotal[];
-  /** The totals of the standing matches in this bank's orientation. */
-  readonly matched: readonly ReconciledTotal[];
 }
 
 /** The state of a pair's restart. */
@@ -77,7 +76,6 @@ const NO_RESULT: LastResult = {
   requested: [],
   dissolved: [],
   agreed: [],
-  matched: [],
 };
 const NO_RESTART: Restart = { approval: null, isComplete: false, isNeeded: false };
 
@@ -226,18 +224,13 @@ export class PairBook {
       this.open.clear();
       for (const item of findings.flatMap(({ ours }) => ours as Item[])) this.open.set(item.id, item);
     } else this.#addMatches(outcome);
-    const sign = rules.payer || rules.mirrors[rules.amount] ? -1n : 1n;
-    const matched =
-      this.side === 'first'
-        ? agreed
-        : agreed.map((each) => ({ ...each, ours: sign * each.theirs, theirs: sign * each.ours }));
     const proposals = outcome.matches.proposals.map(({ pass, reason, differences, ...indexes }) => ({
       ...this.#rowsAt(outcome, indexes),
       pass,
       reason,
       differences: ownFields(rules, differences, this.side),
     }));
-    this.#results.set(this.counterparty, { findings, proposals, requested, dissolved, agreed, matched });
+    this.#results.set(this.counterparty, { findings, proposals, requested, dissolved, agreed });
     this.#expireDecisions(outcome, findings);
     if (isRestart) this.#restarts.delete(this.counterparty);
     if (ended.length > 0) this.offset(day);
@@ -245,7 +238,7 @@ export class PairBook {
 
   #addMatches(outcome: PairOutcome): void {
     const { period, day } = outcome;
-    const reconciling = outcome.matches.matches.filter(({ kind }) => kind !== 'with-differences');
+    const reconciling = allMatches(outcome.matches).filter(isReconciling);
     for (const [leaf, match] of reconciling.entries()) {
       const { counterparty, ours, theirs } = this.#rowsAt(outcome, match);
       const name = { period, leaf };
@@ -314,15 +307,14 @@ export class PairBook {
   /** Returns the parts of the book for each account and currency. */
   balances(): BookBalance[] {
     const clearings = [...this.clearings.values()];
-    const totalsOf = (rows: readonly BookRow[]) =>
-      addReconciled(this.rules, [], { ours: valuesOf(rows), theirs: [] });
+    const totalsOf = (rows: readonly BookRow[]) => addReconciled(this.rules, [], { ours: valuesOf(rows) });
     const cleared = (wanted: Clearing['kind']) =>
       totalsOf(clearings.flatMap(({ kind, ours }) => (kind === wanted ? ours : [])));
     const outdated = [...this.#due.values()].flatMap((name) =>
       this.match(name)!.ours.filter(({ id }) => !this.#closedBy(name, id)),
     );
     const parts = {
-      matched: this.#last.matched,
+      matched: this.#matched(this.#last),
       open: totalsOf([...this.open.values()]),
       offset: cleared('offset'),
       writtenOff: cleared('writtenOff'),
@@ -340,14 +332,21 @@ export class PairBook {
   }
 
   /** Returns the balance proofs against the counterparty's rows of the last result, or null if there is no result. */
-  proofs(today: bigint): BalanceProof[] | null {
+  proofs(): BalanceProof[] | null {
     const last = this.#results.get(this.counterparty);
     if (!last) return null;
     const open = {
       ours: valuesOf([...this.open.values()]),
       theirs: last.findings.flatMap(({ theirs }) => theirs),
     };
-    return proveBalances(this.rules, last.matched, open, today);
+    return proveBalances(this.rules, this.#matched(last), open);
+  }
+
+  /** Returns the totals of the standing matches in this bank's orientation. */
+  #matched({ agreed }: LastResult): readonly ReconciledTotal[] {
+    if (this.side === 'first') return agreed;
+    const sign = counterpartySign(this.rules);
+    return agreed.map((each) => ({ ...each, ours: sign * each.theirs, theirs: sign * each.ours }));
   }
 
   #weighWithdrawals({

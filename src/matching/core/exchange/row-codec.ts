@@ -7,8 +7,9 @@ import type { Field } from '../../../data/schema/field.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { cellCodec } from '../../../data/schema/record.js';
 import { checkValue, type Value } from '../../../data/schema/value.js';
-import { compareRows } from '../rows.js';
-import type { SharedRow } from '../types.js';
+import { pick, type Side, sharedRow, startOf } from '../rows.js';
+import { sortRows } from '../sort-rows.js';
+import type { BookRow, SharedRow } from '../types.js';
 
 /** Returns the codec of a field's values. Reading refuses a value that is invalid for the field. */
 function valueCodec(field: Field): Codec<Value> {
@@ -64,6 +65,34 @@ export class PackedBytes {
   at(index: number): Uint8Array {
     return this.bytes.subarray(this.offsets[index], this.offsets[index + 1]);
   }
+
+  lengthOf(index: number): number {
+    return this.offsets[index + 1]! - this.offsets[index]!;
+  }
+
+  /** Copies one string to an offset of `target`, and returns its end there. */
+  copyTo(index: number, target: Uint8Array, offset: number): number {
+    const { bytes, offsets } = this;
+    const end = offsets[index + 1]!;
+    let to = offset;
+    for (let from = offsets[index]!; from < end; from++) target[to++] = bytes[from]!;
+    return to;
+  }
+
+  /** Returns the strings at distinct indexes. Those from `length` on are the strings of `more`. */
+  pick(indexes: Uint32Array, more?: PackedBytes): PackedBytes {
+    const { length } = this;
+    const bytes = new Uint8Array(this.bytes.length + (more?.bytes.length ?? 0));
+    const offsets = new Uint32Array(indexes.length + 1);
+    for (let at = 0; at < indexes.length; at++) {
+      const index = indexes[at]!;
+      offsets[at + 1] =
+        index < length
+          ? this.copyTo(index, bytes, offsets[at]!)
+          : more!.copyTo(index - length, bytes, offsets[at]!);
+    }
+    return new PackedBytes(bytes.subarray(0, offsets.at(-1)), offsets);
+  }
 }
 
 const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
@@ -71,25 +100,57 @@ const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
 /**
  * Returns the canonical bytes of each row. A list, which must not change, is encoded once for its commitment, its ids and
  * the leaves of its result.
- * @param similar another list in canonical order. The bytes of the row objects that both have are copied from it.
  */
-export function encodeRows(
+export function encodeRows(rules: MatchingRules, rows: readonly SharedRow[]): PackedBytes {
+  const codec = sharedRowCodec(rules);
+  if (!encodings.has(rows))
+    encodings.set(
+      rows,
+      PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!)),
+    );
+  return encodings.get(rows)!;
+}
+
+/**
+ * Returns a list without the rows at some indexes, and with others. All three lists are in canonical order. Only
+ * the added rows are encoded, and few of the rest are read.
+ */
+export function patchRows(
   rules: MatchingRules,
   rows: readonly SharedRow[],
-  similar?: readonly SharedRow[],
-): PackedBytes {
-  if (encodings.has(rows)) return encodings.get(rows)!;
-  const codec = sharedRowCodec(rules);
-  const known = similar && encodeRows(rules, similar);
+  removed: readonly number[],
+  added: readonly SharedRow[],
+): SharedRow[] {
+  const isRemoved = new Uint8Array(rows.length);
+  for (const index of removed) isRemoved[index] = 1;
+  const order = new Uint32Array(rows.length + added.length);
   let at = 0;
-  const encoded = PackedBytes.of(rows.length, (writer, index) => {
-    const row = rows[index]!;
-    while (similar && at < similar.length && similar[at] !== row && compareRows(similar[at]!, row) < 0) at++;
-    if (similar?.[at] === row) writer.bytes(known!.at(at++));
-    else codec.write(writer, row);
-  });
-  encodings.set(rows, encoded);
-  return encoded;
+  for (let next = 0, index = 0; next <= added.length; next++) {
+    const end = next < added.length ? startOf(rows, added[next]!) : rows.length;
+    for (; index < end; index++) if (!isRemoved[index]) order[at++] = index;
+    if (next < added.length) order[at++] = rows.length + next;
+  }
+  const kept = order.subarray(0, at);
+  const patched = pick(rows.concat(added), kept);
+  encodings.set(patched, encodeRows(rules, rows).pick(kept, encodeRows(rules, added)));
+  return patched;
+}
+
+/**
+ * Returns a bank's rows for one pair in canonical order, both as shared and as booked. Rows that are equal in all
+ * shared fields keep their order, and the matcher pairs the earlier ones first. So list the oldest rows first.
+ */
+export function canonicalRows<Booked extends Pick<BookRow, 'values'>>(
+  rules: MatchingRules,
+  rows: readonly Booked[],
+  side: Side,
+): { readonly shared: SharedRow[]; readonly own: Booked[] } {
+  const shared = rows.map(({ values }) => sharedRow(rules, values, side));
+  const { order } = sortRows(shared, rules.shared);
+  const sorted = pick(shared, order);
+  // The rows lie in memory in the order of their arrival, so it is faster to encode them first and to move their bytes.
+  encodings.set(sorted, encodeRows(rules, shared).pick(order));
+  return { shared: sorted, own: pick(rows, order) };
 }
 
 /** Writes some fields of rows column by column, which compresses better than row by row. */

@@ -31,7 +31,8 @@ import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
-import { compareRows, otherSide, startOf } from '../rows.js';
+import { compareRows, otherSide, pick } from '../rows.js';
+import { sortRows } from '../sort-rows.js';
 import type { BothSides, SharedRow } from '../types.js';
 import { compress, decompress } from './compression.js';
 import {
@@ -43,7 +44,7 @@ import {
   sampleSize,
   symbolLimit,
 } from './plan.js';
-import { commitRows, encodeRows, type RowCommitment, readColumns, writeColumns } from './row-codec.js';
+import { commitRows, patchRows, type RowCommitment, readColumns, writeColumns } from './row-codec.js';
 import {
   compareSample,
   ExchangeKeys,
@@ -145,8 +146,8 @@ export class RowExchange {
   #symbols = 0;
   #decoder: SketchDecoder | null = null;
   #hasSampled = false;
-  /** The indexes of the responder's rows that the opener has too, apart from the columns, in the order of their ids. */
-  #common: readonly number[] = [];
+  /** The indexes of the responder's rows that the opener lacks. */
+  #extra: readonly number[] = [];
 
   constructor(options: RowExchangeOptions) {
     const { rules, side, commitments, seeds } = options;
@@ -249,13 +250,16 @@ export class RowExchange {
         : bitmapCodec(rows.length).read(reader);
     // A repeated id would make this bank send one row many times.
     if (new Set(lacking).size < lacking.length) fail('malformed');
-    const order = ids.inOrder(lacking);
-    const own = order.map((index) => rows[index]!);
-    const extra = this.#readRows(reader, this.#theirs.count - own.length);
-    const { byId: common, byRow } = this.#copyCommon(order);
-    readColumns(reader, rules, common, ids.columns);
+    const own = this.#rowsWithColumns(lacking);
+    const extra = this.#readRows(reader, this.#theirs.count - rows.length + lacking.length);
+    const common = readColumns(
+      reader,
+      rules,
+      own.map((row) => row.slice()),
+      ids.columns,
+    );
     reader.finish();
-    const theirs = this.#checked(this.#joined(byRow, extra));
+    const theirs = this.#assemble(lacking, common, extra);
     const isKnown = this.#last === 'rows' || (lacking.length === 0 && ids.columns.length === 0);
     if (isKnown) return { type: 'done', send: null, rows: theirs };
 
@@ -268,12 +272,7 @@ export class RowExchange {
     for (const field of ids.columns) {
       const changed = [...own.keys()].filter((i) => own[i]![field] !== common[i]![field]);
       bitmapCodec(own.length).write(writer, changed);
-      writeColumns(
-        writer,
-        rules,
-        changed.map((i) => own[i]!),
-        [field],
-      );
+      writeColumns(writer, rules, pick(own, changed), [field]);
     }
     return { type: 'done', send: this.#send({ type: 'rest', body: compress(writer.view()) }), rows: theirs };
   }
@@ -335,45 +334,34 @@ export class RowExchange {
   /** Completes the difference, after the rows that this bank lacks, with its `extra` rows and its columns. */
   #sendDifference(writer: Writer, extra: number[]): Uint8Array {
     const { rules, rows } = this.#options;
-    const ids = this.#ids!;
-    this.#common = ids.inOrder(extra);
-    writeColumns(
-      writer,
-      rules,
-      extra.sort((a, b) => a - b).map((index) => rows[index]!),
-    );
-    writeColumns(
-      writer,
-      rules,
-      this.#common.map((index) => rows[index]!),
-      ids.columns,
-    );
+    this.#extra = extra.sort((a, b) => a - b);
+    writeColumns(writer, rules, pick(rows, extra));
+    writeColumns(writer, rules, this.#rowsWithColumns(extra), this.#ids!.columns);
     return this.#send({ type: 'difference', body: compress(writer.view()) });
   }
 
+  get #lackingCount(): number {
+    return this.#theirs.count - this.#options.rows.length + this.#extra.length;
+  }
+
   #awaitRest(send: Uint8Array): ExchangeStep {
-    const isKnown = this.#common.length === this.#theirs.count && this.#ids!.columns.length === 0;
+    const isKnown = this.#lackingCount === 0 && this.#ids!.columns.length === 0;
     return isKnown
-      ? { type: 'done', send, rows: this.#checked(this.#copyCommon(this.#common).byRow) }
+      ? { type: 'done', send, rows: this.#assemble(this.#extra, [], []) }
       : { type: 'waiting', send };
   }
 
   #onRest(body: Uint8Array): ExchangeStep {
     const { rules } = this.#options;
     const reader = new Reader(decompress(body, this.#limit));
-    const lacking = this.#readRows(reader, this.#theirs.count - this.#common.length);
-    const { byId: common, byRow } = this.#copyCommon(this.#common);
+    const lacking = this.#readRows(reader, this.#lackingCount);
+    const common = this.#rowsWithColumns(this.#extra).map((row) => row.slice());
     for (const field of this.#ids!.columns) {
       const changed = bitmapCodec(common.length).read(reader);
-      readColumns(
-        reader,
-        rules,
-        changed.map((i) => common[i]!),
-        [field],
-      );
+      readColumns(reader, rules, pick(common, changed), [field]);
     }
     reader.finish();
-    return { type: 'done', send: null, rows: this.#checked(this.#joined(byRow, lacking)) };
+    return { type: 'done', send: null, rows: this.#assemble(this.#extra, common, lacking) };
   }
 
   // Both.
@@ -388,19 +376,10 @@ export class RowExchange {
     return this.#ids;
   }
 
-  /**
-   * Returns the common rows, for the other bank's columns to be read into: in the order of their ids, in which columns
-   * travel, and in this bank's order, from which they are quickly sorted. Without columns, no row needs a copy.
-   */
-  #copyCommon(order: readonly number[]): Record<'byId' | 'byRow', Value[][]> {
-    const { rows } = this.#options;
-    const copies = this.#ids!.columns.length > 0 ? rows.map((row) => row.slice()) : (rows as Value[][]);
-    const isCommon = new Uint8Array(rows.length);
-    for (const index of order) isCommon[index] = 1;
-    return {
-      byId: order.map((index) => copies[index]!),
-      byRow: copies.filter((_, index) => isCommon[index]),
-    };
+  /** Returns the rows whose columns travel, if there are columns: all but `except`, in the order of their ids. */
+  #rowsWithColumns(except: readonly number[]): SharedRow[] {
+    const ids = this.#ids!;
+    return ids.columns.length > 0 ? pick(this.#options.rows, ids.inOrder(except)) : [];
   }
 
   #send(message: Message): Uint8Array {
@@ -419,23 +398,21 @@ export class RowExchange {
 
   #areTheirs(rows: readonly SharedRow[]): boolean {
     const { rules, side, seeds } = this.#options;
-    encodeRows(rules, rows, this.#options.rows);
     const { root, count, bytes } = commitRows(rules, rows, seeds[otherSide(side)]);
     return (
       equalBytes(root, this.#theirs.root) && count === this.#theirs.count && bytes === this.#theirs.bytes
     );
   }
 
-  /** Sorts the other bank's rows. Without columns the common ones are sorted already, and most need not be read. */
-  #joined(common: SharedRow[], others: SharedRow[]): SharedRow[] {
-    if (this.#ids!.columns.length > 0) return common.concat(others).sort(compareRows);
-    const rows: SharedRow[] = [];
-    let at = 0;
-    for (const row of others.sort(compareRows)) {
-      for (const end = startOf(common, row); at < end; at++) rows.push(common[at]!);
-      rows.push(row);
-    }
-    return rows.concat(common.slice(at));
+  /**
+   * Puts the other bank's rows together, and checks them.
+   * @param common its versions of the result of `#rowsWithColumns`
+   */
+  #assemble(onlyOurs: readonly number[], common: SharedRow[], onlyTheirs: SharedRow[]): SharedRow[] {
+    const { rules, rows } = this.#options;
+    const received = common.concat(onlyTheirs);
+    const sorted = pick(received, sortRows(received, rules.shared).order);
+    return this.#checked(this.#ids!.columns.length > 0 ? sorted : patchRows(rules, rows, onlyOurs, sorted));
   }
 
   /** Returns sorted rows if they are those of the other bank's commitment. */

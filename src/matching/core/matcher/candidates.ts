@@ -1,9 +1,9 @@
 /** The bookkeeping that all passes share: which rows are still open, and which of them are interchangeable. */
 
 import type { Pass } from '../../../data/schema/matching/rules.js';
-import type { Side } from '../rows.js';
+import { pick, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
-import type { BothSides, IndexedMatch, SharedRow } from '../types.js';
+import type { BothSides, IndexedMatch, PairMatches, SharedRow } from '../types.js';
 
 /**
  * One party's open rows that a pass treats as one choice. They are either equal in all shared fields, and then pair
@@ -24,6 +24,22 @@ export interface Candidate {
 
 /** The `differences` of all matches that have none. */
 export const NO_DIFFERENCES: readonly number[] = Object.freeze([]);
+
+/** Returns the exact match at a place of `PairMatches.equal`. */
+export const exactMatch = ({ first, second }: PairMatches['equal'], place: number): IndexedMatch => ({
+  kind: 'exact',
+  pass: null,
+  differences: NO_DIFFERENCES,
+  first: [first[place]!],
+  second: [second[place]!],
+});
+
+/** Returns an object for each match, the exact ones first. */
+export const allMatches = ({ equal, matches }: PairMatches): IndexedMatch[] =>
+  Array.from(equal.first, (_, place) => exactMatch(equal, place)).concat(matches);
+
+/** Returns whether a match closes its rows. */
+export const isReconciling = ({ kind }: IndexedMatch): boolean => kind !== 'with-differences';
 
 /** Returns whether a candidate has rows left. */
 export const isOpen = ({ indexes, taken }: Candidate): boolean => taken < indexes.length;
@@ -118,7 +134,7 @@ export function bucketsBy<Item extends { readonly values: SharedRow }>(
     items.map(({ values }) => values),
     fields,
   );
-  const sorted = items.map((_, at) => items[order[at]!]!);
+  const sorted = pick(items, order);
   const buckets: Item[][] = [];
   for (let start = 0, end = 1; start < sorted.length; end++) {
     if (isTied[end]) continue;

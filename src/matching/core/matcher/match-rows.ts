@@ -11,7 +11,7 @@ import { compareValues } from '../../../data/resolve/field-claims.js';
 import { abs } from '../../../data/schema/integer.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
-import { compareRows, rowText, SIDES, type Side } from '../rows.js';
+import { compareRows, mapSides, pick, RowLocator, rowText, SIDES, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type {
   BothSides,
@@ -24,6 +24,7 @@ import type {
 import {
   bucketsBy,
   type Candidate,
+  exactMatch,
   filledIn,
   hasBothSides,
   isOpen,
@@ -72,12 +73,15 @@ export function matchRows(
     const matched = new Set(matches.flatMap((each) => each[side]));
     return history.handOnly[side].filter((index) => !matched.has(index));
   });
-  const candidates = matchEqualRows(rows, order, matches, held);
+  let { equal, candidates } = matchEqualRows(rows, order, [...matches, held]);
   const found = { matches: [] as IndexedMatch[], proposed: [] as IndexedMatch[] };
   let open = candidates;
   for (const [number, pass] of rules.passes.entries()) {
-    const rivals = pass.propose === 'unless-unique' ? takeRivalled(rules, rows, open, matches) : null;
-    for (const each of rivals?.matches ?? []) found.proposed.push({ ...each, pass: number });
+    const rivals = pass.propose === 'unless-unique' ? findRivals(rules, rows, open, equal) : null;
+    if (rivals?.places.size) {
+      for (const place of rivals.places) found.proposed.push({ ...exactMatch(equal, place), pass: number });
+      equal = mapSides((side) => equal[side].filter((_, place) => !rivals.places.has(place)));
+    }
     if (!hasBothSides(open)) continue;
     const pairing = new Pairing(number, pass.propose, found, rivals?.candidates);
     if (pass.type === 'key') runKeyPass(rules, pass, open, pairing);
@@ -95,6 +99,7 @@ export function matchRows(
   const left = lastRows(open, ({ indexes, taken }) => indexes.length - taken);
   const { suggestions, isComplete } = suggestMatches(rules, rows, { ambiguous, unpaired: left });
   return {
+    equal,
     matches,
     ambiguous,
     unpaired: mapSides((side) => [left, held, ...proposed].flatMap((each) => each[side])),
@@ -105,40 +110,35 @@ export function matchRows(
 }
 
 /**
- * Equal rows without a reference have only amount and date in common. This takes their match out of `matches` if an open
- * row with a reference has the same, and returns those matches and those rivals.
+ * Equal rows without a reference have only amount and date in common. This returns their places in `equal` if an open row
+ * with a reference has the same, and those rivals.
  */
-function takeRivalled(
+function findRivals(
   rules: MatchingRules,
   rows: PairRows,
   open: readonly Candidate[],
-  matches: IndexedMatch[],
+  equal: PairMatches['equal'],
 ) {
   const { reference, account, currency, amount, date } = rules;
-  const taken = { matches: new Set<IndexedMatch>(), candidates: new Set<Candidate>() };
-  if (reference === null) return taken;
-  const bare = matches
-    .filter(({ kind, first }) => kind === 'exact' && rows.first[first[0]!]![reference] === null)
-    .map((match) => ({ match, values: rows.first[match.first[0]!]! }));
+  const found = { places: new Set<number>(), candidates: new Set<Candidate>() };
+  if (reference === null) return found;
+  const bare: { place: number; values: SharedRow }[] = [];
+  for (let place = 0; place < equal.first.length; place++) {
+    const values = rows.first[equal.first[place]!]!;
+    if (values[reference] === null) bare.push({ place, values });
+  }
   const fields = [amount, date, account, currency].filter((field) => field !== null);
   for (const bucket of bucketsBy([...bare, ...filledIn(open, [reference])], fields, 2)) {
-    if (!('match' in bucket[0]!) || 'match' in bucket.at(-1)!) continue;
+    if (!('place' in bucket[0]!) || 'place' in bucket.at(-1)!) continue;
     for (const each of bucket)
-      if ('match' in each) taken.matches.add(each.match);
-      else taken.candidates.add(each);
+      if ('place' in each) found.places.add(each.place);
+      else found.candidates.add(each);
   }
-  if (taken.matches.size > 0)
-    for (const match of matches.splice(0)) if (!taken.matches.has(match)) matches.push(match);
-  return taken;
+  return found;
 }
 
-const mapSides = <T>(map: (side: Side) => T): BothSides<T> => ({
-  first: map('first'),
-  second: map('second'),
-});
-
 const rowsAt = (rows: PairRows, indexes: Indexes): PairRows =>
-  mapSides((side) => indexes[side].map((index) => rows[side][index]!));
+  mapSides((side) => pick(rows[side], indexes[side]));
 
 /** Returns the magnitude of the difference between the two sides' totals. */
 function differenceOf({ amount }: MatchingRules, rows: PairRows): bigint {
@@ -204,18 +204,6 @@ function lastRows(candidates: readonly Candidate[], count: (candidate: Candidate
   return rows;
 }
 
-/** Returns the first place in `order` whose row is not below `row`. */
-function lowerBound(rows: readonly SharedRow[], order: Uint32Array, row: SharedRow): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareRows(rows[order[middle]!]!, row) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 /** Adds the manual matches that can take effect, and returns them. */
 function matchManually(
   { currency, account }: MatchingRules,
@@ -224,47 +212,36 @@ function matchManually(
   manual: readonly ManualMatch[],
   matches: IndexedMatch[],
 ): ManualMatch[] {
-  // The number of rows that are taken from each run of equal rows, by the place at which the run starts.
-  const taken = { first: new Map<number, number>(), second: new Map<number, number>() };
+  const locator = new RowLocator(mapSides((side) => pick(rows[side], order[side])));
   return manual.filter((action) => {
     if (action.first.length === 0 || action.second.length === 0) return false;
     const named = [...action.first, ...action.second];
     for (const field of [currency, account])
       if (field !== null && named.some((row) => row[field] !== named[0]![field])) return false;
-    const found = { first: [] as number[], second: [] as number[] };
-    const takenAfter = { first: new Map<number, number>(), second: new Map<number, number>() };
-    for (const side of SIDES)
-      for (const row of action[side]) {
-        const start = lowerBound(rows[side], order[side], row);
-        const count = takenAfter[side].get(start) ?? taken[side].get(start) ?? 0;
-        const index = order[side][start + count];
-        if (index === undefined || compareRows(rows[side][index]!, row) !== 0) return false;
-        takenAfter[side].set(start, count + 1);
-        found[side].push(index);
-      }
-    for (const side of SIDES) {
-      for (const [start, count] of takenAfter[side]) taken[side].set(start, count);
-      found[side].sort((a, b) => a - b);
-    }
+    if (!locator.take(action)) return false;
+    const found = mapSides((side) =>
+      locator.taken[side]
+        .slice(-action[side].length)
+        .map((place) => order[side][place]!)
+        .sort((a, b) => a - b),
+    );
     matches.push({ kind: 'manual', pass: null, differences: NO_DIFFERENCES, ...found });
     return true;
   });
 }
 
-/**
- * Adds a match for each two equal rows that are neither held nor in `matches`. Returns the remaining rows as
- * candidates, in canonical order.
- */
+/** Pairs the equal rows that are not excluded. Returns the remaining rows as candidates, in canonical order. */
 function matchEqualRows(
   rows: PairRows,
   order: BothSides<Uint32Array>,
-  matches: IndexedMatch[],
-  held: Indexes,
-): Candidate[] {
+  excluded: readonly Indexes[],
+): Pick<PairMatches, 'equal'> & { candidates: Candidate[] } {
   const { first, second } = mapSides((side) => {
-    const taken = new Set([...matches, held].flatMap((each) => each[side]));
+    const taken = new Set(excluded.flatMap((each) => each[side]));
     return taken.size === 0 ? order[side] : order[side].filter((index) => !taken.has(index));
   });
+  const equal = mapSides(() => new Uint32Array(Math.min(first.length, second.length)));
+  let count = 0;
   const candidates: (Candidate & { indexes: number[] })[] = [];
   const keep = (side: Side, index: number): void => {
     const row = rows[side][index]!;
@@ -283,18 +260,14 @@ function matchEqualRows(
     const comparison = a === b ? 0 : compareRows(a, b);
     if (comparison < 0) keep('first', first[i++]!);
     else if (comparison > 0) keep('second', second[j++]!);
-    else
-      matches.push({
-        kind: 'exact',
-        pass: null,
-        differences: NO_DIFFERENCES,
-        first: [first[i++]!],
-        second: [second[j++]!],
-      });
+    else {
+      equal.first[count] = first[i++]!;
+      equal.second[count++] = second[j++]!;
+    }
   }
   while (i < first.length) keep('first', first[i++]!);
   while (j < second.length) keep('second', second[j++]!);
-  return candidates;
+  return { equal: mapSides((side) => equal[side].subarray(0, count)), candidates };
 }
 
 /** A match in which the rules tolerated a difference of the amounts. */

@@ -8,9 +8,10 @@ import { matchingRules } from '../../../data/schema/matching/compile.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { checkValue, type Value, valueError } from '../../../data/schema/value.js';
-import { sharedRow } from '../rows.js';
+import { pick, sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, MatchKind } from '../types.js';
+import { allMatches } from './candidates.js';
 import { matchRows, toleratedTotals } from './match-rows.js';
 import { fillReference, findOffsets } from './preparation.js';
 
@@ -141,7 +142,7 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   });
   const names = (fields: readonly number[]): string[] => fields.map((field) => rules.fields[field]!.name);
   return {
-    matches: result.matches.map((each) => ({
+    matches: allMatches(result).map((each) => ({
       kind: each.kind,
       pass: each.pass === null ? 'exact' : rules.passes[each.pass]!.name,
       differences: names(each.differences),
@@ -186,7 +187,7 @@ function loadRows<R>(schema: Schema, party: string, rows: Iterable<R>) {
     loaded.map(({ values }) => values),
     rules.reference === null ? unshared : [...unshared, ...shared],
   );
-  const sorted = loaded.map((_, at) => loaded[order[at]!]!);
+  const sorted = pick(loaded, order);
   const offset = new Set(
     findOffsets(
       rules,

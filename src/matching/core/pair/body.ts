@@ -6,22 +6,16 @@
  * replaced by a pseudo-random filler, so its cost depends only on the number of matches.
  */
 
-import { uint64 } from '../../../crypto/encoding/bytes.js';
-import {
-  type Codec,
-  list,
-  oneOf,
-  restricted,
-  struct,
-  varint,
-  type Writer,
-} from '../../../crypto/encoding/encoding.js';
+import { joinBytes, uint64 } from '../../../crypto/encoding/bytes.js';
+import { type Codec, encode, list, oneOf, restricted, struct } from '../../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../../crypto/hashes/hash.js';
 import type { WriteMessage } from '../../../crypto/hashes/sha256.js';
-import { joinedLeafHash, nodeHash } from '../../../crypto/merkle/layers.js';
+import { leafHash, nodeHash, writtenLeafHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { encodeRows, PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
+import { allMatches, isReconciling } from '../matcher/candidates.js';
+import { mapSides, pick } from '../rows.js';
 import type { BothSides, IndexedMatch, MatchKind, PairMatches, PairOutcome, SharedRow } from '../types.js';
 
 /** The length of every path. */
@@ -45,10 +39,7 @@ export function reconciledMatchCodec(rules: MatchingRules): Codec<ReconciledMatc
 
 /** Returns the matches that have a leaf, in the order of the leaves. */
 export const reconcilingMatches = ({ matches }: Pick<PairOutcome, 'matches'>): IndexedMatch[] =>
-  matches.matches.filter(({ kind }) => kind !== 'with-differences');
-
-/** The contents of a result's leaves, in an array or packed. */
-export type LeafContents = { readonly length: number; at(leaf: number): Uint8Array | undefined };
+  allMatches(matches).filter(isReconciling);
 
 const contentsByMatches = new WeakMap<PairMatches, { rows: PairOutcome['rows']; contents: PackedBytes }>();
 
@@ -59,27 +50,47 @@ export function leafContents(
 ): PackedBytes {
   const known = contentsByMatches.get(outcome.matches);
   if (known?.rows === outcome.rows) return known.contents;
-  const matches = reconcilingMatches(outcome);
-  const first = encodeRows(rules, outcome.rows.first);
-  const second = encodeRows(rules, outcome.rows.second, outcome.rows.first);
-  const writeRows = (writer: Writer, rows: PackedBytes, indexes: readonly number[]): void => {
-    varint.write(writer, indexes.length);
-    for (const index of indexes.length > 1 ? indexes.toSorted((a, b) => a - b) : indexes)
-      writer.bytes(rows.at(index));
-  };
-  const contents = PackedBytes.of(matches.length, (writer, leaf) => {
-    const match = matches[leaf]!;
-    kindCodec.write(writer, match.kind as ReconciledMatch['kind']);
-    writeRows(writer, first, match.first);
-    writeRows(writer, second, match.second);
+  const { equal, matches } = outcome.matches;
+  const codec = reconciledMatchCodec(rules);
+  const others = matches.filter(isReconciling);
+  const rest = PackedBytes.of(others.length, (writer, at) => {
+    const match = others[at]!;
+    const rows = mapSides((side) =>
+      pick(
+        outcome.rows[side],
+        match[side].toSorted((a, b) => a - b),
+      ),
+    );
+    codec.write(writer, { kind: match.kind as ReconciledMatch['kind'], ...rows });
   });
+  // The leaf of an exact match is its kind, and twice a list of the same one row.
+  const rows = encodeRows(rules, outcome.rows.first);
+  const [kind] = encode(kindCodec, 'exact');
+  const count = equal.first.length;
+  const bytes = new Uint8Array(3 * count + 2 * rows.bytes.length + rest.bytes.length);
+  const offsets = new Uint32Array(count + rest.length + 1);
+  let end = 0;
+  for (let leaf = 0; leaf < count; leaf++) {
+    bytes[end++] = kind!;
+    for (let side = 0; side < 2; side++) {
+      bytes[end] = 1;
+      end = rows.copyTo(equal.first[leaf]!, bytes, end + 1);
+    }
+    offsets[leaf + 1] = end;
+  }
+  bytes.set(rest.bytes, end);
+  offsets.set(
+    rest.offsets.map((offset) => end + offset),
+    count,
+  );
+  const contents = new PackedBytes(bytes.subarray(0, offsets.at(-1)), offsets);
   contentsByMatches.set(outcome.matches, { rows: outcome.rows, contents });
   return contents;
 }
 
 /** Returns the hash of a leaf, from its salt of 32 bytes and its content. */
 export const saltedLeaf = (salt: Uint8Array, content: Uint8Array): Uint8Array =>
-  joinedLeafHash(salt, content);
+  leafHash(joinBytes([salt, content]));
 
 /** The proof of one leaf, for `verifyInclusion` with the size {@link BODY_SIZE}. */
 export interface BodyProof {
@@ -102,18 +113,22 @@ export class BodyTree {
    * @param key 32 secret bytes, from which all salts and fillers derive
    * @param contents the result of {@link leafContents}
    */
-  constructor(key: Uint8Array, contents: LeafContents) {
+  constructor(key: Uint8Array, contents: PackedBytes) {
     this.#key = key;
     this.#mask = this.#derive(2 * BODY_SIZE).reduce((mask, byte) => (256 * mask + byte) % BODY_SIZE, 0);
     let height = 0;
     while (2 ** height < contents.length) height++;
     const width = 2 ** height;
-    const leaves = new Uint8Array(HASH_LENGTH * width);
-    const salts = this.#deriveFirst(width);
-    for (let index = 0; index < width; index++) {
-      const salt = salts.subarray(HASH_LENGTH * index, HASH_LENGTH * (index + 1));
-      const content = index < contents.length && contents.at(index);
-      leaves.set(content ? saltedLeaf(salt, content) : salt, HASH_LENGTH * ((index ^ this.#mask) % width));
+    const indexAt = (position: number): number => (position ^ this.#mask) % width;
+    // A position without a match keeps its salt as its hash.
+    const leaves = this.#deriveEach(width, indexAt);
+    for (let index = 0; index < contents.length; index++) {
+      const slot = HASH_LENGTH * indexAt(index);
+      const write = (memory: Uint8Array, at: number): void => {
+        for (let i = 0; i < HASH_LENGTH; i++) memory[at + i] = leaves[slot + i]!;
+        contents.copyTo(index, memory, at + HASH_LENGTH);
+      };
+      leaves.set(writtenLeafHash(HASH_LENGTH + contents.lengthOf(index), write), slot);
     }
     this.#subtree = new MerkleTree(leaves);
     let node = this.#subtree.root;
@@ -137,10 +152,11 @@ export class BodyTree {
     return hash('pair-body', this.#key, uint64(label));
   }
 
-  /** Returns what `#derive` gives for the labels below `count`, concatenated. */
-  #deriveFirst(count: number): Uint8Array {
+  /** Returns what `#derive` gives for `count` labels, concatenated. */
+  #deriveEach(count: number, labelAt: (index: number) => number): Uint8Array {
     const derived = new Uint8Array(HASH_LENGTH * count);
-    const writeLabel: WriteMessage = (label, memory, at) => {
+    const writeLabel: WriteMessage = (index, memory, at) => {
+      const label = labelAt(index);
       for (let i = 0; i < 8; i++) memory[at + i] = i < 4 ? 0 : label >>> (8 * (7 - i));
       return at + 8;
     };

@@ -20,6 +20,7 @@ import { formatDay } from '../../../data/schema/date.js';
 import { formatAmount } from '../../../data/schema/matching/amounts.js';
 import { matchingRules } from '../../../data/schema/matching/compile.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import { counterpartySign } from '../balance-proof.js';
 import { manifestsAfter } from '../succession.js';
 import type { ReconciledTotal } from '../types.js';
 import {
@@ -110,7 +111,7 @@ const openedCodec = struct<OpenedResult>({
 
 function documentOf(rules: MatchingRules, opened: OpenedResult): PairResultDocument {
   const { result } = opened.coSigned;
-  const sign = rules.payer || rules.mirrors[rules.amount] ? -1n : 1n;
+  const sign = counterpartySign(rules);
   const agreed = opened.balance?.agreed.map(({ account, currency, ours, theirs }) => ({
     account,
     currency,

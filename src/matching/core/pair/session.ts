@@ -12,10 +12,11 @@ import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { addReconciled } from '../balance-proof.js';
-import { commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
+import { canonicalRows, commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';
+import { isReconciling } from '../matcher/candidates.js';
 import { matchRows } from '../matcher/match-rows.js';
-import { bothSides, canonicalRows, otherSide, RowLocator, type Side } from '../rows.js';
+import { bothSides, mapSides, otherSide, pick, RowLocator, type Side } from '../rows.js';
 import type {
   BookRow,
   BothSides,
@@ -235,6 +236,7 @@ export class PairSession {
       const body = new BodyTree(bodyKey, leafContents(rules, { rows: offered, matches })).root;
       const { reconciled, open } = divide(offered, matches);
       const agreed = addReconciled(rules, input.agreed, {
+        both: pick(offered.first, matches.equal.first),
         ours: reconciled.first,
         theirs: reconciled.second,
       });
@@ -289,15 +291,13 @@ export class PairSession {
   }
 }
 
-/** Divides the rows into reconciled and open ones. Both stay in canonical order. */
-function divide(rows: BothSides<readonly SharedRow[]>, { matches }: PairMatches) {
-  const ofSide = (side: Side) => {
-    const isReconciled = new Uint8Array(rows[side].length);
-    for (const match of matches)
-      if (match.kind !== 'with-differences') for (const index of match[side]) isReconciled[index] = 1;
-    return (wanted: number) => rows[side].filter((_, index) => isReconciled[index] === wanted);
+/** Divides the rows without an equal partner into reconciled and open ones. Both stay in canonical order. */
+function divide(rows: BothSides<readonly SharedRow[]>, { matches, ambiguous, unpaired }: PairMatches) {
+  const rowsOf = (lists: readonly BothSides<readonly number[]>[]) =>
+    mapSides((side) => pick(rows[side], Uint32Array.from(lists.flatMap((each) => each[side])).sort()));
+  const differing = matches.filter((each) => !isReconciling(each));
+  return {
+    reconciled: rowsOf(matches.filter(isReconciling)),
+    open: rowsOf([...differing, ambiguous, unpaired]),
   };
-  const first = ofSide('first');
-  const second = ofSide('second');
-  return { reconciled: { first: first(1), second: second(1) }, open: { first: first(0), second: second(0) } };
 }

@@ -4,6 +4,7 @@ import { matchingRules } from '../../../../src/data/schema/matching/compile.js';
 import type { PassDefinition } from '../../../../src/data/schema/matching/definition.js';
 import { type MatchingRules, mirrorRow } from '../../../../src/data/schema/matching/rules.js';
 import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../../src/matching/core/matcher/match-rows.js';
 import { compareRows, SIDES } from '../../../../src/matching/core/rows.js';
 import type { ManualMatch, SharedRow } from '../../../../src/matching/core/types.js';
@@ -112,6 +113,7 @@ describe('the matcher', () => {
           { first: mirrored(theirRows.second), second: mirrored(theirRows.first) },
           {
             ...theirs,
+            equal: turned(theirs.equal),
             matches: theirs.matches.map((each) => ({
               ...each,
               ...turned(each),
@@ -123,7 +125,9 @@ describe('the matcher', () => {
         );
         expect(turnedBack).toEqual(describeResult(rows, result));
         for (const side of SIDES) {
-          const used = [...result.matches, result.ambiguous, result.unpaired].flatMap((each) => each[side]);
+          const used = [...allMatches(result), result.ambiguous, result.unpaired].flatMap(
+            (each) => each[side],
+          );
           expect(used.sort((a, b) => a - b)).toEqual([...rows[side].keys()]);
         }
       }),
@@ -192,19 +196,21 @@ describe('hostile rows', () => {
     'in one group': [PASSES[6]!, times((i) => row(i, 0, 'G')), times((i) => row(i, 1, 'G'))],
   };
 
-  it.each(Object.entries(cases))('are read a bounded number of times: %s', (_, [pass, first, second]) => {
-    let reads = 0;
-    const counted = (values: SharedRow) =>
-      new Proxy(values, {
-        get(target, property) {
-          reads++;
-          return Reflect.get(target, property);
-        },
-      });
-    const rows = sorted(first, second);
-    matchRows(rulesWith([pass]), { first: rows.first.map(counted), second: rows.second.map(counted) });
-    // Comparing all with all would read each row at least a thousand times.
-    expect(reads / (2 * COUNT)).toBeLessThan(150);
+  it.each(Object.entries(cases))('are compared a bounded number of times: %s', (_, [pass, first, second]) => {
+    const rules = rulesWith([pass]);
+    const compiled = rules.passes[0]!;
+    const comparison = (compiled.type === 'key' ? compiled.comparisons : compiled.window)[0]!;
+    const { tiers } = comparison;
+    let comparisons = 0;
+    Object.defineProperty(comparison, 'tiers', {
+      get() {
+        comparisons++;
+        return tiers;
+      },
+    });
+    matchRows(rules, sorted(first, second));
+    // Comparing all with all would take a thousand for each row.
+    expect(comparisons / COUNT).toBeLessThan(150);
   });
 
   it('are ambiguous once their nearest 32 candidates are gone', () => {

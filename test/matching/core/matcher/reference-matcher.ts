@@ -7,6 +7,7 @@ import {
   type MatchingRules,
   positionOf,
 } from '../../../../src/data/schema/matching/rules.js';
+import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import type { BothSides, PairMatches, SharedRow } from '../../../../src/matching/core/types.js';
 
 /** A row, or a group of rows. Units with the same `identity` are interchangeable. */
@@ -32,7 +33,7 @@ const agree = (fields: readonly number[], a: Unit, b: Unit): boolean =>
 export function describeResult(rows: BothSides<readonly SharedRow[]>, result: PairMatches): string[] {
   const text = (side: Unit['side'], indexes: readonly number[]) => textOf(indexes.map((i) => rows[side][i]!));
   return [
-    ...result.matches.map(
+    ...allMatches(result).map(
       (m) => `${m.kind} ${m.pass} [${m.differences}] ${text('first', m.first)} = ${text('second', m.second)}`,
     ),
     ...(['ambiguous', 'unpaired'] as const).flatMap((state) =>
