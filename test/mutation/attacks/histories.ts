@@ -41,6 +41,14 @@ const HISTORIES: Readonly<Record<string, History>> = {
     ['n1,-5; n2,-5,B | s1,5'],
     'n1 proposed, n2 unpaired, s1 proposed',
   ],
+  'a pair is not unique beside a row that an earlier pass has left open': [
+    ['n1,-5,A; n2,-5,B | s1,5; s2,900,A'],
+    'n1 with-differences, n2 proposed, s1 proposed, s2 with-differences',
+  ],
+  'a batch goes to the row with its name, although another is nearer': [
+    ['n1,-1,A,0,B1; n2,-2,B,0,B1 | s1,3,B1,1; s2,3'],
+    'n1+n2=s1, s2 unpaired',
+  ],
 
   'reversals at both banks do not match each other': [
     ['n1,-100,P; n2,100,P,1 | s1,90000,P; s2,-90000,P,1'],
@@ -56,6 +64,14 @@ const HISTORIES: Readonly<Record<string, History>> = {
   ],
 
   'a reversal offsets its booking': [['n1,-810,P; n2,810,P; n3,-180,P | s1,180,P'], 'n3=s1, n1+n2 offset'],
+  'payments under a label that recurs do not offset each other': [
+    ['n1,-5,SWEEP; n2,5,SWEEP,1; n3,-5,SWEEP,2; n4,6,SWEEP,3; n5,7,SWEEP,4 | s1,5,SWEEP'],
+    'n1=s1, n2 unpaired, n3 unpaired, n4 unpaired, n5 unpaired',
+  ],
+  'a payment that is corrected twice offsets twice': [
+    ['n1,-5,P; n2,5,P,1; n3,-6,P,2; n4,6,P,3; n5,-7,P,3 | s1,7,P,3'],
+    'n5=s1, n1+n2 offset, n3+n4 offset',
+  ],
   'a cancelled reversal frees its booking': [['n1,-810,P; n2,810,P |', 'n1,-810,P | s1,810,P'], 'n1=s1'],
   'a reversal offsets neither a matched row nor another reference': [
     ['n1,-8,P | s1,8,P', 'n1,-8,P; n2,8,P; n3,-8,Q | s1,8,P'],

@@ -385,6 +385,39 @@ export const matching = [
     alarm: /^books:/,
   },
   {
+    name: 'matching-undecided-rival-ignored',
+    fault: 'overlooks a rival that an earlier pass has left open',
+    guarantee: 'books: unrelated payments are matched',
+    edits: [
+      { file: 'matching/core/matcher/match-rows.ts', find: 'open, undecided())', replace: 'open, [])' },
+    ],
+    campaign: 'pairs',
+    attack: 'a pair is not unique beside',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-batch-name-ignored',
+    fault: 'prefers a nearer row to the one that names the batch',
+    guarantee: 'books: a batch misses its payment',
+    edits: [
+      { file: 'matching/core/matcher/equal-pass.ts', find: 'if (bucket.length > 2)', replace: 'if (false)' },
+    ],
+    campaign: 'pairs',
+    attack: 'a batch goes to',
+    alarm: /^books:/,
+  },
+  {
+    name: 'matching-label-offset',
+    fault: 'offsets rows under a reference that recurs',
+    guarantee: 'books: unrelated payments cancel each other',
+    edits: [
+      { file: 'matching/core/matcher/preparation.ts', find: '.size > MAX_DATES', replace: '.size > 99' },
+    ],
+    campaign: 'pairs',
+    attack: 'payments under a label',
+    alarm: /^books:/,
+  },
+  {
     name: 'matching-zero-group-matched',
     fault: 'matches groups that total zero',
     guarantee: 'books: any two reversals match',

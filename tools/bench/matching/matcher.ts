@@ -18,6 +18,8 @@ import { scoreMatcher } from './score.js';
 const COLUMNS = ['account', 'currency', 'value_date', 'amount', 'owner_reference', 'batch'];
 /** The number of times that two compared jobs run. DuckDB's time alone can vary by a factor of two. */
 const RUNS = 7;
+/** The payments behind each line on accuracy. In one small book, two errors are already more than 0.1%. */
+const SCORED_PAYMENTS = 200_000;
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-matcher-'));
 
 const generate = (payments: number, errorRate: number) =>
@@ -102,15 +104,16 @@ function accuracy(): string[] {
   const lines = [2000, 20_000, 100_000].flatMap((payments) =>
     [true, false].flatMap((hasReferences) =>
       [0.25, 0.8].map((roundShare) => {
-        const books = generateBooks({
-          banks: ['a', 'b'],
-          payments,
-          roundShare,
-          hasReferences,
-          random: new Random(1),
+        const scores = Array.from({ length: SCORED_PAYMENTS / payments }, (_, book) => {
+          const random = new Random(1000 + book);
+          return scoreMatcher(
+            generateBooks({ banks: ['a', 'b'], payments, roundShare, hasReferences, random }),
+          );
         });
-        const { matchedShare, precision, coverage } = scoreMatcher(books);
-        const figures = [matchedShare, precision, coverage].map(percent).join(' | ');
+        const figures = (['matchedShare', 'precision', 'coverage'] as const)
+          .map((name) => scores.map((score) => score[name]))
+          .map((all) => `${percent(all.reduce((a, b) => a + b) / all.length)} (${percent(Math.min(...all))})`)
+          .join(' | ');
         return `| ${grouped(payments)} | ${hasReferences ? 'yes' : 'no'} | ${100 * roundShare}% | ${figures} |`;
       }),
     ),
@@ -140,6 +143,7 @@ try {
     '',
     'Accuracy is measured against the known truth of one account over 20 business days. A match is correct if all its',
     'rows record one payment, or equal such rows in every shared field. Rows without a partner count as not matched.',
+    `Each line is the mean over books with ${grouped(SCORED_PAYMENTS)} payments in all, with the worst book in brackets.`,
     '',
     ...accuracy(),
   ].join('\n');

@@ -17,6 +17,7 @@ import {
   type Candidate,
   filledIn,
   hasBothSides,
+  isOpen,
   type Link,
   type Pairing,
 } from './candidates.js';
@@ -39,8 +40,29 @@ export function runEqualPass(
   const eligible = filledIn(open, [...equal, ...varying]);
   const candidates = group === null ? eligible : joinGroups(rules, pass, group, eligible);
   const fields = varying.includes(rules.amount) ? equal : [...equal, rules.amount];
-  for (const bucket of bucketsBy(candidates, fields, 2))
+  const pairWithin = (bucket: readonly Candidate[]): void => {
     if (hasBothSides(bucket)) pairing.pairNearest(linksIn(rules, pass, bucket));
+  };
+  for (const bucket of bucketsBy(candidates, fields, 2)) {
+    if (bucket.length > 2) for (const named of byBatchName(rules, pass, bucket)) pairWithin(named);
+    pairWithin(bucket.filter(isOpen));
+  }
+}
+
+/** Returns each batch with the rows that have its name as their reference. That decides among many equal amounts. */
+function byBatchName(
+  { reference }: MatchingRules,
+  { group }: EqualPass,
+  bucket: readonly Candidate[],
+): Candidate[][] {
+  if (reference === null || group === null || group === reference) return [];
+  const named = bucket.flatMap((candidate) => {
+    const name = candidate.values[group] ?? candidate.values[reference];
+    return typeof name === 'string' ? { candidate, values: [name] } : [];
+  });
+  return bucketsBy(named, [0], 2)
+    .map((each) => each.map(({ candidate }) => candidate))
+    .filter((each) => each.some(({ values }) => values[group] !== null));
 }
 
 /** Joins each party's rows that share the value of `group` and of the pass's equal fields. A row without one stays alone. */

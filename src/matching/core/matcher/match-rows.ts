@@ -25,9 +25,9 @@ import {
   bucketsBy,
   type Candidate,
   exactMatch,
-  filledIn,
   hasBothSides,
   isOpen,
+  isReconciling,
   NO_DIFFERENCES,
   Pairing,
 } from './candidates.js';
@@ -76,8 +76,14 @@ export function matchRows(
   let { equal, candidates } = matchEqualRows(rows, order, [...matches, held]);
   const found = { matches: [] as IndexedMatch[], proposed: [] as IndexedMatch[] };
   let open = candidates;
+  const undecided = (): Indexes[] => [
+    lastRows(candidates, (each) => each.ambiguous),
+    ...found.proposed,
+    ...found.matches.filter((each) => !isReconciling(each)),
+  ];
   for (const [number, pass] of rules.passes.entries()) {
-    const rivals = pass.propose === 'unless-unique' ? findRivals(rules, rows, open, equal) : null;
+    const rivals =
+      pass.propose === 'unless-unique' ? findRivals(rules, rows, equal, open, undecided()) : null;
     if (rivals?.places.size) {
       for (const place of rivals.places) found.proposed.push({ ...exactMatch(equal, place), pass: number });
       equal = mapSides((side) => equal[side].filter((_, place) => !rivals.places.has(place)));
@@ -110,29 +116,39 @@ export function matchRows(
 }
 
 /**
- * Equal rows without a reference have only amount and date in common. This returns their places in `equal` if an open row
- * with a reference has the same, and those rivals.
+ * Finds what is not unique by amount and date, although a pass sees no other candidate. Returns the places in `equal` of
+ * rows without a reference, which have nothing else in common, and the open candidates.
+ * @param undecided the rows that earlier passes have taken without closing them
  */
 function findRivals(
   rules: MatchingRules,
   rows: PairRows,
-  open: readonly Candidate[],
   equal: PairMatches['equal'],
+  open: readonly Candidate[],
+  undecided: readonly Indexes[],
 ) {
   const { reference, account, currency, amount, date } = rules;
   const found = { places: new Set<number>(), candidates: new Set<Candidate>() };
   if (reference === null) return found;
-  const bare: { place: number; values: SharedRow }[] = [];
+  const all: { values: SharedRow; place?: number; candidate?: Candidate }[] = [
+    ...open.map((candidate) => ({ candidate, values: candidate.values })),
+    ...undecided.flatMap((each) => Object.values(rowsAt(rows, each)).flat()).map((values) => ({ values })),
+  ];
   for (let place = 0; place < equal.first.length; place++) {
     const values = rows.first[equal.first[place]!]!;
-    if (values[reference] === null) bare.push({ place, values });
+    if (values[reference] === null) all.push({ place, values });
   }
   const fields = [amount, date, account, currency].filter((field) => field !== null);
-  for (const bucket of bucketsBy([...bare, ...filledIn(open, [reference])], fields, 2)) {
-    if (!('place' in bucket[0]!) || 'place' in bucket.at(-1)!) continue;
-    for (const each of bucket)
-      if ('place' in each) found.places.add(each.place);
-      else found.candidates.add(each);
+  for (const bucket of bucketsBy(all, fields, 2)) {
+    if (
+      bucket.every(({ candidate }) => candidate) ||
+      bucket.every(({ values }) => values[reference] === null)
+    )
+      continue;
+    for (const { place, candidate } of bucket) {
+      if (place !== undefined) found.places.add(place);
+      if (candidate) found.candidates.add(candidate);
+    }
   }
   return found;
 }

@@ -23,9 +23,13 @@ export function fillReference(rules: MatchingRules, values: readonly Value[]): r
   return found && others.length === 0 ? values.with(reference, found) : values;
 }
 
+/** The most dates of the open rows under one payment's reference. With more, it is a label, such as RENT. */
+const MAX_DATES = 4;
+
 /**
  * Returns the indexes of each booking and its reversal: two rows with one filled reference, account and currency, whose
- * amounts cancel. Of several such rows, the earliest by date and then by place offset each other.
+ * amounts cancel. Of several such rows, the earliest by date and then by place offset each other. Rows under a label do
+ * not: two parties would each close other payments, and leave the partners of those open for good.
  */
 export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): number[][] {
   const { reference, account, currency, date } = rules;
@@ -42,8 +46,14 @@ export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): n
   const scope = [reference, account, currency].filter((field) => field !== null);
   const keyOf = (index: number, amount: bigint) =>
     rowText([...scope.map((field) => rows[index]![field]!), amount]);
+  const dates = new Map<string, Set<Value>>();
+  for (const index of candidates) {
+    const key = keyOf(index, 0n);
+    dates.set(key, (dates.get(key) ?? new Set()).add(rows[index]![date ?? reference]!));
+  }
   const receipts = new Map<string, number[]>();
   for (const index of candidates.toReversed()) {
+    if (dates.get(keyOf(index, 0n))!.size > MAX_DATES) continue;
     const key = keyOf(index, amountAt(index));
     if (amountAt(index) > 0n && !receipts.get(key)?.push(index)) receipts.set(key, [index]);
   }

@@ -39,6 +39,7 @@ interface OpenRow {
   readonly side: Side;
   readonly index: number;
   readonly values: SharedRow;
+  readonly isAmbiguous: boolean;
   isSuggested: boolean;
 }
 
@@ -49,7 +50,8 @@ export function suggestMatches(
   { unpaired, ambiguous }: Pick<PairMatches, 'unpaired' | 'ambiguous'>,
 ): PairSuggestions {
   const open = SIDES.flatMap((side) =>
-    [...unpaired[side], ...ambiguous[side]].map((index) => ({
+    [...unpaired[side], ...ambiguous[side]].map((index, at) => ({
+      isAmbiguous: at >= unpaired[side].length,
       side,
       index,
       values: rows[side][index]!.slice(),
@@ -64,8 +66,9 @@ export function suggestMatches(
   }
   const foundAllTypos = search.steps >= 0;
   search.steps = MAX_STEPS;
-  for (const bucket of bucketsBy(open, scope))
-    search.findSums(bySide(bucket.filter(({ isSuggested }) => !isSuggested)));
+  // An ambiguous row has candidates of its own amount, so a sum with it is most likely chance.
+  const left = open.filter(({ isSuggested, isAmbiguous }) => !isSuggested && !isAmbiguous);
+  for (const bucket of bucketsBy(left, scope)) search.findSums(bySide(bucket));
   return { suggestions: search.suggestions, isComplete: foundAllTypos && search.steps >= 0 };
 }
 

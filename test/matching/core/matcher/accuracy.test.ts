@@ -21,6 +21,10 @@ describe('the ready nostro rules on generated books', () => {
     expect(score.coverage).toBeGreaterThanOrEqual(0.95);
   });
 
+  it('cover nearly as much if most payments have one of fifteen amounts', () => {
+    expect(scoreOf({ roundShare: 0.8 }).coverage).toBeGreaterThanOrEqual(0.965);
+  });
+
   it.each([{ roundShare: 0.8 }, { hasReferences: false }])('are as precise with %o', (options) => {
     expect(scoreOf(options).precision).toBeGreaterThanOrEqual(0.999);
   });
