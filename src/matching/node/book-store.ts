@@ -41,6 +41,9 @@ const checksumOf = (name: string, key: string, bytes: Uint8Array): number =>
 export class SqliteBookStore implements BookStore {
   readonly #database: Database;
   readonly #queries = new Map<string, PreparedQuery>();
+  /** The writer's copies of the resident tables. A reader has none, because the file changes under it. */
+  readonly #copies = new Map<string, Map<string, unknown>>();
+  readonly #isReadOnly: boolean;
   #isInTransaction = false;
 
   /** Opens the file, which a writer creates if need be. */
@@ -48,6 +51,7 @@ export class SqliteBookStore implements BookStore {
     readonly path: string,
     { readOnly = false } = {},
   ) {
+    this.#isReadOnly = readOnly;
     if (!readOnly && !existsSync(path)) createFiles([{ path, text: '', mode: SECRET_FILE }]);
     this.#database = this.#watched(() => new (loadSqlite().DatabaseSync)(path, { readOnly }));
     try {
@@ -58,22 +62,36 @@ export class SqliteBookStore implements BookStore {
     }
   }
 
-  table<T>(name: string): Table<T> {
+  table<T>(name: string, use?: 'resident'): Table<T> {
     const run = (sql: string, ...values: Parameters<PreparedQuery['run']>): void =>
       void this.#watched(() => this.#query(sql).run(name, ...values));
+    const copies = this.#copies as Map<string, Map<string, T>>;
+    const loadCopy = (): Map<string, T> | undefined => {
+      if (use && !this.#isReadOnly && !copies.has(name)) copies.set(name, new Map(this.#entries<T>(name)));
+      return copies.get(name);
+    };
     return {
       get: (key) => {
+        if (loadCopy()) return copies.get(name)!.get(key);
         const sql = 'SELECT checksum, value FROM entries WHERE name = ? AND key = ?';
         const [entry] = this.#watched(() => this.#query(sql).all(name, key));
         return entry && this.#valueOf<T>(name, key, entry);
       },
       set: (key, value) => {
+        const copy = loadCopy();
         const bytes = serialize(value);
         run('REPLACE INTO entries VALUES (?, ?, ?, ?)', key, checksumOf(name, key, bytes), bytes);
+        copy?.set(key, value);
       },
-      delete: (key) => run('DELETE FROM entries WHERE name = ? AND key = ?', key),
-      values: () => this.#values<T>(name),
-      clear: () => run('DELETE FROM entries WHERE name = ?'),
+      delete: (key) => {
+        run('DELETE FROM entries WHERE name = ? AND key = ?', key);
+        copies.get(name)?.delete(key);
+      },
+      values: () => loadCopy()?.values() ?? this.#values<T>(name),
+      clear: () => {
+        run('DELETE FROM entries WHERE name = ?');
+        copies.delete(name);
+      },
     };
   }
 
@@ -82,22 +100,31 @@ export class SqliteBookStore implements BookStore {
     this.#isInTransaction = true;
     try {
       return this.#watched(() => inTransaction(this.#database, write));
+    } catch (error) {
+      this.#copies.clear();
+      throw error;
     } finally {
       this.#isInTransaction = false;
     }
   }
 
   close(): void {
+    this.#copies.clear();
     this.#database.close();
   }
 
   *#values<T>(name: string): Generator<T> {
+    for (const [, value] of this.#entries<T>(name)) yield value;
+  }
+
+  *#entries<T>(name: string): Generator<[string, T]> {
     const sql = 'SELECT key, checksum, value FROM entries WHERE name = ? AND key >= ? ORDER BY key LIMIT ?';
     for (let from: string | undefined = ''; from !== undefined; ) {
       const first: string = from;
       const entries: Entry[] = this.#watched(() => this.#query(sql).all(name, first, PAGE_VALUES + 1));
       from = entries[PAGE_VALUES]?.key;
-      for (const entry of entries.slice(0, PAGE_VALUES)) yield this.#valueOf<T>(name, entry.key!, entry);
+      for (const entry of entries.slice(0, PAGE_VALUES))
+        yield [entry.key!, this.#valueOf<T>(name, entry.key!, entry)];
     }
   }
 

@@ -107,13 +107,13 @@ export class PairBook {
     readonly side: Side,
     private readonly store: BookStore,
   ) {
-    this.open = store.table(`open/${counterparty}`);
+    this.open = store.table(`open/${counterparty}`, 'resident');
     this.matches = store.table(`matches/${counterparty}`);
-    this.clearings = store.table(`clearings/${counterparty}`);
+    this.clearings = store.table(`clearings/${counterparty}`, 'resident');
     this.#due = store.table(`due/${counterparty}`);
     this.#decisions = store.table(`decisions/${counterparty}`);
     this.#closed = store.table('closed');
-    this.#results = store.table('last');
+    this.#results = store.table('last', 'resident');
     this.#restarts = store.table('restarts');
   }
 

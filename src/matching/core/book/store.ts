@@ -14,7 +14,8 @@ export interface Table<T> {
 export interface BookStore {
   /** Set if the store ends after one export and one period. Rows then need no lasting id, and matches no record. */
   readonly lifetime?: 'one-period' | undefined;
-  table<T>(name: string): Table<T>;
+  /** @param use `resident` if every period reads the whole table, so that a store should keep it in memory too */
+  table<T>(name: string, use?: 'resident'): Table<T>;
   /** Makes all writes of a function durable, or none. Within another transaction, it is part of that one. */
   transaction<T>(write: () => T): T;
 }

@@ -107,7 +107,7 @@ const MAX_ATTEMPTS = 3;
 /** Returns the state of each chain, by the counterparty's name. */
 export const chainsIn = (store: BookStore) => store.table<ChainState>('chains');
 /** The prepared results, and the co-signed ones that the host has not reported, by digest. */
-const detailsIn = (store: BookStore) => store.table<ComputedPair>('details');
+const detailsIn = (store: BookStore) => store.table<ComputedPair>('details', 'resident');
 const unreportedIn = (store: BookStore) => store.table<CoSignedResult>('unreported');
 
 /** Returns the co-signed results that have not been passed to {@link markReported}, in the order of each chain. */
