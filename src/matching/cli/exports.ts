@@ -37,7 +37,11 @@ export function addExportOptions(command: Command): void {
       'marks rows as cancelled, such as "State = void"; begin with "PARTY:" for one file',
       collect,
     )
-    .option('--confirm <digest>', 'take in an export that is empty, or cancels many rows', collect)
+    .option(
+      '--confirm <digest>',
+      'take in an export that is empty, cancels many rows, or corrects a statement',
+      collect,
+    )
     .option(
       '--closing-balance <party=amount>',
       'the balance at which a party’s balance proof must end',

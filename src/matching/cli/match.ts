@@ -411,7 +411,7 @@ function imbalanceOf({ parties }: SimulatedMatching): string | null {
     const check = book.checks().find(({ unexplained }) => unexplained);
     if (!check) continue;
     const account = [name, maskedRole(rules, rules.account, check.account)].join(' ').trim();
-    return `the closing balance of ${account} is ${maskedAmount(rules, check.unexplained, check.currency)} off its book: is a statement or a row missing?`;
+    return `the closing balance of ${account} is ${maskedAmount(rules, check.unexplained, check.currency)} off its book: is a statement or a row missing, or counted twice?`;
   }
   return null;
 }

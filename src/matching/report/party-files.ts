@@ -171,7 +171,7 @@ function balancesJson({ rules, book, checks }: PartyFindings): string {
   return jsonText({
     version: 1,
     balances: book.balances().map(({ outdated, ...each }) => inText(each)),
-    checks: checks.map(({ isFirst, day, imported, ...each }) => inText(each)),
+    checks: checks.map(({ isFirst, day, firstDay, imported, ...each }) => inText(each)),
   });
 }
 

@@ -1,6 +1,9 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
+import { NOSTRO_RULES, readyRules } from '../../../src/data/schema/matching/ready-rules.js';
+import { formatValue } from '../../../src/data/schema/value.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -193,6 +196,72 @@ describe('runs with --state', () => {
     expect(stdout).toContain('matched these rows in period 1');
   });
 
+  describe('with a statement that is issued again', () => {
+    const statement = (day: number, opening: number, ...amounts: number[]) =>
+      [
+        `:20:S\n:25:X\n:28C:1\n:60F:C25090${day}EUR${opening},`,
+        ...amounts.map((each) => `:61:25090${day}${each < 0 ? 'D' : 'C'}${Math.abs(each)},NTRFNONREF`),
+        `:62F:C25090${day}EUR${amounts.reduce((sum, each) => sum + each, opening)},\n-\n`,
+      ].join('\n');
+    const read = (text: string, ...options: string[]) => {
+      folder.write('b.sta', text);
+      return match(...state, '--export', 'b=additions', ...options, 'a.csv', 'b.sta');
+    };
+    const balance = () => JSON.parse(folder.text('out/b/balances.json')).balances[0];
+    beforeEach(async () => {
+      folder.write('schema.json', readyRules('nostro'));
+      writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-1', 'X,EUR,2025-09-01,-4']);
+      await read(statement(1, 100, 1, 2, 4));
+    });
+
+    it.each([
+      [[1, 2, 5], { book: '8.00', matched: '1.00' }],
+      [[4], { book: '4.00', matched: '4.00' }],
+    ])('replace its entries by %j once that is confirmed', async (amounts, expected) => {
+      const corrected = statement(1, 100, ...amounts);
+      const [digest] = /[\da-f]{32}/.exec(refusal(await read(corrected), 2))!;
+      expect((await read(corrected, '--confirm', digest)).code).toBe(0);
+      expect(balance()).toMatchObject(expected);
+    });
+
+    it('add its further entries, and tell it from the next statement of that day', async () => {
+      for (const text of [statement(1, 100, 1, 2, 4, 8), statement(1, 115, 3, -3), statement(1, 115, 16)])
+        expect((await read(text)).code).toBe(0);
+      expect(balance()).toMatchObject({ book: '31.00', matched: '5.00' });
+    });
+
+    it('undo a wrong import through one full export', async () => {
+      expect((await read(statement(2, 500, 9))).code).toBe(1);
+      expect((await read(statement(1, 100, 1, 2, 4), '--export', 'b=full')).code).toBe(0);
+      expect((await read(statement(2, 107, 9))).code).toBe(0);
+      expect(balance()).toMatchObject({ book: '16.00', matched: '5.00' });
+    });
+  });
+
+  it('write the same files on the first day as a run without it', async () => {
+    const { schema, books } = generateBooks({ banks: ['a', 'b', 'c'], payments: 600, random: new Random(1) });
+    const { id, ...fields } = NOSTRO_RULES.fields;
+    folder.write('schema.json', {
+      ...readyRules('nostro'),
+      fields: { id, counterparty: TEXT, ...fields },
+      matching: { ...NOSTRO_RULES.matching, counterparty: 'counterparty' },
+    });
+    const files = ['a', 'b'].map((party) =>
+      writeCsv(`${party}.csv`, [
+        schema.fields.map(({ name }) => name).join(),
+        ...books
+          .get(party)!
+          .map(({ values }) => values.map((each, i) => formatValue(schema.fields[i]!, each)).join()),
+        ...[7, -7].map((amount) => `r${amount},b,a/b,EUR,2025-01-02,${amount},REVERSED,,`),
+      ]),
+    );
+    await summary(...files);
+    await summary(...state, '--out', 'kept', ...files);
+    for (const party of 'ab')
+      for (const name of ['matched.csv', 'breaks.csv', 'proposals.csv', 'cleared.csv', 'balances.json'])
+        expect(folder.text(`kept/${party}/${name}`)).toBe(folder.text(`out/${party}/${name}`));
+  });
+
   // Each statement is its account, its day, its opening and its closing balance, and then the difference to report.
   it.each([
     ['a gap before a statement without entries', 'X 1 0 100; X 3 600 600 500.00'],
@@ -200,6 +269,7 @@ describe('runs with --state', () => {
     ['a gap after a statement of another account', 'X 1 0 100; X 3 600 607 500.00; Y 3 0 1 500.00'],
     ['no gap once the missing statement has come', 'X 1 0 100; X 3 600 607 500.00; X 2 100 600'],
     ['no gap if the first two statements are swapped', 'X 2 100 600; X 1 0 100; X 3 600 607'],
+    ['no gap after a statement from before the first', 'X 2 100 600; X 3 600 607; X 1 0 100; X 4 607 608'],
   ])('report %s', async (_, statements) => {
     folder.write('schema.json', readyRules('nostro'));
     writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-100']);

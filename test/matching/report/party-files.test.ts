@@ -115,6 +115,35 @@ describe('the files of a party', () => {
     expect(proof).toContain('tolerances accepted 0.04');
   });
 
+  it('turn the sign of the counterparty’s closing balance also if a field marks the payer', async () => {
+    const schema = parseSchema({
+      name: 'fees',
+      version: 1,
+      fields: { amount: { type: 'integer' }, way: { type: 'enum', values: ['in', 'out'] } },
+      matching: {
+        amount: 'amount',
+        payer: { field: 'way', value: 'out' },
+        mirror: { way: { map: { in: 'out', out: 'in' } } },
+        passes: [],
+      },
+    });
+    const books = new Map([
+      ['a', [{ id: '1', counterparty: 'b', values: [5n, 'in'] }]],
+      ['b', [{ id: '1', counterparty: 'a', values: [5n, 'out'] }]],
+    ]);
+    const { book, coSigned } = (await simulateMatching({ schema, books, seed: 1 })).parties[0]!;
+    const theirBalances = [{ account: '', currency: '', amount: -5n }];
+    const texts = textsOf({
+      schema,
+      book,
+      members: ['a', 'b'],
+      period: null,
+      pairs: coSigned,
+      theirBalances,
+    });
+    expect(sectionOf(texts['report.html'], 'balances')).toContain('b 5 expected 5 stated');
+  });
+
   it('mask sensitive values, and the totals and ages that would show them', async () => {
     const texts = textsOf(await periodOf('a', A, B, ['ref', 'amount', 'day']), { unmaskedBreaks: true });
     const shown =

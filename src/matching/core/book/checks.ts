@@ -20,6 +20,8 @@ export interface Stated extends Account {
   readonly closing: bigint | null;
   /** The date of the latest closing balance, if it had one. */
   readonly day: bigint | null;
+  /** The date of the closing balance from which `opening` comes, if it had one. */
+  readonly firstDay: bigint | null;
   /** The total of the book's live rows after the last export. */
   readonly imported: bigint;
   /** Whether `opening` comes from this very closing balance, which therefore checks nothing. */
@@ -78,6 +80,7 @@ export function recordStated(
       opening: null,
       closing: null,
       day: null,
+      firstDay: null,
       imported: 0n,
       isFirst: true,
     };
@@ -92,14 +95,15 @@ export function recordStated(
       if (live !== known.imported) stated.set(key, { ...next, closing: null, isFirst: false });
       else stated.set(key, next);
     } else if (source.kind === 'additions' && isEarlier(closing, known)) {
-      // A statement that arrives late fills a gap before the latest balance. If that is the first, the book begins earlier.
-      stated.set(key, { ...next, opening: known.isFirst ? known.closing! - live : known.opening });
+      // A statement that arrives late fills a gap before the latest balance. Before the first, the opening balance had it.
+      const moved = isEarlier(closing, { day: known.firstDay }) ? live - known.imported : 0n;
+      stated.set(key, { ...next, opening: known.opening! - moved });
     } else {
       // Until the book changes, a first closing balance that was mistyped can be given again.
       const isFirst =
         known.opening === null || (known.isFirst && !after.hasChanged && !isEarlier(known, closing));
-      const opening = isFirst ? closing.amount - live : known.opening;
-      stated.set(key, { ...next, opening, closing: closing.amount, day: closing.day, isFirst });
+      const start = isFirst && { opening: closing.amount - live, firstDay: closing.day };
+      stated.set(key, { ...next, ...start, closing: closing.amount, day: closing.day, isFirst });
     }
   }
 }

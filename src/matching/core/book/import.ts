@@ -64,6 +64,34 @@ interface KnownRows {
 }
 
 /**
+ * Returns the known entries beyond the end of a statement that has been issued again.
+ * @throws `EXPORT_UNCONFIRMED` if it changes known entries, because it may be another statement under the same name
+ */
+function droppedEntries(
+  rules: MatchingRules,
+  source: BookExport,
+  rows: ReadonlyMap<string, BookRow | null>,
+  known: KnownRows,
+): Item[] {
+  const after = (entry: string): string => entry.replace(/(?<=#)\d+$/, (place) => `${Number(place) + 1}`);
+  const dropped: Item[] = [];
+  let amended = 0;
+  for (const { entry } of source.rows) {
+    const row = entry && rows.get(entry);
+    const earlier = row && known.get(entry);
+    if (!earlier) continue;
+    if (!isSameRow(rules, earlier, row)) amended++;
+    for (let id = after(entry); !rows.has(id) && known.get(id); id = after(id)) dropped.push(known.get(id)!);
+  }
+  if (amended + dropped.length > 0)
+    expectConfirmed(
+      source,
+      `it replaces a statement that was read before, and changes ${amended + dropped.length} of its entries`,
+    );
+  return dropped;
+}
+
+/**
  * Returns the known rows that an export cancels.
  * @throws `EXPORT_UNCONFIRMED` if they are so many that the export may be cut short
  */
@@ -81,6 +109,7 @@ export function cancelledRows(
     for (const item of known.all()) if (!rows.has(item.id) && isCovered(item)) cancelled.push(item);
   } else {
     for (const [id, row] of rows) if (!row && known.get(id)) cancelled.push(known.get(id)!);
+    for (const item of droppedEntries(rules, source, rows, known)) cancelled.push(item);
   }
   if (rows.size === 0 && cancelled.length > 0) expectConfirmed(source, 'it is empty');
   if (cancelled.length <= FREE_CANCELLATIONS) return cancelled;

@@ -12,7 +12,7 @@ export type BookError =
 /** A row of an export. */
 export interface ExportRow extends Omit<BookRow, 'id'> {
   readonly id: string | null;
-  /** The place of an entry in a bank statement. Among additions, it identifies a row without an id. */
+  /** The place of an entry in a bank statement, as `STATEMENT#N`. Among additions, it identifies a row without an id. */
   readonly entry?: string | undefined;
   /** Whether the export marks the row as cancelled. */
   readonly isCancelled?: boolean | undefined;
