@@ -3,7 +3,7 @@
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
-import type { BookRow, BothSides, SharedRow } from './types.js';
+import type { BookRow, BothSides, IndexedMatch, PairOutcome, SharedRow } from './types.js';
 
 /** One of the two banks of a pair. */
 export type Side = keyof BothSides<unknown>;
@@ -30,7 +30,7 @@ export function sharedRow(rules: MatchingRules, values: readonly Value[], side: 
 }
 
 /** Returns the fields, ascending, in which `side` books what the first bank has in `fields`. */
-export function ownFields(rules: MatchingRules, fields: readonly number[], side: Side): readonly number[] {
+function ownFields(rules: MatchingRules, fields: readonly number[], side: Side): readonly number[] {
   if (side === 'first') return fields;
   const own = fields.map((field) => {
     const mirror = rules.mirrors[field];
@@ -80,6 +80,21 @@ export function actionRows(
   const shared = (rows: readonly SharedRow[]) =>
     rows.map((row) => sharedRow(rules, row, side)).sort(compareRows);
   return bothSides(side, shared(ours.map(({ values }) => values)), shared(theirs));
+}
+
+/** Looks up the rows of a match or a proposal, and turns them to this bank's orientation. */
+export function pairedRows(
+  rules: MatchingRules,
+  { counterparty, side, rows, ownRows }: PairOutcome,
+  indexes: BothSides<readonly number[]> & Pick<IndexedMatch, 'differences'>,
+) {
+  const other = otherSide(side);
+  return {
+    counterparty,
+    ours: pick(ownRows, indexes[side]),
+    theirs: indexes[other].map((index) => sharedRow(rules, rows[other][index]!, side)),
+    differences: ownFields(rules, indexes.differences, side),
+  };
 }
 
 /** Finds rows by their contents in two lists that are in canonical order. */

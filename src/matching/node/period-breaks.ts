@@ -22,7 +22,8 @@ import type { Approval, ItemBreak, RowsOfPair } from '../core/book/types.js';
 import { type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';
 import { actionRows, rowText, sharedRow, sideOf } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
-import { matchGroup, obstacleToMatch, shownValue } from '../report/decisions.js';
+import { matchGroup, obstacleToMatch } from '../report/decisions.js';
+import { maskedCell } from '../report/party-period.js';
 
 /** The one file from which the ledger reads a period's breaks. */
 export const PERIOD_BREAKS_FILE = 'open-items.json';
@@ -61,7 +62,7 @@ const decodeRows = (text: string): BreakRows =>
 function shownRow(rules: MatchingRules, row: SharedRow, differences: readonly number[]): string {
   const filled = [...row.keys()].filter((field) => row[field] !== null && field !== rules.counterparty);
   return [...new Set([...differences, ...filled])]
-    .map((field) => `${rules.fields[field]!.name} ${shownValue(rules, row, field) || '(empty)'}`)
+    .map((field) => `${rules.fields[field]!.name} ${maskedCell(rules, row, field) || '(empty)'}`)
     .join(', ');
 }
 
@@ -74,7 +75,7 @@ export function observe(
   const other = redactValue(rules.fields[rules.counterparty ?? -1], counterparty);
   const row = ours[0]?.values ?? theirs[0];
   const summary = [rules.date, rules.amount, rules.currency, ...(ours[0] ? rules.id : [])].flatMap((field) =>
-    field === null || !row || row[field] === null ? [] : shownValue(rules, row, field),
+    field === null || !row || row[field] === null ? [] : maskedCell(rules, row, field),
   );
   const sideWith = (name: string) => (values: SharedRow) => ({
     banks: [name],

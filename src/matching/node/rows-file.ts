@@ -19,9 +19,9 @@ import { BREAK_KINDS, type ItemBreak } from '../core/book/types.js';
 import { reconcilingMatches } from '../core/pair/body.js';
 import { type PairResultDocument, pairResultDocument } from '../core/pair/document.js';
 import type { CoSignedPair } from '../core/pair/result.js';
-import { otherSide, sharedRow } from '../core/rows.js';
+import { otherSide, pairedRows, sharedRow } from '../core/rows.js';
 import { MATCH_KINDS } from '../core/types.js';
-import { type PairedRows, pairedRows, passName } from '../report/party-period.js';
+import { type PairedRows, passName } from '../report/party-period.js';
 import type { PeriodResult } from './period-types.js';
 
 /** The name of the file. It holds sensitive values, and is never served over HTTP. */

@@ -1,19 +1,14 @@
 /** Shows, finds and checks the rows on which a person decides, both in the break ledger and on the review page. */
 
-import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
-import { redactValue } from '../../data/schema/redaction.js';
 import { totalOf } from '../core/balance-proof.js';
 import type { Clearing, RowsOfPair, StandingMatch } from '../core/book/types.js';
 import { rowText } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
+import { maskedAmount, maskedCell } from './party-period.js';
 
 /** Anything that closes rows, and that a person can undo. */
 export type Closing = StandingMatch | Clearing;
-
-/** Returns the text of a row's field, masked if the field is sensitive. */
-export const shownValue = (rules: MatchingRules, row: SharedRow, field: number): string =>
-  redactValue(rules.fields[field], formatCell(rules, row, field));
 
 /** Returns the values of both banks' rows. */
 export const allRows = ({
@@ -29,7 +24,7 @@ export function showsText(rules: MatchingRules, rows: readonly SharedRow[], text
   const wanted = text.toLowerCase();
   return (
     wanted === '' ||
-    rows.some((row) => row.some((_, field) => shownValue(rules, row, field).toLowerCase().includes(wanted)))
+    rows.some((row) => row.some((_, field) => maskedCell(rules, row, field).toLowerCase().includes(wanted)))
   );
 }
 
@@ -77,7 +72,6 @@ export function totalsText(rules: MatchingRules, rows: RowsOfPair, names = ['our
   const own = totalOf(rules, allRows({ ours: rows.ours }));
   const other = totalOf(rules, rows.theirs);
   const currency = allRows(rows)[0]?.[rules.currency ?? -1] ?? null;
-  const shown = (amount: bigint) =>
-    redactValue(rules.fields[rules.amount], formatAmount(rules, amount, currency));
+  const shown = (amount: bigint) => maskedAmount(rules, amount, currency);
   return `${names[0]} ${shown(own)}, ${names[1]} ${shown(other)}, difference ${shown(own - other)}`;
 }

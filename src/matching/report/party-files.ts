@@ -6,7 +6,7 @@ import { hasSensitive } from '../../data/schema/redaction.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
 import { isReconciling } from '../core/matcher/candidates.js';
 import { pairResultDocument } from '../core/pair/document.js';
-import { otherSide, pick, sharedRow } from '../core/rows.js';
+import { otherSide, pairedRows, pick, sharedRow } from '../core/rows.js';
 import type { IndexedMatch, SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
 import {
@@ -19,7 +19,6 @@ import {
   type PairedRows,
   type PartyFindings,
   type PartyPeriod,
-  pairedRows,
   partyFindings,
   passName,
 } from './party-period.js';

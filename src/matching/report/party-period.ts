@@ -13,8 +13,7 @@ import type { Book } from '../core/book/book.js';
 import type { BalanceCheck } from '../core/book/checks.js';
 import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
 import type { CoSignedPair } from '../core/pair/result.js';
-import { otherSide, ownFields, sharedRow } from '../core/rows.js';
-import type { BothSides, IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
+import type { IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
 
 /** One reading of a party's export, with its results. */
 export interface PartyPeriod {
@@ -81,21 +80,6 @@ export function partyFindings(period: PartyPeriod): PartyFindings {
       (pair.proofs() ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
     ),
     checks: book.checks(),
-  };
-}
-
-/** Looks up the rows of a match or a proposal, and turns them to this party's orientation. */
-export function pairedRows(
-  rules: MatchingRules,
-  { counterparty, side, rows, ownRows }: PairOutcome,
-  indexes: BothSides<readonly number[]> & Pick<IndexedMatch, 'differences'>,
-): PairedRows {
-  const other = otherSide(side);
-  return {
-    counterparty,
-    ours: indexes[side].map((index) => ownRows[index]!),
-    theirs: indexes[other].map((index) => sharedRow(rules, rows[other][index]!, side)),
-    differences: ownFields(rules, indexes.differences, side),
   };
 }
 

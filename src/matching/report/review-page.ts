@@ -9,7 +9,8 @@ import { counted, grouped } from '../../report/text/numbers.js';
 import { totalOf } from '../core/balance-proof.js';
 import type { RowsOfPair } from '../core/book/types.js';
 import type { SharedRow } from '../core/types.js';
-import { allRows, matchGroup, shownValue, totalsText } from './decisions.js';
+import { allRows, matchGroup, totalsText } from './decisions.js';
+import { maskedCell } from './party-period.js';
 
 /** The lists of the page, with their titles. */
 export const LISTS = {
@@ -134,7 +135,7 @@ function comparison({ rules, names }: ReviewView, entry: Entry): Html {
   const lines = filledFields(rules, sides.flat()).map((field) => {
     const isMarked = differs(rules, sides, field);
     const cell = (rows: readonly SharedRow[]): Html => {
-      const texts = rows.map((row) => shownValue(rules, row, field) || '(empty)');
+      const texts = rows.map((row) => maskedCell(rules, row, field) || '(empty)');
       const shown = field !== rules.amount && new Set(texts).size === 1 ? texts.slice(0, 1) : texts;
       return html`<td>${shown.map((text) => html`<div>${isMarked ? html`<mark>${text}</mark>` : text}</div>`)}</td>`;
     };
@@ -160,7 +161,7 @@ function openRows({ rules, names, entries }: ReviewView): Html {
   const lines = entries.map((entry) => {
     const [row] = allRows(entry);
     const cells = fields.map(
-      (field) => html`<td class="${classOf(field)}">${shownValue(rules, row!, field)}</td>`,
+      (field) => html`<td class="${classOf(field)}">${maskedCell(rules, row!, field)}</td>`,
     );
     return html`<tr><td><label><input type="checkbox" data-entry="${entry.id}"> ${names[entry.theirs.length]!}</label></td>${cells}</tr>`;
   });

@@ -4,16 +4,7 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
 import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';
-import {
-  actionRows,
-  contentsOf,
-  otherSide,
-  ownFields,
-  RowLocator,
-  rowText,
-  type Side,
-  sharedRow,
-} from '../rows.js';
+import { actionRows, contentsOf, otherSide, pairedRows, RowLocator, rowText, type Side } from '../rows.js';
 import type {
   BookRow,
   BothSides,
@@ -210,7 +201,6 @@ export class PairBook {
 
   /** Applies the pair's next co-signed result. */
   apply(outcome: PairOutcome): void {
-    const { rules } = this;
     const { day, isRestart, requested, dissolved, agreed } = outcome;
     const last = this.#last;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
@@ -224,11 +214,10 @@ export class PairBook {
       this.open.clear();
       for (const item of findings.flatMap(({ ours }) => ours as Item[])) this.open.set(item.id, item);
     } else this.#addMatches(outcome);
-    const proposals = outcome.matches.proposals.map(({ pass, reason, differences, ...indexes }) => ({
-      ...this.#rowsAt(outcome, indexes),
+    const proposals = outcome.matches.proposals.map(({ pass, reason, ...indexes }) => ({
+      ...pairedRows(this.rules, outcome, indexes),
       pass,
       reason,
-      differences: ownFields(rules, differences, this.side),
     }));
     this.#results.set(this.counterparty, { findings, proposals, requested, dissolved, agreed });
     this.#expireDecisions(outcome, findings);
@@ -240,7 +229,7 @@ export class PairBook {
     const { period, day } = outcome;
     const reconciling = allMatches(outcome.matches).filter(isReconciling);
     for (const [leaf, match] of reconciling.entries()) {
-      const { counterparty, ours, theirs } = this.#rowsAt(outcome, match);
+      const { counterparty, ours, theirs } = pairedRows(this.rules, outcome, match);
       const name = { period, leaf };
       this.matches.set(keyOf(name), {
         period,
@@ -435,15 +424,6 @@ export class PairBook {
     this.clearings.delete(clearing);
   }
 
-  #rowsAt({ rows, ownRows }: PairOutcome, indexes: BothSides<readonly number[]>): RowsOfPair {
-    const other = otherSide(this.side);
-    return {
-      counterparty: this.counterparty,
-      ours: indexes[this.side].map((index) => ownRows[index]!),
-      theirs: indexes[other].map((index) => sharedRow(this.rules, rows[other][index]!, this.side)),
-    };
-  }
-
   /** Returns what a result leaves open. A row of the counterparty is as old as an equal one of the last result. */
   #findingsOf(outcome: PairOutcome, last: LastResult): Finding[] {
     const days = new Map<string, number[]>();
@@ -454,11 +434,11 @@ export class PairBook {
     const findingOf = (
       kind: Finding['kind'],
       indexes: BothSides<readonly number[]>,
-      fields: readonly number[] = [],
+      differences: readonly number[] = [],
     ): Finding => {
-      const rows = this.#rowsAt(outcome, indexes);
+      const rows = pairedRows(this.rules, outcome, { ...indexes, differences });
       const seen = rows.theirs.map((row) => days.get(rowText(row))?.pop() ?? outcome.day);
-      return { ...rows, kind, seen, differences: ownFields(this.rules, fields, this.side) };
+      return { ...rows, kind, seen };
     };
     const { matches } = outcome;
     const paired = matches.matches.filter(({ kind }) => kind === 'with-differences');
