@@ -37,6 +37,7 @@ export function periodsPanel(monitor: Monitor, job: () => JobStatus): MainPanel 
   const status = (): PeriodStatus => ({ ...monitor.status(), ...job() });
   return {
     routes: [],
+    successorLabel: 'successor',
     files: () => servedFiles(job()),
     render: (listing) => periodsContent(monitor, status(), listing),
     measure: (metrics) => measurePeriods(metrics, status()),

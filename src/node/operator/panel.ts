@@ -115,6 +115,8 @@ export interface Panel {
 
 /** The panel of the job that writes the results. */
 export interface MainPanel extends Panel {
+  /** The words before the number of a successor manifest, if that number is not its first epoch. */
+  readonly successorLabel?: string;
   /** Returns the names of the files of a result that are served. */
   files(schema: Schema): readonly string[];
   /** Renders the job's part of the page. */

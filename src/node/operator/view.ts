@@ -73,7 +73,7 @@ export async function operatorView(
   const sections = [
     ...content.sections,
     ...otherSections.flat(),
-    { id: 'setup', title: 'This node', content: nodeSection(status) },
+    { id: 'setup', title: 'This node', content: nodeSection(status, panels[0].successorLabel) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
@@ -133,11 +133,11 @@ export function peersSection(
 }
 
 /** Renders the settings and the history that all jobs share. */
-function nodeSection(status: NodeStatus): Html {
+function nodeSection(status: NodeStatus, successorLabel = 'in force since epoch'): Html {
   const cells = [
     status.transport ?? '',
     status.hasToken ? 'in a hardware token' : 'in a keystore file',
-    describeManifest(status),
+    describeManifest(status, successorLabel),
     status.isStoreLost
       ? badge('odd', 'lost or restored before this start')
       : 'no loss declared at this start',
@@ -146,7 +146,7 @@ function nodeSection(status: NodeStatus): Html {
 }
 
 /** Says since when the manifest is in force, and how its banks differ from those of the one before. */
-function describeManifest({ manifest, predecessor }: NodeStatus): string {
+function describeManifest({ manifest, predecessor }: NodeStatus, label: string): string {
   if (!predecessor) return 'the first';
   const before = predecessor.manifest;
   const changes = before.banks.filter(({ id }) => manifest.indexOf(id) < 0).map(({ id }) => `${id} left`);
@@ -155,7 +155,7 @@ function describeManifest({ manifest, predecessor }: NodeStatus): string {
     if (!former) changes.push(`${id} joined`);
     else if (!equalBytes(former.identity, identity)) changes.push(`${id} has new keys`);
   }
-  return `in force since epoch ${predecessor.replacedAt}: ${changes.join(', ') || 'the same banks'}`;
+  return `${label} ${predecessor.replacedAt}: ${changes.join(', ') || 'the same banks'}`;
 }
 
 const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };
