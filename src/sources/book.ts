@@ -1,15 +1,16 @@
 import { toHex, utf8 } from '../crypto/encoding/bytes.js';
 import { hash } from '../crypto/hashes/hash.js';
+import { compareValues } from '../data/resolve/field-claims.js';
 import { scaleOf } from '../data/schema/field.js';
 import { matchingRules } from '../data/schema/matching/compile.js';
 import type { MatchingRules } from '../data/schema/matching/rules.js';
+import type { ClosingBalance, StatementHead } from '../data/schema/matching/statements.js';
 import { columnKey } from '../data/schema/normalise.js';
 import type { Schema } from '../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
 import { AMOUNT_SCALE } from './readers/bank-statements/bank-statement.js';
 import type { Source } from './source.js';
 import { sourceError } from './source-error.js';
-import type { ClosingBalance } from './source-row.js';
 import { BookBuilder, type ExportedRow } from './table/book-builder.js';
 import { RowFilter } from './table/row-filter.js';
 import { type TableFindings, TableLoader } from './table/table-loader.js';
@@ -25,6 +26,7 @@ export interface ExportedBook extends TableFindings {
   digest(): string;
   /** The closing balances that a bank statement states, in the unit and with the sign of the rules' amount. */
   readonly balances: readonly ClosingBalance[];
+  readonly statements: readonly StatementHead[];
 }
 
 /**
@@ -64,7 +66,14 @@ export async function readBook(
         sourceError('SOURCE_TOO_LARGE', source.name, `more than ${MAX_ROWS} rows cannot be matched at once`);
     }
     const balances = closingBalances(rules, source, dialect);
-    return { ...table.endBook(book), rows: book.rows, digest: digestOf.bind(null, book.rows), balances };
+    const { statements = [] } = source;
+    return {
+      ...table.endBook(book),
+      rows: book.rows,
+      digest: digestOf.bind(null, book.rows, statements),
+      balances,
+      statements,
+    };
   } finally {
     await source.close();
   }
@@ -74,12 +83,16 @@ export async function readBook(
 const DIGEST_ROWS = 1024;
 
 /** Returns the digest of an export's rows, as 32 hexadecimal digits. */
-export function digestOf(rows: readonly ExportedRow[]): string {
-  let digest: Uint8Array = new Uint8Array(32);
+export function digestOf(rows: readonly ExportedRow[], statements: readonly StatementHead[] = []): string {
+  let digest = hash('book-export', utf8(statements.map(Object.values).join('\n')));
   for (let at = 0; at < rows.length; at += DIGEST_ROWS) {
     const texts = rows
       .slice(at, at + DIGEST_ROWS)
-      .map(({ values, entry, isCancelled }) => [values.map((value) => `${value ?? ''}`), entry, isCancelled]);
+      .map(({ values, entry, isCancelled }) => [
+        values.map((value) => `${value ?? ''}`),
+        entry?.text,
+        isCancelled,
+      ]);
     digest = hash('book-export', digest, utf8(JSON.stringify(texts)));
   }
   return toHex(digest.subarray(0, 16));
@@ -103,7 +116,17 @@ function closingBalances(rules: MatchingRules, source: Source, dialect: Dialect)
   const sign = dialect.negate.includes(field.name) ? -1n : 1n;
   const multiplier = sign * 10n ** BigInt(scaleOf(field));
   const divisor = 10n ** BigInt(AMOUNT_SCALE);
-  return (source.balances ?? [])
-    .filter(({ amount }) => (amount * multiplier) % divisor === 0n)
-    .map((balance) => ({ ...balance, amount: (balance.amount * multiplier) / divisor }));
+  const converted = (amount: bigint | null): bigint | null =>
+    amount === null || (amount * multiplier) % divisor !== 0n ? null : (amount * multiplier) / divisor;
+  const ends = new Map<string, [first: StatementHead, last: StatementHead]>();
+  for (const each of (source.statements ?? []).toSorted((a, b) => compareValues(a.day, b.day))) {
+    const key = `${each.currency} ${each.account}`;
+    ends.set(key, [ends.get(key)?.[0] ?? each, each]);
+  }
+  return [...ends.values()].flatMap(([first, { account, currency, day, closing }]) => {
+    const amount = converted(closing);
+    const start = converted(first.opening);
+    const opening = start === null ? undefined : { amount: start, day: first.day };
+    return amount === null ? [] : { account, currency, amount, day, opening };
+  });
 }

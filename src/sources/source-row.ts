@@ -1,3 +1,5 @@
+import type { StatementEntry, StatementHead } from '../data/schema/matching/statements.js';
+
 /** The way a float is stored: in 32 bits, in 64 bits, or in 64 bits as every number of a sheet is. */
 export type FloatKind = 'single' | 'double' | 'spreadsheet';
 
@@ -15,8 +17,8 @@ export interface SourceRow {
   readonly line: number;
   /** @internal The member of an archive that `line` refers to. */
   readonly member?: string | undefined;
-  /** @internal For an entry of a bank statement, a text that identifies the account and the statement. */
-  readonly statement?: string;
+  /** @internal Set for an entry of a bank statement. */
+  readonly entry?: StatementEntry;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */
@@ -40,15 +42,6 @@ export interface SourceRow {
   readonly cellErrors?: ReadonlyMap<number, string>;
 }
 
-/** The last closing balance of one account in a file of bank statements. */
-export interface ClosingBalance {
-  readonly account: string;
-  readonly currency: string;
-  readonly amount: bigint;
-  /** The date of the balance in days since 1970-01-01, if the statement gives it. */
-  readonly day?: bigint | null | undefined;
-}
-
 /**
  * The name, header and notices of a table.
  *
@@ -69,8 +62,8 @@ export interface TableInfo {
   readonly notices: readonly string[];
   /** @internal The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
-  /** @internal The closing balances of bank statements, times 10^5. */
-  readonly balances?: readonly ClosingBalance[];
+  /** @internal The statement of each page, if the source has bank statements. */
+  readonly statements?: readonly StatementHead[];
   /** @internal Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

@@ -5,9 +5,9 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { parseDay } from '../../data/schema/date.js';
 import { scaleOf } from '../../data/schema/field.js';
+import type { ClosingBalance } from '../../data/schema/matching/statements.js';
 import { parseDecimal } from '../../data/schema/value.js';
 import type { ExportedBook } from '../../sources/book.js';
-import type { ClosingBalance } from '../../sources/source-row.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addReconciled } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
@@ -143,6 +143,7 @@ export function importFile(
       from,
       rows: exported.rows.splice(0),
       balances,
+      statements: exported.statements,
       digest,
       day,
       isConfirmed: confirm.includes(digest),

@@ -192,7 +192,9 @@ export class StateFolder {
     this.#stores.push(store);
     const book = new Book(matchingRules(this.schema), party, store);
     if (book.isOutdated)
-      usageError(`--state: the rows in ${this.folder} have other fields than the schema; give a new folder`);
+      usageError(
+        `--state: the rows in ${this.folder} have other fields than the schema, or another version wrote them; give a new folder`,
+      );
     this.books.push(book);
   }
 

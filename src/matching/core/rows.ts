@@ -63,6 +63,11 @@ export function pick<T>(items: readonly T[], indexes: ArrayLike<number>): T[] {
   return picked;
 }
 
+/** Adds an item to the list under a key. */
+export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+  if (!lists.get(key)?.push(item)) lists.set(key, [item]);
+}
+
 /** Returns a text that two rows of one schema share only if they are equal. */
 export const rowText = (row: readonly Value[]): string =>
   JSON.stringify(row.map((value) => (typeof value === 'bigint' ? String(value) : value)));

@@ -50,7 +50,7 @@ export async function readExport(
   const from = resolveDay(data.from, settings);
   const source = await openSource(table.file, { dialect: table.dialect, schema });
   const counterparty = onlyCounterparty(manifest, settings.bank);
-  const { rows, badRows, balances, notices, digest } = await readBook(schema, source, {
+  const { rows, badRows, balances, statements, notices, digest } = await readBook(schema, source, {
     skipBadRows: true,
     counterparty,
     cancelledWhere: data.cancelledWhere,
@@ -61,7 +61,7 @@ export async function readExport(
   if (bad && !data.skipBadRows)
     inputError(bad.file, `${bad.reason}; data.skipBadRows leaves such rows out`, { line: bad.line });
   return {
-    source: { kind, rows, digest: digest(), from: from === undefined ? null : parseDay(from) },
+    source: { kind, rows, statements, digest: digest(), from: from === undefined ? null : parseDay(from) },
     balances,
     notices,
     skipped: badRows.length,

@@ -1,12 +1,12 @@
 /** The balance proof on a party's page. */
 
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { ClosingBalance } from '../../data/schema/matching/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Html, html } from '../../report/html/html.js';
 import { type ColumnHead, dataTable, decimalCell } from '../../report/html/table.js';
 import { grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
-import type { ClosingBalance } from '../../sources/source-row.js';
 import { counterpartySign } from '../core/balance-proof.js';
 import { toleratedTotals } from '../core/matcher/match-rows.js';
 import { maskedAmount, maskedRole, type PartyFindings } from './party-period.js';
@@ -81,7 +81,7 @@ function checksTable({ rules, book, checks }: PartyFindings): Html {
     ['Unexplained'],
   ];
   return html`${dataTable(heads, rows, 'Our book against our export', { stacks: true, isLong: rows.length > 12 })}
-<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance. The first closing balance sets the opening balance.</p>`;
+<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
 }
 
 function accountCell(

@@ -10,8 +10,7 @@ export interface ExportedRow {
   /** The values in schema order. */
   readonly values: readonly Value[];
   readonly line: number;
-  /** For an entry of a bank statement: its account, its statement and its position there. */
-  readonly entry: string | undefined;
+  readonly entry: SourceRow['entry'];
   readonly isCancelled: boolean;
 }
 
@@ -23,7 +22,6 @@ export class BookBuilder {
   readonly rows: ExportedRow[] = [];
   isCancelled = (_row: SourceRow): boolean => false;
   readonly #lineOfId = new Map<string, number>();
-  readonly #entries = new Map<string, number>();
 
   /** @param counterparty the other party of all rows, if the rules have no field for it */
   constructor(
@@ -34,7 +32,7 @@ export class BookBuilder {
   /** Adds a row, or returns the reason why it cannot be added. */
   add(row: SourceRow, values: Value[]): string | null {
     const { rules } = this;
-    const { line, statement } = row;
+    const { line, entry } = row;
     const id = this.#idOf(values);
     if (id !== null) {
       const earlier = this.#lineOfId.get(id);
@@ -44,8 +42,6 @@ export class BookBuilder {
       }
       this.#lineOfId.set(id, line);
     }
-    if (statement) this.#entries.set(statement, (this.#entries.get(statement) ?? 0) + 1);
-    const entry = statement && `${statement}#${this.#entries.get(statement)}`;
     const counterparty =
       rules.counterparty === null ? this.counterparty : (values[rules.counterparty] as string);
     this.rows.push({ id, counterparty, values, line, entry, isCancelled: this.isCancelled(row) });

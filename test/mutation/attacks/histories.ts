@@ -45,6 +45,10 @@ const HISTORIES: Readonly<Record<string, History>> = {
     ['n1,-5,A; n2,-5,B | s1,5; s2,900,A'],
     'n1 with-differences, n2 proposed, s1 proposed, s2 with-differences',
   ],
+  'batches of both banks with one name are not unique beside a third row': [
+    ['n1,-1,,0,1; n2,-2,,0,1 | s1,3,,2,1; s2,3'],
+    'n1 proposed, n2 proposed, s1 unpaired, s2 proposed',
+  ],
   'a batch goes to the row with its name, although another is nearer': [
     ['n1,-1,A,0,B1; n2,-2,B,0,B1 | s1,3,B1,1; s2,3'],
     'n1+n2=s1, s2 unpaired',

@@ -8,8 +8,9 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
-import { bookError, cancelledRows, expectConfirmed, identifyRows, isSameRow } from './import.js';
+import { bookError, compareExport, expectConfirmed, isSameRow } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
+import type { StatementDay } from './statements.js';
 import { type BookStore, MemoryBookStore, type Table } from './store.js';
 import type {
   Approval,
@@ -31,12 +32,17 @@ interface Head {
   readonly digest?: string;
 }
 
+/** The version of the stored values. A book of another version is outdated, like one with other fields. */
+const STORE_VERSION = 2;
+
+const NO_CHANGES = { added: 0, amended: 0, cancelled: 0, hasNewBalance: false };
+
 /** Describes everything on which the meaning of stored rows and totals depends. Passes and tolerances may change. */
 function layoutOf({ fields, shared, amount, account, currency, mirrors, payer }: MatchingRules): string {
   const types = fields.map((field) => [field.name, field.type === 'decimal' ? field.scale : field.type]);
   const plain = (_: string, value: unknown) =>
     value instanceof Map ? [...value] : typeof value === 'bigint' ? `${value}` : value;
-  return JSON.stringify([types, shared, amount, account, currency, mirrors, payer], plain);
+  return JSON.stringify([STORE_VERSION, types, shared, amount, account, currency, mirrors, payer], plain);
 }
 
 /** One bank's book. Each method that changes it is one transaction of the store. */
@@ -48,6 +54,7 @@ export class Book {
   readonly #imported: Table<number>;
   readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
   readonly #stated: Table<Stated>;
+  readonly #statements: Table<StatementDay>;
   readonly #pairs = new Map<string, PairBook>();
   readonly #layout: string;
 
@@ -63,6 +70,7 @@ export class Book {
     this.#imported = store.table('imported');
     this.#approved = store.table('approved');
     this.#stated = store.table('stated');
+    this.#statements = store.table('statements');
     this.#layout = layoutOf(rules);
     if (this.#head.bank !== bank) bookError(`the stored book is that of ${this.#head.bank}`);
   }
@@ -107,7 +115,6 @@ export class Book {
   import(source: BookExport): ImportSummary {
     if (this.store.lifetime) return this.#importOnce(source);
     return this.store.transaction(() => {
-      const rows = identifyRows(this.rules, source);
       const restarting = this.#storedPairs.filter(({ restart }) => restart.approval && !restart.isComplete);
       const isComplete = source.kind === 'full' && (source.from ?? null) === null;
       if (restarting.length > 0 && !isComplete)
@@ -115,17 +122,21 @@ export class Book {
           source,
           'a restart needs all rows, and this export has only some; confirm that the book has the rest',
         );
-      if (this.isOutdated) this.#reset(source);
-      // All statements without entries have one digest, but each has its own closing balance.
-      const isRepeat =
-        source.kind === 'additions' && rows.size > 0 && this.#imported.get(source.digest) !== undefined;
-      const counts = isRepeat ? { added: 0, amended: 0, cancelled: 0 } : this.#change(source, rows);
+      // All exports without rows have one digest, but each may have its own closing balance.
+      const isSeen =
+        !this.isOutdated && source.rows.length > 0 && this.#imported.get(source.digest) !== undefined;
+      const mayRepeat = isSeen && source.kind === 'additions';
+      // The entries of statements are recognised one by one, so a file that was replaced can come back.
+      const isSkipped = mayRepeat && !source.rows.every(({ id, entry }) => id === null && entry);
+      const isLatest = source.digest === this.#head.digest;
+      const { hasNewBalance, ...counts } = isSkipped ? NO_CHANGES : this.#change(source);
+      const hasChanged = counts.added + counts.amended + counts.cancelled > 0;
+      const isRepeat = mayRepeat && !hasChanged && !hasNewBalance;
+      if (!isRepeat) this.#heads.set('book', { ...this.#head, digest: source.digest });
       for (const pair of restarting) pair.updateRestart({ isComplete: true });
       // An old statement that is read again must not bring its closing balance back.
-      if (!isRepeat || source.digest === this.#head.digest) {
-        const hasChanged = counts.added + counts.amended + counts.cancelled > 0;
+      if (!isRepeat || isLatest)
         recordStated(this.rules, this.#stated, source, { balances: this.balances(), isComplete, hasChanged });
-      }
       return { ...counts, isRepeat };
     });
   }
@@ -195,20 +206,24 @@ export class Book {
     return { added: order, amended: 0, cancelled: 0, isRepeat: false };
   }
 
-  #change(source: BookExport, rows: ReturnType<typeof identifyRows>): Omit<ImportSummary, 'isRepeat'> {
-    const head = this.#head;
+  #change(source: BookExport): typeof NO_CHANGES {
+    const before = this.isOutdated ? 0 : this.#head.arrived;
     const closed = this.#closed;
     const open = new Map<string, Item>();
     for (const pair of this.pairs) for (const item of pair.open.values()) open.set(item.id, item);
-    const get = (id: string) => (head.arrived === 0 ? undefined : (open.get(id) ?? closed.get(id)?.item));
+    const get = (id: string) => (before === 0 ? undefined : (open.get(id) ?? closed.get(id)?.item));
     function* all(): Generator<Item> {
       yield* open.values();
-      for (const { item } of closed.values()) yield item;
+      if (before > 0) for (const { item } of closed.values()) yield item;
     }
-    const cancelled = cancelledRows(this.rules, source, rows, { get, all });
+    const statementsOn = (key: string) => (before === 0 ? undefined : this.#statements.get(key));
+    const book = { arrived: before, get, all, statementsOn };
+    const { rows, cancelled, statementDays, hasNewBalance } = compareExport(this.rules, source, book);
+    if (this.isOutdated) this.#reset(source);
+    for (const [key, parts] of statementDays) this.#statements.set(key, parts);
     const changed: Item[] = [];
     const replaced: Item[] = [];
-    let arrived = head.arrived;
+    let arrived = before;
     for (const row of rows.values()) {
       if (!row) continue;
       const { id, counterparty, values, line } = row;
@@ -231,10 +246,10 @@ export class Book {
     for (const { id, counterparty } of [...cancelled, ...replaced]) this.pairWith(counterparty).remove(id);
     for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
     for (const item of changed) this.pairWith(item.counterparty).open.set(item.id, item);
-    this.#heads.set('book', { ...head, arrived, digest: source.digest });
+    this.#heads.set('book', { ...this.#head, arrived });
     this.#imported.set(source.digest, source.day);
     for (const pair of this.pairs) pair.offset(source.day);
-    return { added: arrived - head.arrived, amended: replaced.length, cancelled: cancelled.length };
+    return { added: arrived - before, amended: replaced.length, cancelled: cancelled.length, hasNewBalance };
   }
 
   #reset(source: BookExport): void {
@@ -243,6 +258,7 @@ export class Book {
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
     );
     for (const pair of this.#storedPairs) pair.reset();
-    for (const table of [this.#closed, this.#imported, this.#stated, this.#heads]) table.clear();
+    for (const table of [this.#closed, this.#imported, this.#stated, this.#statements, this.#heads])
+      table.clear();
   }
 }

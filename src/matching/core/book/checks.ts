@@ -1,6 +1,8 @@
 /** The end of the balance proof: it compares a book's total with what the bank's own export says. */
 
+import { compareValues } from '../../../data/resolve/field-claims.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { ClosingBalance } from '../../../data/schema/matching/statements.js';
 import { addReconciled } from '../balance-proof.js';
 import { rowText } from '../rows.js';
 import type { Table } from './store.js';
@@ -8,19 +10,19 @@ import type { BookBalance, BookExport } from './types.js';
 
 type Account = Pick<BookBalance, 'account' | 'currency'>;
 
-type Closing = Pick<Stated, 'day'> & { readonly amount: bigint };
+type Closing = Pick<Stated, 'day'> & Pick<ClosingBalance, 'amount' | 'opening'>;
 
 /** The figures that exports have stated for one account and currency, over all counterparties. */
 export interface Stated extends Account {
   /** The total of the last export, if that had all rows. */
   readonly total: bigint | null;
-  /** The balance before the book's first row. It is the first closing balance, less the book's total at the time. */
+  /** The balance before the book's first row. */
   readonly opening: bigint | null;
   /** The latest closing balance, or null if the account's total has since changed without one. */
   readonly closing: bigint | null;
   /** The date of the latest closing balance, if it had one. */
   readonly day: bigint | null;
-  /** The date of the closing balance from which `opening` comes, if it had one. */
+  /** The date of the statement from which `opening` comes, if it had one. */
   readonly firstDay: bigint | null;
   /** The total of the book's live rows after the last export. */
   readonly imported: bigint;
@@ -65,12 +67,16 @@ export function recordStated(
   const ours = source.rows.filter(({ isCancelled }) => !isCancelled).map(({ values }) => values);
   const totals = new Map(addReconciled(rules, [], { ours }).map((each) => [keyOf(each), each.ours]));
   const closings = new Map<string, Account & Closing>();
-  for (const { account, currency, amount, day = null } of source.balances ?? []) {
+  for (const { account, currency, amount, day = null, opening } of source.balances ?? []) {
     const name = {
       account: rules.account === null ? null : account,
       currency: rules.currency === null ? null : currency,
     };
-    closings.set(keyOf(name), { ...name, day, amount: amount + (closings.get(keyOf(name))?.amount ?? 0n) });
+    const other = closings.get(keyOf(name));
+    // The rules may join several accounts, or give the rows of this one another name.
+    const isOwn = !other && (totals.has(keyOf(name)) || opening?.amount === amount);
+    const sum = amount + (other?.amount ?? 0n);
+    closings.set(keyOf(name), { ...name, day, amount: sum, opening: isOwn ? opening : undefined });
   }
   for (const { account, currency } of [...after.balances, ...closings.values()]) {
     const blank = {
@@ -94,19 +100,36 @@ export function recordStated(
       // A statement of another account must not hide a difference in this one.
       if (live !== known.imported) stated.set(key, { ...next, closing: null, isFirst: false });
       else stated.set(key, next);
-    } else if (source.kind === 'additions' && isEarlier(closing, known)) {
-      // A statement that arrives late fills a gap before the latest balance. Before the first, the opening balance had it.
-      const moved = isEarlier(closing, { day: known.firstDay }) ? live - known.imported : 0n;
-      stated.set(key, { ...next, opening: known.opening! - moved });
-    } else {
-      // Until the book changes, a first closing balance that was mistyped can be given again.
-      const isFirst =
-        known.opening === null || (known.isFirst && !after.hasChanged && !isEarlier(known, closing));
-      const start = isFirst && { opening: closing.amount - live, firstDay: closing.day };
-      stated.set(key, { ...next, ...start, closing: closing.amount, day: closing.day, isFirst });
+      continue;
     }
+    const start = startOf(known, closing, live, after);
+    const fillsGap = live !== known.imported && known.closing === start.opening! + live;
+    // A statement that arrives late fills a gap. Within one day, only the balances show the order.
+    const isLate =
+      source.kind === 'additions' &&
+      closing.day !== null &&
+      known.day !== null &&
+      (closing.day < known.day || (closing.day === known.day && fillsGap));
+    stated.set(key, { ...next, ...start, ...(!isLate && { closing: closing.amount, day: closing.day }) });
   }
 }
 
-const isEarlier = (a: Pick<Stated, 'day'>, b: Pick<Stated, 'day'>): boolean =>
-  a.day !== null && b.day !== null && a.day < b.day;
+/** Returns the balance before the book's first row: as its earliest statement gives it, or from its first closing balance. */
+function startOf(
+  known: Stated,
+  { amount, day, opening }: Closing,
+  live: bigint,
+  { isComplete, hasChanged }: { readonly isComplete: boolean; readonly hasChanged: boolean },
+): Pick<Stated, 'opening' | 'firstDay' | 'isFirst'> {
+  const isNew = known.opening === null;
+  if (opening) {
+    const order = compareValues(opening.day, known.firstDay);
+    const isBalanced = [amount, known.closing].includes(opening.amount + live);
+    const isEarliest = isNew ? known.imported === 0n : order < 0 || (order === 0 && isBalanced);
+    if (isComplete || isEarliest) return { opening: opening.amount, firstDay: opening.day, isFirst: false };
+  }
+  // Until the book changes, a first closing balance that was mistyped can be given again.
+  if (isNew || (known.isFirst && !hasChanged && day === known.day))
+    return { opening: amount - live, firstDay: day, isFirst: true };
+  return { opening: known.opening, firstDay: known.firstDay, isFirst: false };
+}

@@ -3,9 +3,10 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { fillReference } from '../matcher/preparation.js';
-import { rowText, sharedRow } from '../rows.js';
+import { append, rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
-import type { BookError, BookExport, Item } from './types.js';
+import { compareStatements, type StatementChanges, type StatementDay } from './statements.js';
+import type { BookError, BookExport, ExportRow, Item } from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
 const FREE_CANCELLATIONS = 100;
@@ -29,16 +30,39 @@ export const isSameRow = ({ shared }: MatchingRules, a: BookRow, b: BookRow): bo
   a.counterparty === b.counterparty &&
   (a.values === b.values || shared.every((field) => a.values[field] === b.values[field]));
 
-/** Returns the rows of an export by id, with their references filled, and with null for one that is marked as cancelled. */
-export function identifyRows(
+/** The contents of a book before an export. */
+export interface KnownRows {
+  /** The number of rows that have ever arrived. */
+  readonly arrived: number;
+  /** Returns the live row with an id. */
+  get(id: string): Item | undefined;
+  all(): Iterable<Item>;
+  statementsOn(key: string): StatementDay | undefined;
+}
+
+/** The changes that an export makes. */
+export interface ExportChanges extends Pick<StatementChanges, 'hasNewBalance'> {
+  /** The export's rows by id, with their references filled, and with null for one that is marked as cancelled. */
+  readonly rows: ReadonlyMap<string, BookRow | null>;
+  readonly cancelled: readonly Item[];
+  readonly statementDays: readonly [string, StatementDay][];
+}
+
+const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow, 'id'>): string =>
+  rowText([counterparty, ...sharedRow(rules, values, 'first')]);
+
+/** Gives each row an id. Equal rows of a full export are counted, and additions are new unless they are `recognised`. */
+function identifyRows(
   rules: MatchingRules,
   { kind, rows, digest }: BookExport,
-): Map<string, BookRow | null> {
+  { arrived }: KnownRows,
+  recognised: ReadonlyMap<ExportRow, string>,
+) {
   const identified = new Map<string, BookRow | null>();
+  const givenIds = new Map<ExportRow, string>();
   const copies = new Map<string, number>();
-  /** Equal rows of a full export are counted, and every row of additions is new. */
-  const createId = ({ counterparty, values }: Omit<BookRow, 'id'>): string => {
-    const name = kind === 'full' ? rowText([counterparty, ...sharedRow(rules, values, 'first')]) : digest;
+  const createId = (row: Omit<BookRow, 'id'>): string => {
+    const name = kind === 'full' ? contentOf(rules, row) : `${digest}/${arrived}`;
     copies.set(name, (copies.get(name) ?? 0) + 1);
     return `${name}#${copies.get(name)}`;
   };
@@ -49,71 +73,76 @@ export function identifyRows(
     if (isCancelled && row.id === null)
       bookError(`${place()} is cancelled, but has no id to say which row it was`);
     const values = fillReference(rules, row.values);
-    // A full statement is often issued anew each day under another name, so its entries go by their contents.
-    const id = row.id ?? (kind === 'additions' ? row.entry : null) ?? createId({ counterparty, values });
+    const id = row.id ?? recognised.get(row) ?? createId({ counterparty, values });
+    if (row.id === null) givenIds.set(row, id);
     if (identified.has(id)) bookError(`${place()} has the id of an earlier one`);
     identified.set(id, isCancelled ? null : { id, counterparty, values, line });
   }
-  return identified;
+  return { rows: identified, givenIds };
 }
 
-/** The live rows of a book. */
-interface KnownRows {
-  get(id: string): Item | undefined;
-  all(): Iterable<Item>;
-}
-
-/**
- * Returns the known entries beyond the end of a statement that has been issued again.
- * @throws `EXPORT_UNCONFIRMED` if it changes known entries, because it may be another statement under the same name
- */
-function droppedEntries(
+/** Lets a new row without an id of its own take the place of an equal absent one, whose match then stands. */
+function keepEqualRows(
   rules: MatchingRules,
-  source: BookExport,
-  rows: ReadonlyMap<string, BookRow | null>,
+  { rows, givenIds }: ReturnType<typeof identifyRows>,
+  absent: readonly Item[],
   known: KnownRows,
-): Item[] {
-  const after = (entry: string): string => entry.replace(/(?<=#)\d+$/, (place) => `${Number(place) + 1}`);
-  const dropped: Item[] = [];
-  let amended = 0;
-  for (const { entry } of source.rows) {
-    const row = entry && rows.get(entry);
-    const earlier = row && known.get(entry);
-    if (!earlier) continue;
-    if (!isSameRow(rules, earlier, row)) amended++;
-    for (let id = after(entry); !rows.has(id) && known.get(id); id = after(id)) dropped.push(known.get(id)!);
+): void {
+  const spare = new Map<string, string[]>();
+  for (const item of absent.filter(({ id }) => /#\d+$/.test(id)).sort((a, b) => b.order - a.order))
+    append(spare, contentOf(rules, item), item.id);
+  for (const [exported, id] of spare.size > 0 ? givenIds : []) {
+    const row = rows.get(id)!;
+    const equal = spare.get(contentOf(rules, row));
+    if (!equal?.length || known.get(id)) continue;
+    const kept = equal.pop()!;
+    rows.delete(id);
+    rows.set(kept, { ...row, id: kept });
+    givenIds.set(exported, kept);
   }
-  if (amended + dropped.length > 0)
-    expectConfirmed(
-      source,
-      `it replaces a statement that was read before, and changes ${amended + dropped.length} of its entries`,
-    );
-  return dropped;
 }
 
-/**
- * Returns the known rows that an export cancels.
- * @throws `EXPORT_UNCONFIRMED` if they are so many that the export may be cut short
- */
-export function cancelledRows(
-  rules: MatchingRules,
-  source: BookExport,
-  rows: ReadonlyMap<string, BookRow | null>,
-  known: KnownRows,
-): Item[] {
+/** @throws `BookError` */
+export function compareExport(rules: MatchingRules, source: BookExport, known: KnownRows): ExportChanges {
   const { kind, from = null } = source;
   if (from !== null && rules.date === null) bookError('an export with a first date needs "matching.date"');
   const isCovered = ({ values }: Item): boolean => from === null || (values[rules.date!] as bigint) >= from;
-  const cancelled: Item[] = [];
-  if (kind === 'full') {
-    for (const item of known.all()) if (!rows.has(item.id) && isCovered(item)) cancelled.push(item);
-  } else {
+  const statements = compareStatements(source, known.statementsOn);
+  const identified = identifyRows(rules, source, known, statements.ids);
+  const { rows, givenIds } = identified;
+  const absent: Item[] = [];
+  const expected =
+    kind === 'full' ? known.all() : [...statements.replaced].flatMap((id) => known.get(id) ?? []);
+  for (const item of expected)
+    if (!rows.has(item.id) && (givenIds.size > 0 || isCovered(item))) absent.push(item);
+  keepEqualRows(rules, identified, absent, known);
+  const cancelled = absent.filter((item) => !rows.has(item.id) && isCovered(item));
+  if (kind === 'additions') {
+    const earlier = [...statements.ids.values()].flatMap((id) => known.get(id) ?? []);
+    const changed =
+      cancelled.length + earlier.filter((item) => !isSameRow(rules, item, rows.get(item.id)!)).length;
+    if (changed > 0)
+      expectConfirmed(
+        source,
+        `it replaces a statement that was read before, and changes ${changed} of its entries`,
+      );
     for (const [id, row] of rows) if (!row && known.get(id)) cancelled.push(known.get(id)!);
-    for (const item of droppedEntries(rules, source, rows, known)) cancelled.push(item);
   }
   if (rows.size === 0 && cancelled.length > 0) expectConfirmed(source, 'it is empty');
-  if (cancelled.length <= FREE_CANCELLATIONS) return cancelled;
+  expectFewCancelled(rules, source, cancelled, known, isCovered);
+  const { hasNewBalance } = statements;
+  return { rows, cancelled, hasNewBalance, statementDays: statements.days((row) => givenIds.get(row)!) };
+}
 
+/** Refuses an export that cancels so many rows that it may be cut short. */
+function expectFewCancelled(
+  rules: MatchingRules,
+  source: BookExport,
+  cancelled: readonly Item[],
+  known: KnownRows,
+  isCovered: (item: Item) => boolean,
+): void {
+  if (cancelled.length <= FREE_CANCELLATIONS) return;
   const countBy = (items: Iterable<Item>): Map<string, number> => {
     const counts = new Map<string, number>();
     for (const item of items) {
@@ -132,5 +161,4 @@ export function cancelledRows(
         source,
         `it would cancel ${count} of the ${sizes.get(name)} rows of one counterparty or account`,
       );
-  return cancelled;
 }

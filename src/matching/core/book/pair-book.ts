@@ -4,7 +4,16 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
 import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';
-import { actionRows, contentsOf, otherSide, pairedRows, RowLocator, rowText, type Side } from '../rows.js';
+import {
+  actionRows,
+  append,
+  contentsOf,
+  otherSide,
+  pairedRows,
+  RowLocator,
+  rowText,
+  type Side,
+} from '../rows.js';
 import type {
   BookRow,
   BothSides,
@@ -428,8 +437,7 @@ export class PairBook {
   #findingsOf(outcome: PairOutcome, last: LastResult): Finding[] {
     const days = new Map<string, number[]>();
     for (const { theirs, seen } of last.findings)
-      for (const [i, text] of theirs.map(rowText).entries())
-        if (!days.get(text)?.push(seen[i]!)) days.set(text, [seen[i]!]);
+      for (const [i, text] of theirs.map(rowText).entries()) append(days, text, seen[i]!);
     for (const each of days.values()) each.sort((a, b) => b - a);
     const findingOf = (
       kind: Finding['kind'],

@@ -1,5 +1,10 @@
 /** The inputs and the views of a `Book`. Days count from 1970-01-01, and rows are in the bank's own orientation. */
 
+import type {
+  ClosingBalance,
+  StatementEntry,
+  StatementHead,
+} from '../../../data/schema/matching/statements.js';
 import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
 
 /** The reasons why a book does not take in an export. It is then unchanged. */
@@ -12,8 +17,7 @@ export type BookError =
 /** A row of an export. */
 export interface ExportRow extends Omit<BookRow, 'id'> {
   readonly id: string | null;
-  /** The place of an entry in a bank statement, as `STATEMENT#N`. Among additions, it identifies a row without an id. */
-  readonly entry?: string | undefined;
+  readonly entry?: StatementEntry | undefined;
   /** Whether the export marks the row as cancelled. */
   readonly isCancelled?: boolean | undefined;
 }
@@ -29,12 +33,9 @@ export interface BookExport {
   readonly digest: string;
   readonly isConfirmed?: boolean | undefined;
   /** The closing balances that the source states. */
-  readonly balances?: readonly {
-    readonly account: string;
-    readonly currency: string;
-    readonly amount: bigint;
-    readonly day?: bigint | null | undefined;
-  }[];
+  readonly balances?: readonly ClosingBalance[];
+  /** The statement of each page, if the source has bank statements. The pages of one share an object. */
+  readonly statements?: readonly StatementHead[] | undefined;
   /** The day of the reading. */
   readonly day: number;
 }

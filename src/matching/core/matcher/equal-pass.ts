@@ -10,6 +10,7 @@ import {
   reachOf,
 } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
+import { otherSide } from '../rows.js';
 import type { SharedRow } from '../types.js';
 import {
   bucketsBy,
@@ -57,12 +58,13 @@ function byBatchName(
 ): Candidate[][] {
   if (reference === null || group === null || group === reference) return [];
   const named = bucket.flatMap((candidate) => {
-    const name = candidate.values[group] ?? candidate.values[reference];
-    return typeof name === 'string' ? { candidate, values: [name] } : [];
+    const { side, values } = candidate;
+    const name = values[group] ?? values[reference];
+    // Both parties may number their batches from 1, so each party's names are kept apart.
+    const owner = values[group] === null ? otherSide(side) : side;
+    return typeof name === 'string' ? { candidate, values: [name, owner] } : [];
   });
-  return bucketsBy(named, [0], 2)
-    .map((each) => each.map(({ candidate }) => candidate))
-    .filter((each) => each.some(({ values }) => values[group] !== null));
+  return bucketsBy(named, [0, 1], 2).map((each) => each.map(({ candidate }) => candidate));
 }
 
 /** Joins each party's rows that share the value of `group` and of the pass's equal fields. A row without one stays alone. */

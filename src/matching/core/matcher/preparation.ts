@@ -4,7 +4,7 @@ import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import { type MatchingRules, signedAmount } from '../../../data/schema/matching/rules.js';
 import { readValue, type Value } from '../../../data/schema/value.js';
-import { rowText } from '../rows.js';
+import { append, rowText } from '../rows.js';
 import type { SharedRow } from '../types.js';
 
 /** The longest word that is tested, which is the length of a reference in ISO 20022. */
@@ -54,8 +54,7 @@ export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): n
   const receipts = new Map<string, number[]>();
   for (const index of candidates.toReversed()) {
     if (dates.get(keyOf(index, 0n))!.size > MAX_DATES) continue;
-    const key = keyOf(index, amountAt(index));
-    if (amountAt(index) > 0n && !receipts.get(key)?.push(index)) receipts.set(key, [index]);
+    if (amountAt(index) > 0n) append(receipts, keyOf(index, amountAt(index)), index);
   }
   return candidates.flatMap((index) => {
     const other = receipts.get(keyOf(index, -amountAt(index)))?.pop();

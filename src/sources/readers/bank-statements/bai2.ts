@@ -14,7 +14,7 @@ import {
   bankStatementTable,
   Diagnostics,
   entryRow,
-  lastBalances,
+  statementHeads,
 } from './bank-statement.js';
 import { balanceDateOf } from './mt940-dates.js';
 import { joinTexts } from './mt940-entry-line.js';
@@ -131,8 +131,9 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
   const file = new SourceFile(path);
   const decode = () => textOf(file, dialect?.encoding ?? null, decodeText);
   function* rows(): Generator<SourceRow> {
-    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path)), []))
-      yield entryRow(account, entry, TEXTS);
+    const begun: Account[] = [];
+    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path)), begun))
+      yield entryRow(account, begun.length - 1, entry, TEXTS);
   }
   try {
     const text = decode();
@@ -144,7 +145,7 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
       header,
       dialect,
       notices: [...text.notices.map(redactNotice), ...diagnostics.notices],
-      balances: lastBalances(accounts),
+      statements: statementHeads(accounts),
       batches: () => inBatches(rows()),
       close: async () => file.close(),
     };

@@ -1,7 +1,8 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { formatDay } from '../../../data/schema/date.js';
+import type { StatementHead } from '../../../data/schema/matching/statements.js';
 import { formatDecimal } from '../../../data/schema/value.js';
-import type { ClosingBalance, SourceRow } from '../../source-row.js';
+import type { SourceRow } from '../../source-row.js';
 
 /**
  * The reason why a file of bank statements was refused. It never quotes an amount, account or text from the
@@ -145,13 +146,16 @@ export function bankStatementTable(
 ): { header: SourceRow; rows: SourceRow[] } {
   checkRepeats(bankStatements, diagnostics);
   checkBalances(bankStatements, diagnostics);
-  const rows = bankStatements.flatMap((each) => each.entries.map((entry) => entryRow(each, entry, texts)));
+  const rows = bankStatements.flatMap((each, index) =>
+    each.entries.map((entry) => entryRow(each, index, entry, texts)),
+  );
   return { header: { line: 1, cells: [...COLUMNS, ...texts] }, rows };
 }
 
 /** Converts an entry to a row of {@link bankStatementTable}. */
 export function entryRow(
-  { id, number, page, account, opening, member }: BankStatement,
+  { account, opening, member }: BankStatement,
+  statement: number,
   entry: Booking,
   texts: readonly string[],
 ): SourceRow {
@@ -168,17 +172,31 @@ export function entryRow(
     entry.code,
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
-  // Many banks give every statement the same id and number.
-  const statement = [account, opening.currency, id, number, page, opening.amount, entry.booked].join('/');
-  return { line, cells, typed: TYPED, member, statement };
+  const hasReference = !['', 'NONREF', 'NOTPROVIDED'].includes(entry.bankReference);
+  const text = `${cells[0]} ${hasReference ? entry.bankReference : `${valueDate} ${ownerReference}`}`;
+  return {
+    line,
+    cells,
+    typed: TYPED,
+    member,
+    entry: { statement, booked: entry.booked, text, hasReference },
+  };
 }
 
-/** Returns the closing balance of each account's last statement, if that states one. */
-export function lastBalances(bankStatements: readonly BankStatement[]): ClosingBalance[] {
-  const last = new Map(bankStatements.map((each) => [`${each.closing.currency} ${each.account}`, each]));
-  return [...last.values()].flatMap(({ account, day, closing: { currency, amount } }) =>
-    amount === null ? [] : [{ account, currency, amount, day }],
-  );
+/** Returns the head of each page's statement. The pages have been checked. */
+export function statementHeads(pages: readonly BankStatement[]): StatementHead[] {
+  const current = new Map<string, StatementHead>();
+  return pages.map(({ id, number, account, day = null, opening, closing }) => {
+    const { currency } = closing;
+    const key = `${currency} ${account}`;
+    const start = { account, currency, name: `${number || id}`, opening: opening.amount };
+    const head = Object.assign((opening.isInterim && current.get(key)) || start, {
+      day,
+      closing: closing.amount,
+    });
+    current.set(key, head);
+    return head;
+  });
 }
 
 function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagnostics): void {

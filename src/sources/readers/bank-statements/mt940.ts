@@ -108,13 +108,18 @@ function bankStatementOf(
   const grouped = entries.find(({ mayBeGrouped }) => mayBeGrouped);
   if (grouped && decimalsOf(opening.currency) < 3)
     diagnostics.refuse(grouped.line, `the point in the amount may separate thousands: ${REMEDY}`);
-  // A corrected statement must keep its id, so the closing balance is left out. But after a statement that closes as it
-  // opens, the next one has the same opening, and perhaps the same number.
-  const naming = closing.amount === opening.amount ? /^(28|6[02])/ : /^(28|60)/;
-  const id = fields.flatMap(({ tag, lines }) => (naming.test(tag) ? [lines[0]!.trim()] : [])).join();
   const sequence = fields.find(({ tag }) => tag.startsWith('28'))?.lines[0] ?? '';
   const [number = 0, page = 0] = sequence.split('/', 2).map(Number);
-  return { id, number, page, day: period[1], account, opening, closing, entries };
+  return {
+    id: [sequence.trim(), ...period].join(),
+    number,
+    page,
+    day: period[1],
+    account,
+    opening,
+    closing,
+    entries,
+  };
 }
 
 function balanceOf({ tag, line, lines }: MessageField, diagnostics: Diagnostics): DatedBalance {

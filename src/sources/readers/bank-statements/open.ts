@@ -15,7 +15,7 @@ import {
   inSequence,
   listBankStatementFiles,
 } from './archive.js';
-import { type BankStatement, bankStatementTable, Diagnostics, lastBalances } from './bank-statement.js';
+import { type BankStatement, bankStatementTable, Diagnostics, statementHeads } from './bank-statement.js';
 import { CAMT053_TEXTS, CamtParser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
 import { declaredLabel, ENCODING_REMEDY, xmlEncoding } from './xml-encoding.js';
@@ -109,7 +109,7 @@ function sourceOf(
     header,
     dialect,
     notices: [...notices, ...diagnostics.notices],
-    balances: lastBalances(bankStatements),
+    statements: statementHeads(bankStatements),
     batches: () => inBatches(rows),
     close: async () => {},
   };
