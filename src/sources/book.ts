@@ -119,14 +119,16 @@ function closingBalances(rules: MatchingRules, source: Source, dialect: Dialect)
   const converted = (amount: bigint | null): bigint | null =>
     amount === null || (amount * multiplier) % divisor !== 0n ? null : (amount * multiplier) / divisor;
   const ends = new Map<string, [first: StatementHead, last: StatementHead]>();
-  for (const each of (source.statements ?? []).toSorted((a, b) => compareValues(a.day, b.day))) {
+  const inOrder = (a: StatementHead, b: StatementHead) =>
+    compareValues(a.day, b.day) || Number(a.name) - Number(b.name) || 0;
+  for (const each of (source.statements ?? []).toSorted(inOrder)) {
     const key = `${each.currency} ${each.account}`;
     ends.set(key, [ends.get(key)?.[0] ?? each, each]);
   }
-  return [...ends.values()].flatMap(([first, { account, currency, day, closing }]) => {
+  return [...ends.values()].flatMap(([first, { account, currency, day, closing, isReport }]) => {
     const amount = converted(closing);
     const start = converted(first.opening);
     const opening = start === null ? undefined : { amount: start, day: first.day };
-    return amount === null ? [] : { account, currency, amount, day, opening };
+    return amount === null ? [] : { account, currency, amount, day, opening, isReport };
   });
 }

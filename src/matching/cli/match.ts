@@ -343,7 +343,7 @@ function outputFiles(
   const balances = parties.map((party, i) => {
     const { book } = period.parties[i]!;
     // The balance of an earlier statement would give the other party a wrong expected one.
-    const latest = new Set(book.checks().map(({ closing }) => closing));
+    const latest = new Set(book.checks().map(({ closing, provisional }) => (provisional ? null : closing)));
     return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
   });
   const files = new Map<string, string | Iterable<string>>();

@@ -141,7 +141,7 @@ export function readingFiles(
       pairs: signed,
       rulesOf,
       today: BigInt(reading.day),
-      balances: reading.balances,
+      balances: book.checks().some(({ provisional }) => provisional) ? [] : reading.balances,
       notices: reading.notices,
     },
     style,

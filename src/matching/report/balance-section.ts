@@ -81,7 +81,7 @@ function checksTable({ rules, book, checks }: PartyFindings): Html {
     ['Unexplained'],
   ];
   return html`${dataTable(heads, rows, 'Our book against our export', { stacks: true, isLong: rows.length > 12 })}
-<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
+<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance without the entries of intraday reports. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
 }
 
 function accountCell(

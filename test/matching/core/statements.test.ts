@@ -55,6 +55,19 @@ function bai2(...entries: readonly Entry[]): string {
   ].join('\n');
 }
 
+/** Returns an intraday report of day 2, with balances and one entry. */
+function camt052(opening: number, amount: number): string {
+  const credit = (value: number) => `<Amt Ccy="EUR">${value}</Amt><CdtDbtInd>CRDT</CdtDbtInd>`;
+  const day = '<Dt>2025-09-02</Dt>';
+  const balance = (code: string, value: number) =>
+    `<Bal><Tp><CdOrPrtry><Cd>${code}</Cd></CdOrPrtry></Tp>${credit(value)}<Dt>${day}</Dt></Bal>`;
+  return `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.052.001.02"><BkToCstmrAcctRpt>
+<GrpHdr><MsgId>M</MsgId></GrpHdr><Rpt><Id>R</Id><Acct><Id><Othr><Id>X</Id></Othr></Id></Acct>
+${balance('OPBD', opening)}${balance('ITBD', opening + amount)}
+<Ntry>${credit(amount)}<Sts>BOOK</Sts><BookgDt>${day}</BookgDt><ValDt>${day}</ValDt></Ntry>
+</Rpt></BkToCstmrAcctRpt></Document>`;
+}
+
 const twoPages = (first: number, second: number): string =>
   mt940(1, 100, [first], '1/1').replace(':62F', ':62M') +
   mt940(1, 100 + first, [second], '1/2').replace(':60F', ':60M');
@@ -67,7 +80,7 @@ async function bookAfter(files: readonly File[]) {
   let confirmed = 0;
   for (const file of files) {
     const text = typeof file === 'string' ? file : file.full;
-    const name = text.startsWith('01,') ? 'a.bai' : 'a.sta';
+    const name = { '0': 'a.bai', '<': 'a.xml' }[text[0]!] ?? 'a.sta';
     folder.write(name, text);
     const read = await readBook(schema, await openSource(join(folder.path, name)), { counterparty: 'b' });
     const source: BookExport = {
@@ -159,6 +172,31 @@ it.each<[string, File[], number[], object?]>([
   ],
   ['a gap before the first statement shows', [mt940(5, 600, [4]), FIRST], [4, 1, 2], { unexplained: 497 }],
   ['a gap within the first file shows', [FIRST + mt940(3, 107, [8])], [1, 2, 8], { unexplained: 4 }],
+  [
+    'the third statement of a day may open like the first, and be corrected',
+    [mt940(1, 0, [5], 1) + mt940(1, 5, [-5], 2), mt940(1, 0, [7], 3), mt940(1, 0, [7, 9], 3)],
+    [5, -5, 7, 9],
+  ],
+  [
+    'a swept day may come again under another number',
+    [mt940(1, 0, [5, -5]), mt940(1, 0, [5, -5], 2)],
+    [5, -5],
+  ],
+  [
+    'one statement may stand for several',
+    [mt940(1, 0, [5], 1), mt940(1, 5, [7], 2), mt940(1, 0, [5, 7, 9], 3)],
+    [5, 7, 9],
+  ],
+  ['an earlier statement of the day may come again', [FIRST + mt940(1, 103, [4], 2), FIRST], [1, 2, 4]],
+  ['a file may have a statement and its correction', [FIRST + mt940(1, 100, [1, 3])], [1, 3]],
+  [
+    'an entry that is booked back is new',
+    [FIRST, mt940(2, 103, [[1, '', 1], -4]), mt940(3, 100, [[7, '', 1]])],
+    [1, 2, 1, -4, 7],
+  ],
+  ['a reported entry may never be booked', [bai2(9, 2), FIRST, bai2(8)], [2, 1]],
+  ['a report of today may come before the statement of yesterday', [camt052(103, 4), FIRST], [4, 1, 2]],
+  ['a report with balances does not correct its statement', [FIRST, SECOND, camt052(103, 3)], [1, 2, 4]],
   ['reports with new references add up', [bai2([5, 'A']), bai2([5, 'B'], [7, 'C'])], [5, 5, 7]],
   ['reports with some other amounts add up', [bai2(1, 2), bai2(2, 3)], [1, 2, 2, 3]],
   ['cumulative reports count once', [bai2(5), bai2(5, 7), bai2(5)], [5, 7]],

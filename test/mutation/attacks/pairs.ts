@@ -23,12 +23,21 @@ function matchByHand(party: Party): void {
 }
 
 /** Reads statements of one day, each as its opening balance and its amounts. Returns the book's total, or the refusal. */
-function totalAfter(statements: readonly (readonly bigint[])[], isConfirmed: boolean): string {
+function totalAfter(statements: readonly (readonly bigint[])[], isConfirmed: boolean, report = -1): string {
   const { book } = new TwoBanks().north;
   const refusal = refusalOf(() => {
-    for (const [opening = 0n, ...amounts] of statements) {
+    for (const [at, [opening = 0n, ...amounts]] of statements.entries()) {
       const closing = amounts.reduce((sum, each) => sum + each, opening);
-      const head = { account: 'X', currency: 'EUR', name: '1', day: 0n, opening, closing };
+      const head = {
+        account: 'X',
+        currency: 'EUR',
+        name: '1',
+        day: 0n,
+        opening,
+        closing,
+        totals: new Map([[0n, closing - opening]]),
+        isReport: at === report,
+      };
       const rows = amounts.map((amount) => ({
         id: null,
         counterparty: 'south',
@@ -204,6 +213,14 @@ export const pairAttacks = (): Attacks => ({
       totalAfter([first, [103n, 2n]], true),
     ];
     return unless('books', totals, 'EXPORT_UNCONFIRMED,5,5');
+  },
+
+  'a statement supersedes the reports before and after it': () => {
+    const files = [
+      [100n, 1n],
+      [100n, 2n],
+    ];
+    return unless('books', [totalAfter(files, false, 0), totalAfter(files, false, 1)], '2,1');
   },
 
   'an export that is empty or cut short waits for confirmation': () =>

@@ -11,6 +11,10 @@ export interface StatementHead {
   /** The balances in the reader's unit, or null if a report or a notification does not state them. */
   readonly opening: bigint | null;
   readonly closing: bigint | null;
+  /** The total of the entries of each booking day, in the same unit. */
+  readonly totals: ReadonlyMap<bigint, bigint>;
+  /** Whether it is an intraday report or a notification, which the day's statement repeats. */
+  readonly isReport: boolean;
 }
 
 /** An entry of a bank statement. */
@@ -30,6 +34,8 @@ export interface ClosingBalance {
   readonly currency: string;
   readonly amount: bigint;
   readonly day?: bigint | null | undefined;
+  /** Whether the balance is that of an intraday report. */
+  readonly isReport?: boolean;
   /** The opening balance of the account's first statement there, with the day on which that statement closes. */
   readonly opening?: { readonly amount: bigint; readonly day: bigint | null } | undefined;
 }

@@ -55,6 +55,8 @@ export class Book {
   readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
   readonly #stated: Table<Stated>;
   readonly #statements: Table<StatementDay>;
+  /** The ids of the entries that only reports have had, for each of those days. */
+  readonly #reported: Table<string[]>;
   readonly #pairs = new Map<string, PairBook>();
   readonly #layout: string;
 
@@ -71,6 +73,7 @@ export class Book {
     this.#approved = store.table('approved');
     this.#stated = store.table('stated');
     this.#statements = store.table('statements');
+    this.#reported = store.table('reported');
     this.#layout = layoutOf(rules);
     if (this.#head.bank !== bank) bookError(`the stored book is that of ${this.#head.bank}`);
   }
@@ -136,7 +139,13 @@ export class Book {
       for (const pair of restarting) pair.updateRestart({ isComplete: true });
       // An old statement that is read again must not bring its closing balance back.
       if (!isRepeat || isLatest)
-        recordStated(this.rules, this.#stated, source, { balances: this.balances(), isComplete, hasChanged });
+        recordStated(this.rules, this.#stated, source, {
+          balances: this.balances(),
+          provisional: this.#provisionalRows(),
+          isComplete,
+          hasChanged,
+          hasNewBalance,
+        });
       return { ...counts, isRepeat };
     });
   }
@@ -182,6 +191,13 @@ export class Book {
     return this.isOutdated ? [] : checkBalances(this.#stated, this.balances());
   }
 
+  #provisionalRows(): Item[] {
+    const { pairs } = this;
+    const itemOf = (id: string) =>
+      this.#closed.get(id)?.item ?? pairs.flatMap(({ open }) => open.get(id) ?? []);
+    return [...this.#reported.values()].flat().flatMap(itemOf);
+  }
+
   /** Takes in the only export, whose rows go by their places. */
   #importOnce(source: BookExport): ImportSummary {
     let order = 0;
@@ -202,6 +218,8 @@ export class Book {
       balances: this.balances(),
       isComplete: true,
       hasChanged: true,
+      hasNewBalance: false,
+      provisional: [],
     });
     return { added: order, amended: 0, cancelled: 0, isRepeat: false };
   }
@@ -217,10 +235,15 @@ export class Book {
       if (before > 0) for (const { item } of closed.values()) yield item;
     }
     const statementsOn = (key: string) => (before === 0 ? undefined : this.#statements.get(key));
-    const book = { arrived: before, get, all, statementsOn };
+    const reported = new Set([...this.#reported.values()].flat());
+    const book = { arrived: before, get, all, statementsOn, isProvisional: (id: string) => reported.has(id) };
     const { rows, cancelled, statementDays, hasNewBalance } = compareExport(this.rules, source, book);
     if (this.isOutdated) this.#reset(source);
-    for (const [key, parts] of statementDays) this.#statements.set(key, parts);
+    for (const [key, day] of statementDays) {
+      this.#statements.set(key, day);
+      if (day.reported.size > 0) this.#reported.set(key, [...day.reported.values()].flat());
+      else this.#reported.delete(key);
+    }
     const changed: Item[] = [];
     const replaced: Item[] = [];
     let arrived = before;
@@ -258,7 +281,14 @@ export class Book {
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
     );
     for (const pair of this.#storedPairs) pair.reset();
-    for (const table of [this.#closed, this.#imported, this.#stated, this.#statements, this.#heads])
+    for (const table of [
+      this.#closed,
+      this.#imported,
+      this.#stated,
+      this.#statements,
+      this.#reported,
+      this.#heads,
+    ])
       table.clear();
   }
 }

@@ -6,7 +6,7 @@ import type { ClosingBalance } from '../../../data/schema/matching/statements.js
 import { addReconciled } from '../balance-proof.js';
 import { rowText } from '../rows.js';
 import type { Table } from './store.js';
-import type { BookBalance, BookExport } from './types.js';
+import type { BookBalance, BookExport, Item } from './types.js';
 
 type Account = Pick<BookBalance, 'account' | 'currency'>;
 
@@ -24,7 +24,9 @@ export interface Stated extends Account {
   readonly day: bigint | null;
   /** The date of the statement from which `opening` comes, if it had one. */
   readonly firstDay: bigint | null;
-  /** The total of the book's live rows after the last export. */
+  /** The total of the rows that only intraday reports have had. No closing balance includes them. */
+  readonly provisional: bigint;
+  /** The total of the book's other live rows after the last export. */
   readonly imported: bigint;
   /** Whether `opening` comes from this very closing balance, which therefore checks nothing. */
   readonly isFirst: boolean;
@@ -48,7 +50,7 @@ export function checkBalances(stated: Table<Stated>, balances: readonly BookBala
   return [...stated.values()].map((each) => {
     const { total, opening, closing, isFirst } = each;
     const live = totals.get(keyOf(each)) ?? 0n;
-    const expected = closing === null || isFirst ? total : closing - opening!;
+    const expected = closing === null || isFirst ? total : closing - opening! + each.provisional;
     return { ...each, live, unexplained: expected === null ? null : expected - live };
   });
 }
@@ -62,12 +64,22 @@ export function recordStated(
     readonly balances: readonly BookBalance[];
     readonly isComplete: boolean;
     readonly hasChanged: boolean;
+    readonly hasNewBalance: boolean;
+    readonly provisional: readonly Item[];
   },
 ): void {
-  const ours = source.rows.filter(({ isCancelled }) => !isCancelled).map(({ values }) => values);
-  const totals = new Map(addReconciled(rules, [], { ours }).map((each) => [keyOf(each), each.ours]));
+  const totalsOf = (rows: readonly Pick<Item, 'values'>[]) =>
+    new Map(
+      addReconciled(rules, [], { ours: rows.map(({ values }) => values) }).map((each) => [
+        keyOf(each),
+        each.ours,
+      ]),
+    );
+  const totals = totalsOf(source.rows.filter(({ isCancelled }) => !isCancelled));
+  const reported = totalsOf(after.provisional);
   const closings = new Map<string, Account & Closing>();
-  for (const { account, currency, amount, day = null, opening } of source.balances ?? []) {
+  for (const { account, currency, amount, day = null, opening, isReport } of source.balances ?? []) {
+    if (isReport) continue;
     const name = {
       account: rules.account === null ? null : account,
       currency: rules.currency === null ? null : currency,
@@ -87,15 +99,24 @@ export function recordStated(
       closing: null,
       day: null,
       firstDay: null,
+      provisional: 0n,
       imported: 0n,
       isFirst: true,
     };
     if (!stated.get(keyOf(blank))) stated.set(keyOf(blank), blank);
   }
-  for (const { live, unexplained, ...known } of checkBalances(stated, after.balances)) {
+  for (const { live: all, unexplained, ...known } of checkBalances(stated, after.balances)) {
     const key = keyOf(known);
     const closing = closings.get(key);
-    const next = { ...known, total: after.isComplete ? (totals.get(key) ?? 0n) : null, imported: live };
+    // A balance without a date, as the operator gives it, is that of all rows.
+    const provisional = closing?.day === null ? 0n : (reported.get(key) ?? 0n);
+    const live = all - provisional;
+    const next = {
+      ...known,
+      provisional,
+      total: after.isComplete ? (totals.get(key) ?? 0n) : null,
+      imported: live,
+    };
     if (!closing) {
       // A statement of another account must not hide a difference in this one.
       if (live !== known.imported) stated.set(key, { ...next, closing: null, isFirst: false });
@@ -103,13 +124,13 @@ export function recordStated(
       continue;
     }
     const start = startOf(known, closing, live, after);
-    const fillsGap = live !== known.imported && known.closing === start.opening! + live;
+    const isBalanced = !after.hasNewBalance && known.closing === start.opening! + live;
     // A statement that arrives late fills a gap. Within one day, only the balances show the order.
     const isLate =
       source.kind === 'additions' &&
       closing.day !== null &&
       known.day !== null &&
-      (closing.day < known.day || (closing.day === known.day && fillsGap));
+      (closing.day < known.day || (closing.day === known.day && isBalanced));
     stated.set(key, { ...next, ...start, ...(!isLate && { closing: closing.amount, day: closing.day }) });
   }
 }
@@ -124,8 +145,9 @@ function startOf(
   const isNew = known.opening === null;
   if (opening) {
     const order = compareValues(opening.day, known.firstDay);
-    const isBalanced = [amount, known.closing].includes(opening.amount + live);
-    const isEarliest = isNew ? known.imported === 0n : order < 0 || (order === 0 && isBalanced);
+    const isBetter =
+      known.opening !== amount - live && [amount, known.closing].includes(opening.amount + live);
+    const isEarliest = isNew ? known.imported === 0n : order < 0 || (order === 0 && isBetter);
     if (isComplete || isEarliest) return { opening: opening.amount, firstDay: opening.day, isFirst: false };
   }
   // Until the book changes, a first closing balance that was mistyped can be given again.

@@ -5,7 +5,7 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { fillReference } from '../matcher/preparation.js';
 import { append, rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
-import { compareStatements, type StatementChanges, type StatementDay } from './statements.js';
+import { StatementChanges, type StatementDay } from './statements.js';
 import type { BookError, BookExport, ExportRow, Item } from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
@@ -37,6 +37,8 @@ export interface KnownRows {
   /** Returns the live row with an id. */
   get(id: string): Item | undefined;
   all(): Iterable<Item>;
+  /** Returns whether only a report has had this row. */
+  isProvisional(id: string): boolean;
   statementsOn(key: string): StatementDay | undefined;
 }
 
@@ -45,24 +47,23 @@ export interface ExportChanges extends Pick<StatementChanges, 'hasNewBalance'> {
   /** The export's rows by id, with their references filled, and with null for one that is marked as cancelled. */
   readonly rows: ReadonlyMap<string, BookRow | null>;
   readonly cancelled: readonly Item[];
-  readonly statementDays: readonly [string, StatementDay][];
+  readonly statementDays: ReadonlyMap<string, StatementDay>;
 }
 
 const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow, 'id'>): string =>
   rowText([counterparty, ...sharedRow(rules, values, 'first')]);
 
-/** Gives each row an id. Equal rows of a full export are counted, and additions are new unless they are `recognised`. */
+/** Gives each row an id. Equal rows of a full export are counted, and additions are new unless they are known entries. */
 function identifyRows(
   rules: MatchingRules,
   { kind, rows, digest }: BookExport,
-  { arrived }: KnownRows,
-  recognised: ReadonlyMap<ExportRow, string>,
+  statements: StatementChanges,
 ) {
   const identified = new Map<string, BookRow | null>();
   const givenIds = new Map<ExportRow, string>();
   const copies = new Map<string, number>();
   const createId = (row: Omit<BookRow, 'id'>): string => {
-    const name = kind === 'full' ? contentOf(rules, row) : `${digest}/${arrived}`;
+    const name = kind === 'full' ? contentOf(rules, row) : digest;
     copies.set(name, (copies.get(name) ?? 0) + 1);
     return `${name}#${copies.get(name)}`;
   };
@@ -73,7 +74,9 @@ function identifyRows(
     if (isCancelled && row.id === null)
       bookError(`${place()} is cancelled, but has no id to say which row it was`);
     const values = fillReference(rules, row.values);
-    const id = row.id ?? recognised.get(row) ?? createId({ counterparty, values });
+    const entry = kind === 'additions' ? statements.idOf(row) : undefined;
+    if (entry === null) continue;
+    const id = row.id ?? entry ?? createId({ counterparty, values });
     if (row.id === null) givenIds.set(row, id);
     if (identified.has(id)) bookError(`${place()} has the id of an earlier one`);
     identified.set(id, isCancelled ? null : { id, counterparty, values, line });
@@ -107,20 +110,20 @@ export function compareExport(rules: MatchingRules, source: BookExport, known: K
   const { kind, from = null } = source;
   if (from !== null && rules.date === null) bookError('an export with a first date needs "matching.date"');
   const isCovered = ({ values }: Item): boolean => from === null || (values[rules.date!] as bigint) >= from;
-  const statements = compareStatements(source, known.statementsOn);
-  const identified = identifyRows(rules, source, known, statements.ids);
+  const statements = new StatementChanges(source, known.statementsOn, `${source.digest}/${known.arrived}`);
+  const identified = identifyRows(rules, source, statements);
   const { rows, givenIds } = identified;
   const absent: Item[] = [];
   const expected =
-    kind === 'full' ? known.all() : [...statements.replaced].flatMap((id) => known.get(id) ?? []);
+    kind === 'full' ? known.all() : [...statements.dropped].flatMap((id) => known.get(id) ?? []);
   for (const item of expected)
     if (!rows.has(item.id) && (givenIds.size > 0 || isCovered(item))) absent.push(item);
   keepEqualRows(rules, identified, absent, known);
   const cancelled = absent.filter((item) => !rows.has(item.id) && isCovered(item));
   if (kind === 'additions') {
-    const earlier = [...statements.ids.values()].flatMap((id) => known.get(id) ?? []);
-    const changed =
-      cancelled.length + earlier.filter((item) => !isSameRow(rules, item, rows.get(item.id)!)).length;
+    const earlier = [...givenIds.values()].flatMap((id) => known.get(id) ?? []);
+    const amended = earlier.filter((item) => !isSameRow(rules, item, rows.get(item.id)!));
+    const changed = [...cancelled, ...amended].filter(({ id }) => !known.isProvisional(id)).length;
     if (changed > 0)
       expectConfirmed(
         source,
@@ -128,10 +131,10 @@ export function compareExport(rules: MatchingRules, source: BookExport, known: K
       );
     for (const [id, row] of rows) if (!row && known.get(id)) cancelled.push(known.get(id)!);
   }
-  if (rows.size === 0 && cancelled.length > 0) expectConfirmed(source, 'it is empty');
+  if (kind === 'full' && rows.size === 0 && cancelled.length > 0) expectConfirmed(source, 'it is empty');
   expectFewCancelled(rules, source, cancelled, known, isCovered);
   const { hasNewBalance } = statements;
-  return { rows, cancelled, hasNewBalance, statementDays: statements.days((row) => givenIds.get(row)!) };
+  return { rows, cancelled, hasNewBalance, statementDays: statements.days(givenIds) };
 }
 
 /** Refuses an export that cancels so many rows that it may be cut short. */

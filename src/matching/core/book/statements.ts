@@ -1,153 +1,200 @@
 /**
- * Recognises the entries that a book has already read from another bank statement. Banks correct statements, send them
- * again, and report a day several times. Names alone do not show this, because many banks give all statements one number.
- * Entries alone do not either, because a double debit looks like a repeat. So this compares names, balances and entries.
+ * Recognises the entries that a book has already read from another bank statement, for each account and booking day.
+ *
+ * The entries of intraday **reports** and notifications are provisional: the day's statement replaces them all. A second
+ * statement of a day either follows the first or corrects it. Names alone do not show which, because many banks give all
+ * statements one number. Entries alone do not either, because a double debit looks like a repeat. Balances nearly always do.
  */
 
 import type { StatementEntry, StatementHead } from '../../../data/schema/matching/statements.js';
 import { append } from '../rows.js';
 import type { BookExport, ExportRow } from './types.js';
 
-/** The entries that one statement has for one booking day. There is always a part for the statement's own day. */
-interface Part<Entry = unknown> extends StatementHead {
-  /** The keys of all days of the statement. */
-  readonly days: readonly string[];
-  readonly entries: readonly (Pick<StatementEntry, 'text' | 'hasReference'> & Entry)[];
+interface Entry extends Pick<StatementEntry, 'text' | 'hasReference'> {
+  /** The id of its row. A new entry has a fresh one, until it is recognised. */
+  id: string;
 }
 
-/** The parts that a book has read for one account and day, oldest first, with the ids of their rows. */
-export type StatementDay = readonly KnownPart[];
-type KnownPart = Part<{ readonly id: string }>;
-type NewPart = Part<{ readonly row: ExportRow }>;
+/** The entries of one statement on one booking day, with the balances before and after them. */
+interface Part extends Pick<StatementHead, 'name' | 'day' | 'opening' | 'closing'> {
+  /** The statement's own opening balance, and all its booking days. */
+  readonly start: bigint | null;
+  readonly days: readonly bigint[];
+  readonly entries: readonly Entry[];
+}
 
-const hasBalances = ({ opening, closing }: Part): boolean => opening !== null && closing !== null;
-const startsAlike = (a: Part, b: Part): boolean => a.name === b.name && a.opening === b.opening;
+/** All that a book has read for one account and booking day. */
+export interface StatementDay {
+  /** The parts of statements, oldest first. */
+  readonly parts: Part[];
+  /** The ids of the entries of reports, by their texts. There are none once there is a statement. */
+  readonly reported: Map<string, string[]>;
+  /** The signatures of those reports. */
+  readonly reports: Set<string>;
+}
 
-const isCopy = (a: Part, b: Part): boolean =>
-  startsAlike(a, b) &&
-  a.closing === b.closing &&
-  a.entries.length === b.entries.length &&
-  a.entries.every(({ text }, at) => text === b.entries[at]!.text);
+const signatureOf = ({ name, opening, closing, entries }: Part): string =>
+  [name, opening, closing, ...entries.map(({ text }) => text)].join('\n');
 
-/** Returns the known parts of a day that report the same bookings as a new one, rather than earlier or later ones. */
-function versionsOf(part: Part, known: StatementDay): KnownPart[] {
-  const texts = new Set(part.entries.map(({ text }) => text));
-  const isNext = part.opening === known.findLast(hasBalances)?.closing;
-  return known.filter((other) => {
+function byText(entries: readonly Entry[]): Map<string, Entry[]> {
+  const lists = new Map<string, Entry[]>();
+  for (const entry of entries) append(lists, entry.text, entry);
+  return lists;
+}
+
+/** Returns the known parts of a day that have the same bookings as a new one, rather than earlier or later ones. */
+function versionsOf(part: Part, known: readonly Part[]): Part[] {
+  const copy = known.find((each) => each.closing === part.closing && signatureOf(each) === signatureOf(part));
+  if (copy) return [copy];
+  const texts = byText(part.entries);
+  const hasAll = (entries: readonly Entry[]): boolean =>
+    [...byText(entries)].every(([text, { length }]) => length <= (texts.get(text)?.length ?? 0));
+  const isNext = part.opening === known.at(-1)?.closing;
+  const isVersion = (other: Part): boolean => {
     const common = other.entries.filter(({ text }) => texts.has(text));
-    const hasName = part.name === other.name;
     const isReferenced = common.some(({ hasReference }) => hasReference);
-    // A report without balances is either cumulative, or has only what is new since the last.
-    if (!hasBalances(part) && !hasBalances(other))
-      return (
-        isReferenced || (hasName && common.length >= Math.min(part.entries.length, other.entries.length))
-      );
-    if (!hasBalances(part) || !hasBalances(other)) return common.length > 0;
-    const overlaps = isReferenced || (common.length > 0 && (hasName || `${part.days}` !== `${other.days}`));
-    const isReissue = hasName && part.day === other.day;
-    // Two statements open alike only if the balance has come back between them.
-    if (part.opening === other.opening)
-      return (
-        !isNext || overlaps || (isReissue && (part.closing === other.closing || other.entries.length === 0))
-      );
-    const isAdjacent = isNext || part.opening === other.closing || part.closing === other.opening;
-    return !isAdjacent && (overlaps || isReissue);
-  });
-}
-
-/** Divides the entries without ids into parts, by the key of their day. */
-function partsOf({ statements = [], rows }: BookExport, knownOn: (key: string) => StatementDay) {
-  const keyOf = ({ account, currency }: StatementHead, day: bigint) => `${day} ${currency} ${account}`;
-  const byStatement = new Map(
-    statements.map((head) => [head, new Map<string, NewPart['entries'][number][]>()]),
-  );
-  for (const [head, days] of byStatement) if (head.day !== null) days.set(keyOf(head, head.day), []);
-  for (const row of rows) {
-    if (!row.entry || row.id !== null || row.isCancelled) continue;
-    const head = statements[row.entry.statement]!;
-    append(byStatement.get(head)!, keyOf(head, row.entry.booked), { ...row.entry, row });
-  }
-  const parts = new Map<string, NewPart[]>();
-  for (const [head, entries] of byStatement) {
-    const whole = { ...head, days: [...entries.keys()].sort(), entries: [] };
-    // A correction may have removed all entries of one day.
-    const earlier = whole.days
-      .flatMap(knownOn)
-      .find((each) => each.day === head.day && startsAlike(each, whole));
-    for (const key of new Set([...whole.days, ...(earlier?.days ?? [])]))
-      append(parts, key, { ...whole, entries: entries.get(key) ?? [] });
-  }
-  return parts;
-}
-
-/** The relation of an export's entries to those that a book knows. */
-export interface StatementChanges {
-  /** The ids of the rows that the book already has. */
-  readonly ids: ReadonlyMap<ExportRow, string>;
-  /** The ids of all entries of the statements that the export replaces. */
-  readonly replaced: ReadonlySet<string>;
-  /** Whether a statement has other balances than the one that it replaces. */
-  readonly hasNewBalance: boolean;
-  /** Returns the days to store, by their keys, once each row has its id. */
-  days(idOf: (row: ExportRow) => string): [string, StatementDay][];
-}
-
-/** Compares the statements of an export with the known ones. A full export replaces all on its days. */
-export function compareStatements(
-  source: BookExport,
-  load: (key: string) => StatementDay | undefined,
-): StatementChanges {
-  const loaded = new Map<string, StatementDay>();
-  const knownOn = (key: string): StatementDay => {
-    if (!loaded.has(key)) loaded.set(key, source.kind === 'full' ? [] : (load(key) ?? []));
-    return loaded.get(key)!;
-  };
-  const ids = new Map<ExportRow, string>();
-  const taken = new Set<string>();
-  const replaced = new Set<string>();
-  let hasNewBalance = false;
-  const days = new Map<string, (KnownPart | NewPart)[]>();
-  for (const [key, parts] of partsOf(source, knownOn)) {
-    // A new version takes the place of the old one, so the last part still has the latest balance.
-    const places = new Map<Part, NewPart[]>();
-    const added: NewPart[] = [];
-    for (const part of parts) {
-      const copy = knownOn(key).find((each) => isCopy(each, part) && !places.has(each));
-      const versions = copy ? [copy] : versionsOf(part, knownOn(key));
-      const byText = new Map<string, string[]>();
-      for (const { text, id } of versions.flatMap(({ entries }) => entries).reverse())
-        append(byText, text, id);
-      for (const { text, row } of part.entries) {
-        let id = byText.get(text)?.pop();
-        while (id !== undefined && taken.has(id)) id = byText.get(text)!.pop();
-        if (id === undefined) continue;
-        taken.add(id);
-        ids.set(row, id);
-      }
-      // Only its balances show that a statement is complete.
-      const ended = versions.filter((each) => hasBalances(part) || isCopy(each, part));
-      for (const each of ended) {
-        hasNewBalance ||= each.closing !== part.closing;
-        for (const { id } of each.entries) replaced.add(id);
-        if (!places.has(each)) places.set(each, []);
-      }
-      (places.get(ended.at(-1)!) ?? added).push(part);
+    const isReissue = part.name === other.name && part.day === other.day;
+    if (part.opening !== other.opening) {
+      const isAdjacent = isNext || part.opening === other.closing || part.closing === other.opening;
+      return !isAdjacent && (isReferenced || isReissue);
     }
-    days.set(key, [
-      ...knownOn(key).flatMap<KnownPart | NewPart>((each) => places.get(each) ?? each),
-      ...added,
-    ]);
-  }
-  const stored = (part: KnownPart | NewPart, idOf: (row: ExportRow) => string): KnownPart => ({
-    ...part,
-    entries: part.entries.map((each) =>
-      'id' in each ? each : { text: each.text, hasReference: each.hasReference, id: idOf(each.row) },
-    ),
-  });
-  return {
-    ids,
-    replaced,
-    hasNewBalance,
-    days: (idOf) => [...days].map(([key, parts]) => [key, parts.map((part) => stored(part, idOf))]),
+    // A later statement may have an entry that is booked back, and open with this balance by chance.
+    if (isReferenced || (!isNext && (common.length > 0 || part.day === other.day))) return true;
+    // The balance has come back, as on a swept account, so the next statement would open alike too.
+    if (other.closing === other.opening && hasAll(other.entries)) return true;
+    return isReissue && (common.length > 0 || part.closing === other.closing);
   };
+  const named = known.findLastIndex(
+    (each) => each.name === part.name && each.opening === part.opening && isVersion(each),
+  );
+  const first = named < 0 ? known.findIndex(isVersion) : named;
+  if (first < 0) return [];
+  // One statement may stand for several.
+  const versions = [known[first]!];
+  for (const next of known.slice(first + 1)) {
+    if (!hasAll([...versions, next].flatMap(({ entries }) => entries))) break;
+    versions.push(next);
+  }
+  return versions;
+}
+
+/** The effect of an export's statements on a book. It takes them one by one, and changes nothing in the store. */
+export class StatementChanges {
+  /** The ids of the entries that statements have replaced, and no longer have. */
+  readonly dropped = new Set<string>();
+  /** Whether a statement has another balance than the one that it replaces. */
+  hasNewBalance = false;
+  readonly #entries = new Map<ExportRow, Entry>();
+  /** The latest entry with each id. */
+  readonly #latest = new Map<string, Entry>();
+  readonly #days = new Map<string, StatementDay>();
+
+  /** @param prefix the beginning of fresh ids */
+  constructor(
+    private readonly source: BookExport,
+    private readonly load: (key: string) => StatementDay | undefined,
+    prefix: string,
+  ) {
+    const { statements = [], rows } = source;
+    const byStatement = new Map(statements.map((head) => [head, new Map<string, Entry[]>()]));
+    for (const row of rows) {
+      if (!row.entry || row.id !== null || row.isCancelled) continue;
+      const { statement, booked, text, hasReference } = row.entry;
+      const entry = { text, hasReference, id: `${prefix}#${this.#entries.size}` };
+      this.#entries.set(row, entry);
+      append(byStatement.get(statements[statement]!)!, `${booked}`, entry);
+    }
+    for (const [head, entries] of byStatement) this.#add(head, entries);
+  }
+
+  /** Returns the id of a row, null if another report or statement supersedes it, and undefined if it is no entry. */
+  idOf(row: ExportRow): string | null | undefined {
+    const entry = this.#entries.get(row);
+    return entry && (this.#latest.get(entry.id) === entry && !this.dropped.has(entry.id) ? entry.id : null);
+  }
+
+  /** Returns the days to store, by their keys, with the ids that the rows have in the end. */
+  days(ids: ReadonlyMap<ExportRow, string>): ReadonlyMap<string, StatementDay> {
+    const renamed = new Map<string, string>();
+    for (const [row, { id }] of this.#entries) if (ids.has(row)) renamed.set(id, ids.get(row)!);
+    const rename = (id: string): string => renamed.get(id) ?? id;
+    for (const entry of this.#entries.values()) entry.id = rename(entry.id);
+    for (const { reported } of this.#days.values())
+      for (const [text, known] of reported) reported.set(text, known.map(rename));
+    return this.#days;
+  }
+
+  /** Returns a copy of a stored day. A full export starts anew on the days that it covers. */
+  #dayOf({ account, currency }: StatementHead, day: bigint): StatementDay {
+    const key = `${day} ${currency} ${account}`;
+    if (!this.#days.has(key)) {
+      const { kind, from } = this.source;
+      const {
+        parts = [],
+        reported,
+        reports,
+      } = (kind === 'full' && day >= (from ?? day) ? null : this.load(key)) ?? {};
+      this.#days.set(key, { parts: [...parts], reported: new Map(reported), reports: new Set(reports) });
+    }
+    return this.#days.get(key)!;
+  }
+
+  #add(head: StatementHead, entries: ReadonlyMap<string, Entry[]>): void {
+    const { name, day, opening: start, totals } = head;
+    const days = [...totals.keys()];
+    // A correction may have removed all entries of one day.
+    const ownDay = day === null ? [] : this.#dayOf(head, day).parts;
+    const earlier = ownDay.find((each) => each.name === name && each.day === day && each.start === start);
+    let opening = start;
+    for (const booked of [...new Set(days.concat(day ?? [], earlier?.days ?? []))].sort((a, b) =>
+      Number(a - b),
+    )) {
+      const closing = opening === null ? null : opening + (totals.get(booked) ?? 0n);
+      const part = { name, day, start, days, opening, closing, entries: entries.get(`${booked}`) ?? [] };
+      if (head.isReport) this.#addReport(part, this.#dayOf(head, booked));
+      else this.#addStatement(part, this.#dayOf(head, booked));
+      opening = closing;
+    }
+  }
+
+  #addStatement(part: Part, { parts, reported, reports }: StatementDay): void {
+    const versions = versionsOf(part, parts);
+    const texts = byText(part.entries.toReversed());
+    const provisional = [...reported].flatMap(([text, ids]) => ids.map((id) => ({ text, id })));
+    for (const { text, id } of [...versions.flatMap(({ entries }) => entries), ...provisional]) {
+      const entry = texts.get(text)?.pop();
+      if (entry) entry.id = id;
+      else this.dropped.add(id);
+    }
+    for (const entry of part.entries) this.#latest.set(entry.id, entry);
+    reported.clear();
+    reports.clear();
+    if (versions.length === 0) parts.push(part);
+    else {
+      this.hasNewBalance ||= versions.at(-1)!.closing !== part.closing;
+      parts.splice(parts.indexOf(versions[0]!), versions.length, part);
+    }
+  }
+
+  /** A report has only new entries, unless it repeats a bank's reference, an earlier report, or all of them and more. */
+  #addReport(part: Part, { parts, reported, reports }: StatementDay): void {
+    if (parts.length > 0) return;
+    const texts = byText(part.entries);
+    const surpluses = () => [...reported].map(([text, ids]) => (texts.get(text)?.length ?? 0) - ids.length);
+    const isCumulative =
+      texts.size >= reported.size &&
+      surpluses().every((surplus) => surplus >= 0) &&
+      (texts.size > reported.size || surpluses().some((surplus) => surplus > 0));
+    const repeats = isCumulative || reports.has(signatureOf(part));
+    for (const [text, entries] of texts) {
+      const known = reported.get(text) ?? [];
+      const repeated = repeats || entries[0]!.hasReference ? known : [];
+      for (const [at, entry] of entries.entries()) {
+        entry.id = repeated[at] ?? entry.id;
+        this.#latest.set(entry.id, entry);
+      }
+      reported.set(text, known.concat(entries.slice(repeated.length).map(({ id }) => id)));
+    }
+    reports.add(signatureOf(part));
+  }
 }

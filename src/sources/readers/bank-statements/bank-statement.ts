@@ -65,6 +65,8 @@ export interface BankStatement {
   readonly page: number;
   /** The date of the closing balance, if the file gives it. */
   readonly day?: bigint | null;
+  /** Whether it is an intraday report or a notification. */
+  readonly isReport?: boolean;
   /** The name of the archive's member that contains the statement. */
   readonly member?: string | undefined;
   readonly opening: Balance;
@@ -173,7 +175,10 @@ export function entryRow(
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
   const hasReference = !['', 'NONREF', 'NOTPROVIDED'].includes(entry.bankReference);
-  const text = `${cells[0]} ${hasReference ? entry.bankReference : `${valueDate} ${ownerReference}`}`;
+  const details = hasReference
+    ? entry.bankReference
+    : `${valueDate} ${ownerReference} ${entry.texts.information ?? ''}`;
+  const text = `${cells[0]} ${details}`;
   return {
     line,
     cells,
@@ -185,15 +190,26 @@ export function entryRow(
 
 /** Returns the head of each page's statement. The pages have been checked. */
 export function statementHeads(pages: readonly BankStatement[]): StatementHead[] {
-  const current = new Map<string, StatementHead>();
-  return pages.map(({ id, number, account, day = null, opening, closing }) => {
-    const { currency } = closing;
+  const current = new Map<string, StatementHead & { totals: Map<bigint, bigint> }>();
+  return pages.map(({ id, number, account, day = null, opening, closing, entries, isReport = false }) => {
+    const { currency, amount: end } = closing;
     const key = `${currency} ${account}`;
-    const start = { account, currency, name: `${number || id}`, opening: opening.amount };
+    // BAI2 often has only the closing balance.
+    const implied = end === null ? null : entries.reduce((balance, { amount }) => balance - amount, end);
+    const start = {
+      account,
+      currency,
+      name: `${number || id}`,
+      opening: opening.amount ?? implied,
+      totals: new Map<bigint, bigint>(),
+    };
     const head = Object.assign((opening.isInterim && current.get(key)) || start, {
       day,
-      closing: closing.amount,
+      closing: end,
+      isReport: isReport || end === null,
     });
+    for (const { booked, amount } of entries)
+      head.totals.set(booked, (head.totals.get(booked) ?? 0n) + amount);
     current.set(key, head);
     return head;
   });

@@ -421,6 +421,7 @@ export class CamtParser {
       account,
       number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
       page: Number(page),
+      isReport: !needsBalances,
       day: closes?.optionalDay('Dt') ?? part.dayOf(part.one('CreDtTm')),
       opening,
       closing,
