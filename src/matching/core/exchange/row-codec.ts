@@ -102,13 +102,11 @@ const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
  * the leaves of its result.
  */
 export function encodeRows(rules: MatchingRules, rows: readonly SharedRow[]): PackedBytes {
+  if (encodings.has(rows)) return encodings.get(rows)!;
   const codec = sharedRowCodec(rules);
-  if (!encodings.has(rows))
-    encodings.set(
-      rows,
-      PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!)),
-    );
-  return encodings.get(rows)!;
+  const encoded = PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!));
+  encodings.set(rows, encoded);
+  return encoded;
 }
 
 /**
