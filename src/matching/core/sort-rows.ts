@@ -18,6 +18,8 @@ const CHARACTERS_PER_DIGIT = 7;
 const NOT_ASCII = 129;
 /** The most digits of one text. Texts that agree in all of them are compared. */
 const MAX_DIGITS = 4;
+/** The most distinct digits that are sorted by counting. */
+const MAX_COUNTED = 32;
 /** The number of rows from which the usual length of a text is estimated. */
 const SAMPLE_ROWS = 32;
 
@@ -115,7 +117,7 @@ class RowSorter {
       for (let at = start + 1; at < end; at++) this.isTied[at] = 1;
       return;
     }
-    if (!this.#loadDigits(start, end, level)) this.#mergeSort(start, end);
+    if (!this.#loadDigits(start, end, level) && !this.#countingSort(start, end)) this.#mergeSort(start, end);
     for (let from = start, to = start; from < end; from = to) {
       const digit = this.#digits[from]!;
       while (to < end && this.#digits[to] === digit) to++;
@@ -150,6 +152,34 @@ class RowSorter {
       while (to < end && valueIn(order[to]!) === valueIn(order[from]!)) to++;
       if (to - from > 1) this.sortFrom(from, to, next);
     }
+  }
+
+  /** Sorts many digits stably if they have few values, as currencies and dates do. Returns whether they have. */
+  #countingSort(start: number, end: number): boolean {
+    if (end - start < 4 * MAX_COUNTED) return false;
+    const digits = this.#digits;
+    const values: number[] = [];
+    const counts = new Uint32Array(MAX_COUNTED);
+    const slots = new Uint8Array(end - start);
+    for (let at = start; at < end; at++) {
+      let slot = 0;
+      while (slot < values.length && values[slot] !== digits[at]) slot++;
+      if (slot === MAX_COUNTED) return false;
+      values[slot] = digits[at]!;
+      counts[slot]!++;
+      slots[at - start] = slot;
+    }
+    const next = new Uint32Array(MAX_COUNTED);
+    let to = start;
+    for (const value of Float64Array.from(values).sort()) {
+      const slot = values.indexOf(value);
+      next[slot] = to;
+      to += counts[slot]!;
+      digits.fill(value, next[slot], to);
+    }
+    const indexes = this.order.slice(start, end);
+    for (let at = 0; at < indexes.length; at++) this.order[next[slots[at]!]!++] = indexes[at]!;
+    return true;
   }
 
   /** Sorts two or more digits stably, and moves the indexes with them. */

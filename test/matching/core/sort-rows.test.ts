@@ -19,7 +19,10 @@ const row = fc.tuple(fc.option(text), fc.option(number), fc.option(fc.boolean())
 it('sorts like a stable comparison sort, and marks the rows that tie', () => {
   fc.assert(
     fc.property(
-      fc.array(row, { maxLength: 60, size: 'max' }),
+      // Many rows with few values are sorted by counting.
+      fc
+        .tuple(fc.array(row, { maxLength: 60, size: 'max' }), fc.constantFrom(1, 1, 9))
+        .map(([rows, times]) => Array.from({ length: times }, () => rows).flat()),
       fc.shuffledSubarray([0, 1, 2]),
       (distinct, fields) => {
         const rows = [...distinct, ...distinct.slice(0, 10)];

@@ -5,7 +5,7 @@
  */
 
 import type { Field } from '../field.js';
-import { abs } from '../integer.js';
+import { abs, numberOf } from '../integer.js';
 import type { Value } from '../value.js';
 import type { BusinessCalendar } from './calendars.js';
 import type { PassDefinition } from './definition.js';
@@ -96,27 +96,31 @@ export interface MatchingRules {
 
 /** Returns a row as the other party would book it. Mirroring the result gives the row back. */
 export function mirrorRow({ mirrors }: MatchingRules, row: readonly Value[]): Value[] {
-  return row.map((value, field) => {
+  const mirrored = row.slice();
+  for (let field = 0; field < row.length; field++) {
     const mirror = mirrors[field];
-    if (!mirror) return value;
-    if (mirror.type === 'swap') return row[mirror.field] as Value;
-    if (value === null) return null;
-    return mirror.type === 'negate' ? -(value as bigint) : (mirror.values.get(value) ?? value);
-  });
+    const value = row[field] as Value;
+    if (mirror?.type === 'swap') mirrored[field] = row[mirror.field] as Value;
+    else if (mirror && value !== null)
+      mirrored[field] = mirror.type === 'negate' ? -(value as bigint) : (mirror.values.get(value) ?? value);
+  }
+  return mirrored;
 }
 
 /** Returns the place of a value on the scale on which a comparison measures distances. It never falls as the value rises. */
 export const positionOf = ({ calendar }: Comparison, value: bigint): bigint =>
-  calendar ? BigInt(calendar.businessDayNumber(Number(value))) : value;
+  calendar ? BigInt(calendar.businessDayNumber(numberOf(value))) : value;
 
 /** Returns a distance from a position, which may be off by one, beyond which a comparison tolerates nothing. */
-export const reachOf = ({ tiers }: Comparison, position: bigint): bigint =>
-  tiers
-    .flatMap(({ absolute, relative }) => [
-      absolute,
-      (relative * (abs(position) + 1n)) / (RELATIVE_UNIT - relative),
-    ])
-    .reduce((a, b) => (a > b ? a : b), 0n);
+export function reachOf({ tiers }: Comparison, position: bigint): bigint {
+  let reach = 0n;
+  for (const { absolute, relative } of tiers) {
+    const share = relative && (relative * (abs(position) + 1n)) / (RELATIVE_UNIT - relative);
+    if (absolute > reach) reach = absolute;
+    if (share > reach) reach = share;
+  }
+  return reach;
+}
 
 /** Returns whether two values pass a comparison. Exchanging them, or negating both, does not change the answer. */
 export function isTolerated(comparison: Comparison, a: Value, b: Value): boolean {

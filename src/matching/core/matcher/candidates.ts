@@ -116,6 +116,7 @@ export class Pairing {
 
 /** Returns a test of whether a link shares no end with another. */
 export function aloneAmong(links: readonly Pick<Link, 'ends'>[]): (link: Pick<Link, 'ends'>) => boolean {
+  if (links.length <= 1) return () => true;
   const counts = new Map<Candidate, number>();
   for (const { ends } of links) for (const each of ends) counts.set(each, (counts.get(each) ?? 0) + 1);
   return ({ ends }) => ends.every((each) => counts.get(each) === 1);

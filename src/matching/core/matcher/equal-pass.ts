@@ -1,6 +1,7 @@
 /** A pass without a key: rows or groups that are equal in some fields are matched, nearest first. */
 
 import { compareValues } from '../../../data/resolve/field-claims.js';
+import { abs } from '../../../data/schema/integer.js';
 import {
   type Comparison,
   type EqualPass,
@@ -41,8 +42,18 @@ export function runEqualPass(
   const eligible = filledIn(open, [...equal, ...varying]);
   const candidates = group === null ? eligible : joinGroups(rules, pass, group, eligible);
   const fields = varying.includes(rules.amount) ? equal : [...equal, rules.amount];
+  const hasReference = equal.some((field) => field === rules.reference);
   const pairWithin = (bucket: readonly Candidate[]): void => {
-    if (hasBothSides(bucket)) pairing.pairNearest(linksIn(rules, pass, bucket));
+    if (!hasBothSides(bucket)) return;
+    if (bucket.length > 2 || !hasReference || bucket.some(({ members }) => members))
+      pairing.pairNearest(linksIn(rules, pass, bucket));
+    // Most references have one row at each party, so there is nothing to choose.
+    else if (
+      window.every((each) =>
+        isTolerated(each, bucket[0]!.values[each.field]!, bucket[1]!.values[each.field]!),
+      )
+    )
+      pairing.pair(bucket, true);
   };
   for (const bucket of bucketsBy(candidates, fields, 2)) {
     if (bucket.length > 2) for (const named of byBatchName(rules, pass, bucket)) pairWithin(named);
@@ -164,15 +175,13 @@ function visitNeighbours(
 /** Returns the distances of the farthest rows in each field of the window, or null if one is beyond it. */
 function distancesOf(window: readonly Comparison[], a: Point, b: Point): bigint[] | null {
   const distances: bigint[] = [];
+  const hasGroup = a.low !== a.high || b.low !== b.high;
   for (const each of window) {
     const { field } = each;
-    if (
-      !isTolerated(each, a.low[field]!, b.high[field]!) ||
-      !isTolerated(each, a.high[field]!, b.low[field]!)
-    )
-      return null;
+    if (!isTolerated(each, a.low[field]!, b.high[field]!)) return null;
+    if (hasGroup && !isTolerated(each, a.high[field]!, b.low[field]!)) return null;
     const up = positionIn(each, b.high) - positionIn(each, a.low);
-    const down = positionIn(each, a.high) - positionIn(each, b.low);
+    const down = hasGroup ? positionIn(each, a.high) - positionIn(each, b.low) : -up;
     distances.push(2n * (up > down ? up : down));
   }
   return distances;
@@ -194,7 +203,8 @@ function linksIn(rules: MatchingRules, pass: EqualPass, bucket: readonly Candida
   // Both horizons must be known, or the links would depend on the side from which they are sought.
   visitNeighbours(window[0], second, first);
   visitNeighbours(window[0], first, second, (a, b) => {
-    const distances = distancesOf(window, a, b);
+    const gap = [abs(a.place - b.place)];
+    const distances = isInSight(b, gap) && distancesOf(window, a, b);
     if (distances && isInSight(b, distances)) found.push({ a, b, distances });
   });
   const seen = found.filter(({ a, distances }) => isInSight(a, distances));

@@ -158,10 +158,10 @@ const rowsAt = (rows: PairRows, indexes: Indexes): PairRows =>
 
 /** Returns the magnitude of the difference between the two sides' totals. */
 function differenceOf({ amount }: MatchingRules, rows: PairRows): bigint {
-  const { first, second } = mapSides((side) =>
-    rows[side].reduce((sum, row) => sum + (row[amount] as bigint), 0n),
-  );
-  return abs(first - second);
+  let difference = 0n;
+  for (const row of rows.first) difference += row[amount] as bigint;
+  for (const row of rows.second) difference -= row[amount] as bigint;
+  return abs(difference);
 }
 
 function proposalOf(
