@@ -42,17 +42,12 @@ export function runEqualPass(
   const eligible = filledIn(open, [...equal, ...varying]);
   const candidates = group === null ? eligible : joinGroups(rules, pass, group, eligible);
   const fields = varying.includes(rules.amount) ? equal : [...equal, rules.amount];
-  const hasReference = equal.some((field) => field === rules.reference);
+  const hasReference = isByReference(rules, pass);
   const pairWithin = (bucket: readonly Candidate[]): void => {
     if (!hasBothSides(bucket)) return;
-    if (bucket.length > 2 || !hasReference || bucket.some(({ members }) => members))
-      pairing.pairNearest(linksIn(rules, pass, bucket));
-    // Most references have one row at each party, so there is nothing to choose.
-    else if (
-      window.every((each) =>
-        isTolerated(each, bucket[0]!.values[each.field]!, bucket[1]!.values[each.field]!),
-      )
-    )
+    if (bucket.length > 2 || !hasReference) pairing.pairNearest(linksIn(rules, pass, bucket));
+    // Most references have one candidate at each party, so there is nothing to choose.
+    else if (distancesOf(window, pointOf(rules, pass, bucket[0]!), pointOf(rules, pass, bucket[1]!)))
       pairing.pair(bucket, true);
   };
   for (const bucket of bucketsBy(candidates, fields, 2)) {
@@ -100,10 +95,13 @@ function joinGroups(
 
 /** Returns a group, which has the total amount of its rows. */
 function groupOf({ amount }: MatchingRules, members: readonly Candidate[]): Candidate {
-  const indexes = members.flatMap((member) => member.indexes.slice(member.taken));
+  const indexes: number[] = [];
   let total = 0n;
   for (const each of members)
-    total += BigInt(each.indexes.length - each.taken) * (each.values[amount] as bigint);
+    for (let at = each.taken; at < each.indexes.length; at++) {
+      indexes.push(each.indexes[at]!);
+      total += each.values[amount] as bigint;
+    }
   const { side, values } = members[0]!;
   return { side, values: values.with(amount, total), indexes, members, taken: 0, ambiguous: 0 };
 }
@@ -116,34 +114,25 @@ interface Point extends Pick<Candidate, 'side'> {
   readonly high: SharedRow;
   /** Twice the middle of those in the window's first field. All distances here are doubled, and so stay whole. */
   readonly place: bigint;
-  /** The rows' references, and with those the name of their batch, which may be the other party's reference. */
-  readonly references: ReadonlySet<Value>;
+  /** The result of {@link referencesOf}, once it is needed. */
+  references: ReadonlySet<Value> | null;
   /** The distance from which it has not been compared with all that the window holds, if there is one. */
   horizon: bigint | null;
   /** The number of candidates within its window. */
   partners: number;
 }
 
-function pointOf(
-  { amount, reference }: MatchingRules,
-  { window, group }: EqualPass,
-  candidate: Candidate,
-): Point {
+function pointOf({ amount }: MatchingRules, { window }: EqualPass, candidate: Candidate): Point {
   const { side, values, members } = candidate;
-  const low = [...values];
-  const high = members ? [...values] : low;
-  const references = new Set<Value>();
-  for (const { values: row } of members ?? [candidate]) {
-    if (reference !== null) references.add(row[reference]!);
+  let low = values;
+  let high = values;
+  for (const { values: row } of members ?? [])
     for (const { field } of window) {
-      if (field !== amount && row[field]! < low[field]!) low[field] = row[field]!;
-      if (field !== amount && row[field]! > high[field]!) high[field] = row[field]!;
+      if (field !== amount && row[field]! < low[field]!) low = low.with(field, row[field]!);
+      if (field !== amount && row[field]! > high[field]!) high = high.with(field, row[field]!);
     }
-  }
-  references.delete(null);
-  if (references.size > 0 && group !== null && values[group] !== null) references.add(values[group]!);
   const place = window[0] ? positionIn(window[0], low) + positionIn(window[0], high) : 0n;
-  return { side, candidate, low, high, place, references, horizon: null, partners: 0 };
+  return { side, candidate, low, high, place, references: null, horizon: null, partners: 0 };
 }
 
 const positionIn = (comparison: Comparison, row: SharedRow): bigint =>
@@ -187,8 +176,25 @@ function distancesOf(window: readonly Comparison[], a: Point, b: Point): bigint[
   return distances;
 }
 
+/** Returns the rows' references, and with those the name of their batch, which may be the other party's reference. */
+function referencesOf({ reference }: MatchingRules, { group }: EqualPass, point: Point): ReadonlySet<Value> {
+  if (point.references) return point.references;
+  const { values, members } = point.candidate;
+  const references = new Set<Value>();
+  if (reference !== null)
+    for (const each of members ?? [point.candidate]) references.add(each.values[reference]!);
+  references.delete(null);
+  if (references.size > 0 && group !== null && values[group] !== null) references.add(values[group]!);
+  point.references = references;
+  return references;
+}
+
+/** Returns whether a pass compares only rows with one reference. */
+const isByReference = ({ reference }: MatchingRules, { equal }: EqualPass): boolean =>
+  reference !== null && equal.includes(reference);
+
 /** Returns whether two candidates share a reference, or null if one of them has none. */
-function shareReference({ references: a }: Point, { references: b }: Point): boolean | null {
+function shareReference(a: ReadonlySet<Value>, b: ReadonlySet<Value>): boolean | null {
   const [fewer, more] = a.size < b.size ? [a, b] : [b, a];
   return fewer.size === 0 ? null : [...fewer].some((each) => more.has(each));
 }
@@ -201,7 +207,7 @@ function linksIn(rules: MatchingRules, pass: EqualPass, bucket: readonly Candida
   const { first, second } = bySide(points);
   const found: { a: Point; b: Point; distances: bigint[] }[] = [];
   // Both horizons must be known, or the links would depend on the side from which they are sought.
-  visitNeighbours(window[0], second, first);
+  if (first.length > MAX_NEIGHBOURS) visitNeighbours(window[0], second, first);
   visitNeighbours(window[0], first, second, (a, b) => {
     const gap = [abs(a.place - b.place)];
     const distances = isInSight(b, gap) && distancesOf(window, a, b);
@@ -216,7 +222,9 @@ function linksIn(rules: MatchingRules, pass: EqualPass, bucket: readonly Candida
     isSafe: false,
   }));
   for (const { a, b, distances } of seen) {
-    const isShared = shareReference(a, b);
+    const isShared =
+      isByReference(rules, pass) ||
+      shareReference(referencesOf(rules, pass, a), referencesOf(rules, pass, b));
     if (isShared === false && propose !== 'always') continue;
     const isUnique = a.partners === 1 && b.partners === 1 && crowded.length === 0;
     links.push({ ends: [a.candidate, b.candidate], distances, isSafe: isUnique || isShared === true });

@@ -54,7 +54,7 @@ export function suggestMatches(
       isAmbiguous: at >= unpaired[side].length,
       side,
       index,
-      values: rows[side][index]!.slice(),
+      values: rows[side][index]!,
       isSuggested: false,
     })),
   );
