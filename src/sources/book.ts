@@ -4,7 +4,7 @@ import { compareValues } from '../data/resolve/field-claims.js';
 import { scaleOf } from '../data/schema/field.js';
 import { matchingRules } from '../data/schema/matching/compile.js';
 import type { MatchingRules } from '../data/schema/matching/rules.js';
-import type { ClosingBalance, StatementHead } from '../data/schema/matching/statements.js';
+import type { BankStatementHead, ClosingBalance } from '../data/schema/matching/statements.js';
 import { columnKey } from '../data/schema/normalise.js';
 import type { Schema } from '../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';
@@ -26,7 +26,7 @@ export interface ExportedBook extends TableFindings {
   digest(): string;
   /** The closing balances that a bank statement states, in the unit and with the sign of the rules' amount. */
   readonly balances: readonly ClosingBalance[];
-  readonly statements: readonly StatementHead[];
+  readonly statements: readonly BankStatementHead[];
 }
 
 /**
@@ -83,7 +83,10 @@ export async function readBook(
 const DIGEST_ROWS = 1024;
 
 /** Returns the digest of an export's rows, as 32 hexadecimal digits. */
-export function digestOf(rows: readonly ExportedRow[], statements: readonly StatementHead[] = []): string {
+export function digestOf(
+  rows: readonly ExportedRow[],
+  statements: readonly BankStatementHead[] = [],
+): string {
   let digest = hash('book-export', utf8(statements.map(Object.values).join('\n')));
   for (let at = 0; at < rows.length; at += DIGEST_ROWS) {
     const texts = rows
@@ -118,8 +121,8 @@ function closingBalances(rules: MatchingRules, source: Source, dialect: Dialect)
   const divisor = 10n ** BigInt(AMOUNT_SCALE);
   const converted = (amount: bigint | null): bigint | null =>
     amount === null || (amount * multiplier) % divisor !== 0n ? null : (amount * multiplier) / divisor;
-  const ends = new Map<string, [first: StatementHead, last: StatementHead]>();
-  const inOrder = (a: StatementHead, b: StatementHead) =>
+  const ends = new Map<string, [first: BankStatementHead, last: BankStatementHead]>();
+  const inOrder = (a: BankStatementHead, b: BankStatementHead) =>
     compareValues(a.day, b.day) || Number(a.name) - Number(b.name) || 0;
   for (const each of (source.statements ?? []).toSorted(inOrder)) {
     const key = `${each.currency} ${each.account}`;

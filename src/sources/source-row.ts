@@ -1,4 +1,4 @@
-import type { StatementEntry, StatementHead } from '../data/schema/matching/statements.js';
+import type { BankStatementEntry, BankStatementHead } from '../data/schema/matching/statements.js';
 
 /** The way a float is stored: in 32 bits, in 64 bits, or in 64 bits as every number of a sheet is. */
 export type FloatKind = 'single' | 'double' | 'spreadsheet';
@@ -18,7 +18,7 @@ export interface SourceRow {
   /** @internal The member of an archive that `line` refers to. */
   readonly member?: string | undefined;
   /** @internal Set for an entry of a bank statement. */
-  readonly entry?: StatementEntry;
+  readonly entry?: BankStatementEntry;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */
@@ -63,7 +63,7 @@ export interface TableInfo {
   /** @internal The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
   /** @internal The statement of each page, if the source has bank statements. */
-  readonly statements?: readonly StatementHead[];
+  readonly statements?: readonly BankStatementHead[];
   /** @internal Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

@@ -6,7 +6,7 @@ import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.
 import type { Book } from '../core/book/book.js';
 import type { PairBook } from '../core/book/pair-book.js';
 import type { Approval, Item, RowsOfPair } from '../core/book/types.js';
-import { rowText, sharedRow } from '../core/rows.js';
+import { append, rowText, sharedRow } from '../core/rows.js';
 import type { BookRow, SharedRow } from '../core/types.js';
 import { approvalOf } from '../node/period-breaks.js';
 import { allRows, type Closing, obstacleToMatch, searchClosings, showsText } from '../report/decisions.js';
@@ -120,11 +120,8 @@ export class ReviewLists {
     const { left, right } = this;
     const items = [...this.#open.values()].flatMap(({ book, item }) => (book === right ? item : []));
     const booked = new Map<string, SharedRow[]>();
-    for (const row of this.#mirrored(items.sort((a, b) => b.order - a.order))) {
-      const text = rowText(sharedRow(this.#rules, row, 'first'));
-      if (!booked.has(text)) booked.set(text, []);
-      booked.get(text)!.push(row);
-    }
+    for (const row of this.#mirrored(items.sort((a, b) => b.order - a.order)))
+      append(booked, rowText(sharedRow(this.#rules, row, 'first')), row);
     return all.map((rows, index) => ({
       ...rows,
       theirs: rows.theirs.map((row) => booked.get(rowText(row))?.pop() ?? row),

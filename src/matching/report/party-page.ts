@@ -3,7 +3,7 @@
 import { formatDay } from '../../data/schema/date.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Figure, figureMarkup } from '../../report/html/figures.js';
-import { DRY_RUN_NOTE, tileList } from '../../report/html/first-screen.js';
+import { tileList } from '../../report/html/first-screen.js';
 import { bulletList, type Html, html } from '../../report/html/html.js';
 import { pageShell, type Section } from '../../report/html/page-shell.js';
 import { type ColumnHead, dataTable, numberCell, rowsWithin } from '../../report/html/table.js';
@@ -40,6 +40,9 @@ const MAX_MARKUP = 300_000;
 const MAX_GROUP = 8;
 /** The most characters of a value that are shown. */
 const MAX_TEXT = 80;
+
+const DRY_RUN_NOTE =
+  'A dry run: one process had the keys of all parties, so its signatures prove nothing to others.';
 
 const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
   withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',

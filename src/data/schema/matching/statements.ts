@@ -1,7 +1,7 @@
 /** The facts about bank statements that a reader passes to a book. Days count from 1970-01-01. */
 
 /** A bank statement over all its pages, without its entries. */
-export interface StatementHead {
+export interface BankStatementHead {
   readonly account: string;
   readonly currency: string;
   /** The statement's sequence number, or else its identifier. Other statements may have the same. */
@@ -18,7 +18,7 @@ export interface StatementHead {
 }
 
 /** An entry of a bank statement. */
-export interface StatementEntry {
+export interface BankStatementEntry {
   /** The index of its page among those of the file. */
   readonly statement: number;
   readonly booked: bigint;

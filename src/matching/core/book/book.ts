@@ -10,7 +10,7 @@ import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
 import { bookError, compareExport, expectConfirmed, isSameRow } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
-import type { StatementDay } from './statements.js';
+import type { BankStatementDay } from './statements.js';
 import { type BookStore, MemoryBookStore, type Table } from './store.js';
 import type {
   Approval,
@@ -54,7 +54,7 @@ export class Book {
   readonly #imported: Table<number>;
   readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
   readonly #stated: Table<Stated>;
-  readonly #statements: Table<StatementDay>;
+  readonly #statements: Table<BankStatementDay>;
   /** The ids of the entries that only reports have had, for each of those days. */
   readonly #reported: Table<string[]>;
   readonly #pairs = new Map<string, PairBook>();

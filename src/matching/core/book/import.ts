@@ -5,7 +5,7 @@ import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { fillReference } from '../matcher/preparation.js';
 import { append, rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
-import { StatementChanges, type StatementDay } from './statements.js';
+import { BankStatementChanges, type BankStatementDay } from './statements.js';
 import type { BookError, BookExport, ExportRow, Item } from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
@@ -39,15 +39,15 @@ export interface KnownRows {
   all(): Iterable<Item>;
   /** Returns whether only a report has had this row. */
   isProvisional(id: string): boolean;
-  statementsOn(key: string): StatementDay | undefined;
+  statementsOn(key: string): BankStatementDay | undefined;
 }
 
 /** The changes that an export makes. */
-export interface ExportChanges extends Pick<StatementChanges, 'hasNewBalance'> {
+export interface ExportChanges extends Pick<BankStatementChanges, 'hasNewBalance'> {
   /** The export's rows by id, with their references filled, and with null for one that is marked as cancelled. */
   readonly rows: ReadonlyMap<string, BookRow | null>;
   readonly cancelled: readonly Item[];
-  readonly statementDays: ReadonlyMap<string, StatementDay>;
+  readonly statementDays: ReadonlyMap<string, BankStatementDay>;
 }
 
 const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow, 'id'>): string =>
@@ -57,7 +57,7 @@ const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow,
 function identifyRows(
   rules: MatchingRules,
   { kind, rows, digest }: BookExport,
-  statements: StatementChanges,
+  statements: BankStatementChanges,
 ) {
   const identified = new Map<string, BookRow | null>();
   const givenIds = new Map<ExportRow, string>();
@@ -110,7 +110,11 @@ export function compareExport(rules: MatchingRules, source: BookExport, known: K
   const { kind, from = null } = source;
   if (from !== null && rules.date === null) bookError('an export with a first date needs "matching.date"');
   const isCovered = ({ values }: Item): boolean => from === null || (values[rules.date!] as bigint) >= from;
-  const statements = new StatementChanges(source, known.statementsOn, `${source.digest}/${known.arrived}`);
+  const statements = new BankStatementChanges(
+    source,
+    known.statementsOn,
+    `${source.digest}/${known.arrived}`,
+  );
   const identified = identifyRows(rules, source, statements);
   const { rows, givenIds } = identified;
   const absent: Item[] = [];

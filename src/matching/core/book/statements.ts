@@ -6,17 +6,17 @@
  * statements one number. Entries alone do not either, because a double debit looks like a repeat. Balances nearly always do.
  */
 
-import type { StatementEntry, StatementHead } from '../../../data/schema/matching/statements.js';
+import type { BankStatementEntry, BankStatementHead } from '../../../data/schema/matching/statements.js';
 import { append } from '../rows.js';
 import type { BookExport, ExportRow } from './types.js';
 
-interface Entry extends Pick<StatementEntry, 'text' | 'hasReference'> {
+interface Entry extends Pick<BankStatementEntry, 'text' | 'hasReference'> {
   /** The id of its row. A new entry has a fresh one, until it is recognised. */
   id: string;
 }
 
 /** The entries of one statement on one booking day, with the balances before and after them. */
-interface Part extends Pick<StatementHead, 'name' | 'day' | 'opening' | 'closing'> {
+interface Part extends Pick<BankStatementHead, 'name' | 'day' | 'opening' | 'closing'> {
   /** The statement's own opening balance, and all its booking days. */
   readonly start: bigint | null;
   readonly days: readonly bigint[];
@@ -24,7 +24,7 @@ interface Part extends Pick<StatementHead, 'name' | 'day' | 'opening' | 'closing
 }
 
 /** All that a book has read for one account and booking day. */
-export interface StatementDay {
+export interface BankStatementDay {
   /** The parts of statements, oldest first. */
   readonly parts: Part[];
   /** The ids of the entries of reports, by their texts. There are none once there is a statement. */
@@ -79,7 +79,7 @@ function versionsOf(part: Part, known: readonly Part[]): Part[] {
 }
 
 /** The effect of an export's statements on a book. It takes them one by one, and changes nothing in the store. */
-export class StatementChanges {
+export class BankStatementChanges {
   /** The ids of the entries that statements have replaced, and no longer have. */
   readonly dropped = new Set<string>();
   /** Whether a statement has another balance than the one that it replaces. */
@@ -87,12 +87,12 @@ export class StatementChanges {
   readonly #entries = new Map<ExportRow, Entry>();
   /** The latest entry with each id. */
   readonly #latest = new Map<string, Entry>();
-  readonly #days = new Map<string, StatementDay>();
+  readonly #days = new Map<string, BankStatementDay>();
 
   /** @param prefix the beginning of fresh ids */
   constructor(
     private readonly source: BookExport,
-    private readonly load: (key: string) => StatementDay | undefined,
+    private readonly load: (key: string) => BankStatementDay | undefined,
     prefix: string,
   ) {
     const { statements = [], rows } = source;
@@ -114,7 +114,7 @@ export class StatementChanges {
   }
 
   /** Returns the days to store, by their keys, with the ids that the rows have in the end. */
-  days(ids: ReadonlyMap<ExportRow, string>): ReadonlyMap<string, StatementDay> {
+  days(ids: ReadonlyMap<ExportRow, string>): ReadonlyMap<string, BankStatementDay> {
     const renamed = new Map<string, string>();
     for (const [row, { id }] of this.#entries) if (ids.has(row)) renamed.set(id, ids.get(row)!);
     const rename = (id: string): string => renamed.get(id) ?? id;
@@ -125,7 +125,7 @@ export class StatementChanges {
   }
 
   /** Returns a copy of a stored day. A full export starts anew on the days that it covers. */
-  #dayOf({ account, currency }: StatementHead, day: bigint): StatementDay {
+  #dayOf({ account, currency }: BankStatementHead, day: bigint): BankStatementDay {
     const key = `${day} ${currency} ${account}`;
     if (!this.#days.has(key)) {
       const { kind, from } = this.source;
@@ -139,7 +139,7 @@ export class StatementChanges {
     return this.#days.get(key)!;
   }
 
-  #add(head: StatementHead, entries: ReadonlyMap<string, Entry[]>): void {
+  #add(head: BankStatementHead, entries: ReadonlyMap<string, Entry[]>): void {
     const { name, day, opening: start, totals } = head;
     const days = [...totals.keys()];
     // A correction may have removed all entries of one day.
@@ -157,7 +157,7 @@ export class StatementChanges {
     }
   }
 
-  #addStatement(part: Part, { parts, reported, reports }: StatementDay): void {
+  #addStatement(part: Part, { parts, reported, reports }: BankStatementDay): void {
     const versions = versionsOf(part, parts);
     const texts = byText(part.entries.toReversed());
     const provisional = [...reported].flatMap(([text, ids]) => ids.map((id) => ({ text, id })));
@@ -177,7 +177,7 @@ export class StatementChanges {
   }
 
   /** A report has only new entries, unless it repeats a bank's reference, an earlier report, or all of them and more. */
-  #addReport(part: Part, { parts, reported, reports }: StatementDay): void {
+  #addReport(part: Part, { parts, reported, reports }: BankStatementDay): void {
     if (parts.length > 0) return;
     const texts = byText(part.entries);
     const surpluses = () => [...reported].map(([text, ids]) => (texts.get(text)?.length ?? 0) - ids.length);

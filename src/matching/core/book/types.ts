@@ -1,9 +1,9 @@
 /** The inputs and the views of a `Book`. Days count from 1970-01-01, and rows are in the bank's own orientation. */
 
 import type {
+  BankStatementEntry,
+  BankStatementHead,
   ClosingBalance,
-  StatementEntry,
-  StatementHead,
 } from '../../../data/schema/matching/statements.js';
 import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
 
@@ -17,7 +17,7 @@ export type BookError =
 /** A row of an export. */
 export interface ExportRow extends Omit<BookRow, 'id'> {
   readonly id: string | null;
-  readonly entry?: StatementEntry | undefined;
+  readonly entry?: BankStatementEntry | undefined;
   /** Whether the export marks the row as cancelled. */
   readonly isCancelled?: boolean | undefined;
 }
@@ -35,7 +35,7 @@ export interface BookExport {
   /** The closing balances that the source states. */
   readonly balances?: readonly ClosingBalance[];
   /** The statement of each page, if the source has bank statements. The pages of one share an object. */
-  readonly statements?: readonly StatementHead[] | undefined;
+  readonly statements?: readonly BankStatementHead[] | undefined;
   /** The day of the reading. */
   readonly day: number;
 }

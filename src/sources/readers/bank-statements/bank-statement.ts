@@ -1,6 +1,6 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { formatDay } from '../../../data/schema/date.js';
-import type { StatementHead } from '../../../data/schema/matching/statements.js';
+import type { BankStatementHead } from '../../../data/schema/matching/statements.js';
 import { formatDecimal } from '../../../data/schema/value.js';
 import type { SourceRow } from '../../source-row.js';
 
@@ -189,8 +189,8 @@ export function entryRow(
 }
 
 /** Returns the head of each page's statement. The pages have been checked. */
-export function statementHeads(pages: readonly BankStatement[]): StatementHead[] {
-  const current = new Map<string, StatementHead & { totals: Map<bigint, bigint> }>();
+export function statementHeads(pages: readonly BankStatement[]): BankStatementHead[] {
+  const current = new Map<string, BankStatementHead & { totals: Map<bigint, bigint> }>();
   return pages.map(({ id, number, account, day = null, opening, closing, entries, isReport = false }) => {
     const { currency, amount: end } = closing;
     const key = `${currency} ${account}`;
