@@ -1,4 +1,5 @@
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { BankStatementEntry } from '../../data/schema/matching/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import type { SourceRow } from '../source-row.js';
 
@@ -10,7 +11,7 @@ export interface ExportedRow {
   /** The values in schema order. */
   readonly values: readonly Value[];
   readonly line: number;
-  readonly entry: SourceRow['entry'];
+  readonly entry: BankStatementEntry | undefined;
   readonly isCancelled: boolean;
 }
 
