@@ -17,6 +17,8 @@
  * @module concordat
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
+export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/definition/definition.js';
+export { defineSchema, parseSchema } from './data/definition/schema-json.js';
 export type {
   CustomRules,
   Dispute,
@@ -36,13 +38,11 @@ export type {
 } from './data/outcome/reconciled-table.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
 export type { AsyncRowOptions, RowOptions } from './data/records/row-loader.js';
-export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/schema/definition.js';
 export type { Field, FieldCommon, FieldKind, NormaliseStep, ResolveRule } from './data/schema/field.js';
 export type { SchemaPartition } from './data/schema/key-range.js';
 export { partition } from './data/schema/partition.js';
 export type { KeyInput, PartialRow, Row, RowInput, RowKey } from './data/schema/row.js';
 export type { Schema, SchemaError } from './data/schema/schema.js';
-export { defineSchema, parseSchema } from './data/schema/schema-json.js';
 export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
 export type { ReconcileProgress } from './dry-run/run-locally.js';
 export type { DatasetsByBank } from './protocol/local/options.js';

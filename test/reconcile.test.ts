@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema, parseSchema } from '../src/data/definition/schema-json.js';
 import { Dataset } from '../src/data/records/dataset.js';
-import { defineSchema, parseSchema } from '../src/data/schema/schema-json.js';
 import type { ReconcileProgress } from '../src/dry-run/run-locally.js';
 import { verifyReceipt } from '../src/verify.js';
 import { reconcile } from './sim/remembered.js';

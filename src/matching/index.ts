@@ -10,13 +10,13 @@
  * Check the documents of a period offline, with the manifest alone.
  */
 
-export type { CalendarName } from '../data/schema/matching/calendars.js';
+export type { CalendarName } from '../data/matching-rules/calendars.js';
 export type {
   MatchingDefinition,
   PassDefinition,
   ToleranceDefinition,
-} from '../data/schema/matching/definition.js';
-export { readyRules } from '../data/schema/matching/ready-rules.js';
+} from '../data/matching-rules/definition.js';
+export { readyRules } from '../data/matching-rules/ready-rules.js';
 export type { MatchBreakKind } from './core/book/types.js';
 export {
   type Match,

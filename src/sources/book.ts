@@ -1,10 +1,10 @@
 import { toHex, utf8 } from '../crypto/encoding/bytes.js';
 import { hash } from '../crypto/hashes/hash.js';
+import { matchingRules } from '../data/matching-rules/compile.js';
+import type { MatchingRules } from '../data/matching-rules/rules.js';
+import type { BankStatementHead, ClosingBalance } from '../data/matching-rules/statements.js';
 import { compareValues } from '../data/resolve/field-claims.js';
 import { scaleOf } from '../data/schema/field.js';
-import { matchingRules } from '../data/schema/matching/compile.js';
-import type { MatchingRules } from '../data/schema/matching/rules.js';
-import type { BankStatementHead, ClosingBalance } from '../data/schema/matching/statements.js';
 import { columnKey } from '../data/schema/normalise.js';
 import type { Schema } from '../data/schema/schema.js';
 import { type Dialect, PLAIN_DIALECT } from './dialects/dialect.js';

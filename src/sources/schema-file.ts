@@ -1,8 +1,8 @@
 import { isConcordatError } from '../crypto/encoding/error.js';
+import { parseSchema } from '../data/definition/schema-json.js';
 import { listedNames } from '../data/resolve/bank-names.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { parseSchema } from '../data/schema/schema-json.js';
 import { inputError, usageError } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';

@@ -1,4 +1,4 @@
-import type { BankStatementEntry, BankStatementHead } from '../data/schema/matching/statements.js';
+import type { BankStatementEntry, BankStatementHead } from '../data/matching-rules/statements.js';
 
 /** The way a float is stored: in 32 bits, in 64 bits, or in 64 bits as every number of a sheet is. */
 export type FloatKind = 'single' | 'double' | 'spreadsheet';

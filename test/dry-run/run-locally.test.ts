@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
 import { runLocally } from '../../src/dry-run/run-locally.js';
 import { type DatasetsOptions, setUpReconcile } from '../../src/protocol/local/options.js';
 import { type Reconcile, reconcileFunctionOf } from '../../src/protocol/local/result-rules.js';

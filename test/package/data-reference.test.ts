@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { fieldShape, schemaShape } from '../../src/data/definition/schema-json.js';
 import { stepsShape } from '../../src/data/schema/normalise-json.js';
 import { DEFAULT_REASONS } from '../../src/data/schema/schema.js';
-import { fieldShape, schemaShape } from '../../src/data/schema/schema-json.js';
 import { PLAIN_DIALECT } from '../../src/sources/dialects/dialect.js';
 import { ENCODINGS } from '../../src/sources/encodings/encodings.js';
 import { textOf } from './documents.js';

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { spawned } from '../cli/built.js';
 import { EmbeddedWorld } from '../node/bank/embedded-world.js';

@@ -8,8 +8,8 @@ import type {
   StatisticsMode,
 } from '../../src/consortium/manifest/parameters.js';
 import type { CLASSIFICATIONS, Classification } from '../../src/consortium/manifest/roles.js';
+import type { CALENDAR_NAMES, CalendarName } from '../../src/data/matching-rules/calendars.js';
 import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
-import type { CALENDAR_NAMES, CalendarName } from '../../src/data/schema/matching/calendars.js';
 import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/core/book/types.js';
 import type { MATCH_KINDS, MatchKind } from '../../src/matching/core/types.js';
 import type { MATCHING_ADVERSARIES, MatchingAdversary } from '../../src/matching/sim/types.js';

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { parseSchema } from '../../src/data/definition/schema-json.js';
+import { readyRules } from '../../src/data/matching-rules/ready-rules.js';
 import { Dataset } from '../../src/data/records/dataset.js';
-import { readyRules } from '../../src/data/schema/matching/ready-rules.js';
-import { parseSchema } from '../../src/data/schema/schema-json.js';
 import { readBook } from '../../src/sources/book.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import { openSource } from '../../src/sources/open.js';

@@ -1,5 +1,5 @@
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import type { SourceRow } from '../../src/sources/index.js';

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
 import { parseCsv } from '../../src/sources/dialects/csv-parser.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { formatValue } from '../../src/data/schema/value.js';
 import { defineDialect, openSource, readSource } from '../../src/sources/index.js';
 import { writeTable } from './forms.js';

@@ -1,6 +1,6 @@
 // Tests of types, which the compiler checks in `npm run typecheck`. Nothing here is run.
 import { expectTypeOf } from 'vitest';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { readCsv } from '../../src/sources/readers/csv/read-csv.js';
 import { readSource, type Source } from '../../src/sources/source.js';
 

@@ -4,7 +4,7 @@ import type { Suite } from '../../src/consortium/signing/suite.js';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import { BankSecrets, publicKeys } from '../../src/crypto/keys/keys.js';
-import { defineSchema } from '../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { randomBytes, secretKey } from './random-bytes.js';
 
 /** A consortium whose secrets are known. */

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { READY_RULES, readyRules } from '../../data/schema/matching/ready-rules.js';
+import { READY_RULES, readyRules } from '../../data/matching-rules/ready-rules.js';
 import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';

@@ -3,9 +3,8 @@
  * between rows and the positional `Value`s of the core. No conversion rounds, or guesses a unit or a time zone.
  */
 
-import type { Flatten, Instant, Refuse } from './definition.js';
 import type { Field } from './field.js';
-import type { FieldValue, Schema } from './schema-types.js';
+import type { FieldValue, Flatten, Instant, Refuse, Schema } from './schema-types.js';
 import { didYouMean } from './spelling.js';
 import { checkValue, formatValue, parseValue, readValue, type Value, valueError } from './value.js';
 

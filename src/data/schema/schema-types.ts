@@ -1,9 +1,21 @@
 /** The shape of a schema. It is apart from `schema.ts`, which needs the code for rows and records to build one. */
 
 import type { StandardSchemaV1 } from '@standard-schema/spec';
-import type { Instant } from './definition.js';
 import type { Field } from './field.js';
 import type { SchemaPartition } from './key-range.js';
+
+/** The value of a timestamp field: a JavaScript `Date`. */
+// biome-ignore lint/style/noRestrictedGlobals: only the type is used, which cannot read the clock.
+export type Instant = Date;
+
+/** Merges an intersection into one object type, so that editors show its members. */
+export type Flatten<T> = { [K in keyof T]: T[K] } & {};
+
+/**
+ * A type that makes the compiler refuse an argument, and quote `Message` as the property that is missing. If
+ * there is no message, it accepts everything.
+ */
+export type Refuse<Message extends string> = [Message] extends [never] ? unknown : Record<Message, never>;
 
 /**
  * The value of a field of any type, in the form that {@link Row} describes. It is null in an optional field

@@ -1,6 +1,6 @@
 /**
  * Schemas, which define a table's fields, its key and the rules that resolve conflicts. This file validates a
- * schema and gives it the canonical bytes that a manifest signs. `schema-json.ts` reads `schema.json`,
+ * schema and gives it the canonical bytes that a manifest signs. `../definition/` reads `schema.json`,
  * `field.ts` defines the field types, and `value.ts` parses, checks and formats their values.
  */
 

@@ -2,10 +2,10 @@
 
 import type { Command } from 'commander';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { parseDay } from '../../data/schema/date.js';
 import { scaleOf } from '../../data/schema/field.js';
-import type { ClosingBalance } from '../../data/schema/matching/statements.js';
 import { parseDecimal } from '../../data/schema/value.js';
 import type { ExportedBook } from '../../sources/book.js';
 import { inputError, usageError } from '../../system/errors.js';

@@ -1,8 +1,8 @@
 /** The lists of the review page. Both books are at hand, so they show each party's rows with its local fields. */
 
+import { type MatchingRules, mirrorRow } from '../../data/matching-rules/rules.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { formatDay } from '../../data/schema/date.js';
-import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Book } from '../core/book/book.js';
 import type { PairBook } from '../core/book/pair-book.js';
 import type { Approval, Item, RowsOfPair } from '../core/book/types.js';

@@ -6,8 +6,8 @@
  * account's opening balance to compare it with a statement.
  */
 
+import { type MatchingRules, signedAmount } from '../../data/matching-rules/rules.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
-import { type MatchingRules, signedAmount } from '../../data/schema/matching/rules.js';
 import type { ReconciledTotal, SharedRow } from './types.js';
 
 /** The proof for one account: `ours − theirs = open.ours − open.theirs + accepted`. */

@@ -21,9 +21,9 @@ import {
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { verifyInclusion } from '../../crypto/merkle/merkle.js';
+import { formatCell } from '../../data/matching-rules/amounts.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { formatDay } from '../../data/schema/date.js';
-import { formatCell } from '../../data/schema/matching/amounts.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
 import { type Row, toRow } from '../../data/schema/row.js';
 import type { Value } from '../../data/schema/value.js';
 import type { PackedBytes } from './exchange/row-codec.js';

@@ -1,7 +1,7 @@
 /** The form in which two parties compare their rows: only the shared fields, in one orientation and in one order. */
 
+import { type MatchingRules, mirrorRow } from '../../data/matching-rules/rules.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
-import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
 import type { BookRow, BothSides, IndexedMatch, PairOutcome, SharedRow } from './types.js';
 

@@ -1,9 +1,9 @@
 /** Reads a bank's rows for a reading: from the program's function, or from the source in `node.json`. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { loadAsync, rowLoader } from '../../data/records/row-loader.js';
 import { parseDay } from '../../data/schema/date.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
 import { checkValue } from '../../data/schema/value.js';
 import {
   type BadRowHandler,

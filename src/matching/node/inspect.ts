@@ -1,5 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { type Inspection, isAbsent, trialRead } from '../../node/service/inspection.js';
 import type { CreateJobs } from '../../node/service/job.js';
 import { ReplicationJob } from '../../replication/node/job.js';

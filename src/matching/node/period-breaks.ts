@@ -7,7 +7,7 @@ import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import {
   type BreakObservation,

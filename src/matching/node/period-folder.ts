@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { epochFolders, readJsonAs } from '../../node/ledger/files.js';
 import { naturalNumber } from '../../node/ledger/observations.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';

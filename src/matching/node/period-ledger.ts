@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import type { LedgerOptions } from '../../node/ledger/contract.js';
 import { epochFolders, parseJsonAs } from '../../node/ledger/files.js';
 import {

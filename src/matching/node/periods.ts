@@ -11,7 +11,7 @@
  */
 
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { Host, messageInput } from '../../host/host.js';
 import type { Receiver } from '../../host/inbox.js';
 import { realEnvironment } from '../../host/real-environment.js';

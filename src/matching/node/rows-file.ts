@@ -5,9 +5,9 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { matchingRules } from '../../data/matching-rules/compile.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { formatDay } from '../../data/schema/date.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { toRow } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';

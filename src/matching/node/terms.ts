@@ -2,7 +2,7 @@
 
 import { genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
 import {

@@ -1,7 +1,7 @@
 /** The balance proof on a party's page. */
 
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
-import type { ClosingBalance } from '../../data/schema/matching/statements.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
+import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Html, html } from '../../report/html/html.js';
 import { type ColumnHead, dataTable, decimalCell } from '../../report/html/table.js';

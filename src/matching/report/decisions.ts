@@ -1,6 +1,6 @@
 /** Shows, finds and checks the rows on which a person decides, both in the break ledger and on the review page. */
 
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { totalOf } from '../core/balance-proof.js';
 import type { Clearing, RowsOfPair, StandingMatch } from '../core/book/types.js';
 import { rowText } from '../core/rows.js';

@@ -1,6 +1,6 @@
 /** Guesses at mistakes in the setup of a first run, each of which would leave nearly all rows open. */
 
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { fewNames } from '../../report/text/findings.js';
 import { isReconciling } from '../core/matcher/candidates.js';
 import type { Side } from '../core/rows.js';

@@ -1,7 +1,7 @@
 /** The files of a party's folder. `concordat match` and a node write the same ones. */
 
-import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import { formatAmount, formatCell } from '../../data/matching-rules/amounts.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
 import { isReconciling } from '../core/matcher/candidates.js';

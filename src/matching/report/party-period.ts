@@ -1,10 +1,10 @@
 /** One period of bilateral matching as one party knows it, and the findings that its files show. */
 
+import { formatAmount, formatCell } from '../../data/matching-rules/amounts.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
+import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
-import { formatAmount, formatCell } from '../../data/schema/matching/amounts.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
-import type { ClosingBalance } from '../../data/schema/matching/statements.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';

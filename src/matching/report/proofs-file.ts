@@ -7,7 +7,7 @@
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { PackedBytes } from '../core/exchange/row-codec.js';
 import { leafContents } from '../core/pair/body.js';
 import { type CoSignedPair, type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';

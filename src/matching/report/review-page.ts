@@ -1,7 +1,7 @@
 /** Renders the page of `concordat match --review`. `review-script.js` runs in it. */
 
 import { readFileSync } from 'node:fs';
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { type Html, html, trusted } from '../../report/html/html.js';
 import { hashSource, scriptText } from '../../report/html/scripts.js';
 import { STYLE } from '../../report/html/style.js';

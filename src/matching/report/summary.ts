@@ -1,6 +1,6 @@
 /** The summary of a period among all parties, as `concordat match` prints it. */
 
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { drawTable, label, PAGE_WIDTH } from '../../report/text/layout.js';
 import { byteSize, counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';

@@ -3,8 +3,8 @@
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import { matchingRules } from '../../data/matching-rules/compile.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
-import { matchingRules } from '../../data/schema/matching/compile.js';
 import { type Consortium, createConsortium, freshBytes, keysFrom } from '../../protocol/local/consortium.js';
 import { dryRunSecrets } from '../../protocol/local/dry-run-secrets.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';

@@ -6,11 +6,11 @@
 
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { defineSchema } from '../../data/definition/schema-json.js';
 import { Dataset, type DatasetChanges } from '../../data/records/dataset.js';
 import { DAY_MS, daysFromCivil } from '../../data/schema/date.js';
 import { keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { defineSchema } from '../../data/schema/schema-json.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Random } from '../../protocol/local/random.js';
 import {

@@ -6,9 +6,9 @@
 
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { parseSchema } from '../../data/definition/schema-json.js';
 import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
-import { parseSchema } from '../../data/schema/schema-json.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
 import { type ColumnGuess, cellAt, guessColumns } from './column.js';

@@ -1,5 +1,5 @@
-import type { MatchingRules } from '../../data/schema/matching/rules.js';
-import type { BankStatementEntry } from '../../data/schema/matching/statements.js';
+import type { MatchingRules } from '../../data/matching-rules/rules.js';
+import type { BankStatementEntry } from '../../data/matching-rules/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import type { SourceRow } from '../source-row.js';
 

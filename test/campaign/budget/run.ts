@@ -5,7 +5,7 @@
  */
 
 import { bucketCapacity, guessBound } from '../../../src/consortium/manifest/oprf-terms.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { type Consortium, createConsortium } from '../../../src/protocol/local/consortium.js';
 import { GrantBound } from '../../../src/protocol/local/grant-bound.js';
 import { Random } from '../../../src/protocol/local/random.js';

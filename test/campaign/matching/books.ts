@@ -3,8 +3,8 @@
  * every amount is even, so that one which an adversary has raised can.
  */
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Book } from '../../../src/matching/core/book/book.js';
 import type { Approval, BookExport } from '../../../src/matching/core/book/types.js';
 import { actionRows } from '../../../src/matching/core/rows.js';

@@ -5,7 +5,7 @@ import { defaultSuite, type Suite } from '../../../src/consortium/signing/suite.
 import type { Bls } from '../../../src/crypto/bls/bls.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { cellCodec } from '../../../src/data/schema/record.js';
 import { Book } from '../../../src/matching/core/book/book.js';
 import { isCoSigned } from '../../../src/matching/core/pair/result.js';

@@ -1,6 +1,6 @@
 /** The records that the banks of a scenario hold, and the check of what they seal. */
 
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { EpochResult } from '../../../src/node/bank/types.js';
 
 export const SCHEMA = defineSchema({

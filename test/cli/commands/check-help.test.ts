@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CHECK_HELP } from '../../../src/cli/commands/check.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 
 describe('the help of check', () => {

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { NOSTRO_RULES, readyRules } from '../../../src/data/schema/matching/ready-rules.js';
+import { NOSTRO_RULES, readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { generateBooks } from '../../../tools/bench/matching/generate-books.js';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { bankStatementSchema, openSource, readSource } from '../../../src/sources/index.js';
 import { concordat, ROOT, refusal } from '../built.js';

@@ -1,8 +1,8 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { readRecords } from '../../../src/node/service/data-source.js';
 import { bankStatementSchema, defineDialect, readCsv } from '../../../src/sources/index.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { ProposedSchema } from '../../../src/sources/inference/infer.js';
 import { externalPath, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { writeTable } from '../../sources/forms.js';

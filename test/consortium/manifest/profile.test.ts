@@ -10,8 +10,8 @@ import { proposeManifest, setupKeys } from '../../../src/consortium/setup/setup.
 import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { partition } from '../../../src/data/schema/partition.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { Random } from '../../../src/protocol/local/random.js';

@@ -4,9 +4,9 @@ import { breakPatterns } from '../../../src/data/advice/patterns.js';
 import { TRANSFORMATIONS } from '../../../src/data/advice/transformations.js';
 import { discoverTruth } from '../../../src/data/advice/truth-discovery.js';
 import { isOpened } from '../../../src/data/conflict/key-class.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
 

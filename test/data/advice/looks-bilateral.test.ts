@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { whyBilateral } from '../../../src/data/advice/looks-bilateral.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const fields = { id: { type: 'integer' }, amount: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'trades', version: 1, absence: 'abstain', key: ['id'], fields });

@@ -2,11 +2,11 @@ import { expect } from 'vitest';
 import { compareBytes, toHex, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { sha256 } from '../../../src/crypto/hashes/sha256.js';
 import type { Base, BaseRow, BaseStore, ChangeSet, DecidedRecord } from '../../../src/data/base/base.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { keyDigestOrOprfOutput, type WireRecordFormat } from '../../../src/data/oprf/wire-record.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { columnStatistics } from '../../../src/data/records/statistics.js';
 import { decodeRecord, encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { buildConflictTable, type ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { classify, existenceBound, isOpened } from '../../../src/data/conflict/key-class.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from './reconcile-fixture.js';
 

@@ -1,10 +1,10 @@
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { KeyRule } from '../../../src/data/outcome/host-rules.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from './reconcile-fixture.js';
 

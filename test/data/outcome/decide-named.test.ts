@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { DisputedField, FieldRule } from '../../../src/data/outcome/host-rules.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { type Mutable, type Row, reasonsOf, valuesOf } from './decide-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 

@@ -4,10 +4,10 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Base } from '../../../src/data/base/base.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { keyDigest } from '../../../src/data/schema/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
 import { requestOf } from './reconcile-fixture.js';
 

@@ -1,9 +1,9 @@
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Outcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { formatKey } from '../../../src/data/schema/record.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
 const schemaOf = (absence: 'vote' | 'abstain'): Schema =>

@@ -5,11 +5,11 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { type OpenedStatistics, scalarsToStatistics } from '../../../src/data/records/statistics.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { ABSTAIN, account, names, type Row, root, rowFor, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 

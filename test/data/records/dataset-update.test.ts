@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, type Entry, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord, keyDigest, recordDigest } from '../../../src/data/schema/record.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { joinBytes, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import * as merkle from '../../../src/crypto/merkle/merkle.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { recordsRoot } from '../../../src/data/records/records-root.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const schema = defineSchema({
   name: 'a',

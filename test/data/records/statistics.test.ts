@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { ORDER } from '../../../src/crypto/groups/babyjubjub.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import {
   columnStatistics,
@@ -10,7 +11,6 @@ import {
   statisticsFields,
   statisticsToScalars,
 } from '../../../src/data/records/statistics.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const schema = defineSchema({
   name: 'numbers',

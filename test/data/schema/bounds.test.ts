@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, entryOf } from '../../../src/data/records/dataset.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { parseValue } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord } from '../../../src/sim/datasets/falsify.js';

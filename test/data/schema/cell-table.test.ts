@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Field } from '../../../src/data/schema/field.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';

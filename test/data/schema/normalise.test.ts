@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { composed, normaliseText } from '../../../src/data/schema/normalise.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 
 const schemaWith = (normalise: unknown) =>
   parseSchema({

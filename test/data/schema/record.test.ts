@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
 import {
@@ -14,7 +15,6 @@ import {
   partialRecordCodec,
   recordDigest,
 } from '../../../src/data/schema/record.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { everyType, everyTypeJson } from './schemas.js';
 

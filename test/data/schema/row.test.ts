@@ -1,10 +1,10 @@
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { defineSchema, parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { partition } from '../../../src/data/schema/partition.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema, parseSchema } from '../../../src/data/schema/schema-json.js';
 
 const head = { name: 'accounts', version: 1, absence: 'vote', key: ['id'] } as const;
 const schema = defineSchema({

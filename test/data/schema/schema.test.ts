@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { everyType, everyTypeJson, schemaWith } from './schemas.js';
 
 const refused = (path: string) =>

@@ -1,5 +1,5 @@
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 
 /** One field of every type, as JSON. */
 export const everyTypeJson = {

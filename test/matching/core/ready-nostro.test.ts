@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
+import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { sharedRow } from '../../../src/matching/core/rows.js';

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
+import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { Book } from '../../../src/matching/core/book/book.js';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
 import { Random } from '../../../src/protocol/local/random.js';

@@ -1,8 +1,8 @@
 /** Two days of exported files on real nodes, under each declaration of what an export is. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { MatchingWorld } from './world.js';
 

@@ -1,6 +1,6 @@
 /** A small nostro schema, and rows for it. */
 
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { defineSchema } from '../../../src/index.js';
 import type { BookRow } from '../../../src/matching/core/types.js';

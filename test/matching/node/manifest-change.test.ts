@@ -4,7 +4,7 @@ import {
   encodeReconfiguration,
 } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { manifestsAfter } from '../../../src/matching/core/succession.js';
 import { verifyMatchReceipt } from '../../../src/matching/index.js';
 import { createTestConsortium } from '../../../src/testing/index.js';

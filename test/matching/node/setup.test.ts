@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { periodFiles } from '../../../src/matching/node/periods-panel.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { formatProblem } from '../../../src/node/service/config.js';

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { type PeriodSummary, readPeriodSummary } from '../../../src/matching/node/period-folder.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { EmbeddedWorld } from '../../node/bank/embedded-world.js';

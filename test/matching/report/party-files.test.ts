@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
 

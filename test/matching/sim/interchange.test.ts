@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';

@@ -5,7 +5,7 @@
  */
 
 import { keepsTable, type TableTerms } from '../../../src/consortium/reconfiguration/inheritance.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { breadthFirst, type Search } from './breadth-first.js';
 
 type Rule = typeof keepsTable;

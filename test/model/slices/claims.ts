@@ -3,7 +3,7 @@ import type { Profile } from '../../../src/consortium/manifest/parameters.js';
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { tableRule } from '../../../src/protocol/draft/draft.js';
 import { type CheckResult, choices } from './lists.js';
 

@@ -29,7 +29,7 @@ import { identity } from '../../../src/crypto/keys/identity.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { decodeScalar, encodeScalar, Scalars } from '../../../src/crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { eraseShare, writeShare } from '../../../src/node/oprf/share-file.js';
 import { ShareFolder } from '../../../src/node/setup/share-folder.js';
 import { type Attacks, once } from './attack.js';

@@ -1,6 +1,6 @@
 // Short histories of two books, each with the state in which it must end. Most come from public bug reports.
 
-import type { MatchingDefinition } from '../../../src/data/schema/matching/definition.js';
+import type { MatchingDefinition } from '../../../src/data/matching-rules/definition.js';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
 import { MONDAY, TwoBanks } from '../../matching/core/two-banks.js';
 import type { Attacks } from './attack.js';

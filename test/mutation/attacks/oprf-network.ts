@@ -10,7 +10,7 @@ import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { encodeScalar, ORDER, scalarFromUniform, unpack } from '../../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { oprfElementOf, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';

@@ -65,7 +65,7 @@ export const matching = [
     guarantee: 'privacy: the counterparty sees a local field',
     edits: [
       {
-        file: 'data/schema/matching/compile.ts',
+        file: 'data/matching-rules/compile.ts',
         find: 'new Set([...local, roles.counterparty, roles.id])',
         replace: 'new Set([roles.counterparty, roles.id])',
       },

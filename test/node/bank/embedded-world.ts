@@ -1,4 +1,4 @@
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle, EpochResult, OpenBankOptions } from '../../../src/node/bank/types.js';
 import type { LogFields } from '../../../src/node/service/logger.js';

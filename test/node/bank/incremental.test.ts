@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { readListFile, StoredResults } from '../../../src/node/reconciliation/stored-result.js';
 import { createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';

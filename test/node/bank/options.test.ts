@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import type * as v from 'valibot';
 import { afterEach, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { configSchema } from '../../../src/node/service/config.js';

@@ -1,7 +1,7 @@
 /** Four nodes on simulated computers that reconcile a small CSV file, for tests of the stored table. */
 
 import { onTestFinished } from 'vitest';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { Random } from '../../../src/protocol/local/random.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { readTableFiles, type TableReadResult } from '../../../src/node/datasets/tables.js';
 import { readerWithState } from '../../../src/node/feeds/export-state.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';

@@ -6,8 +6,8 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { FeedChange } from '../../../src/node/feeds/feed.js';
 import { PostgresFeed } from '../../../src/node/feeds/postgres/postgres-feed.js';

@@ -2,9 +2,9 @@
 import { compareBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import type { Base } from '../../../src/data/base/base.js';
 import type { Claims } from '../../../src/data/base/claims.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { decodeRecord } from '../../../src/data/schema/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 export const definition = {
   name: 'accounts',

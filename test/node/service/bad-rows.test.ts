@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { concordat } from '../../cli/built.js';
 import { founded, KEYS, World } from './world.js';
 

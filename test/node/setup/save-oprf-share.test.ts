@@ -2,7 +2,7 @@ import { chmodSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { createKeystore, deriveSecrets, generateMnemonic } from '../../../src/crypto/public/keys.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import { saveOprfShare } from '../../../src/node/setup/save-oprf-share.js';
 import { ManifestSetup } from '../../../src/protocol/tasks/manifest-setup.js';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { decodeClaims, encodeClaims } from '../../../src/node/storage/claims-segments.js';
 
 const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;

@@ -34,9 +34,9 @@ import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/b
 import { deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { sliceCodec } from '../../../src/crypto/slices/slices.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { decodeRecord } from '../../../src/data/schema/record.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { Sketch } from '../../../src/data/sketch/sketch.js';
 import { SketchDecoder } from '../../../src/data/sketch/sketch-decoder.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { proofsTable } from '../../../src/report/html/dry-run-tables.js';
 import { proofFacts, uncheckedInWords } from '../../../src/report/text/proof-words.js';
 import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { claimsOf } from '../../../src/data/base/claims.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { Net } from '../fixtures/network.js';
 import { proving } from './proving-fixture.js';

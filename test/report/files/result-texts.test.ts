@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { contestedFields, explainJsonl } from '../../../src/report/files/result-texts.js';
 import { csvLine, joinedNames, neutralise } from '../../../src/report/text/formats.js';
 import { parseCsv } from '../../../src/sources/dialects/csv-parser.js';

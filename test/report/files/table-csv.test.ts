@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { compareValues } from '../../../src/data/resolve/field-claims.js';
 import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { changesCsv, reconciledCsv } from '../../../src/report/files/table-csv.js';
 import { csvLine, neutralise } from '../../../src/report/text/formats.js';

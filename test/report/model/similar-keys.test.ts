@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { partlyHeldKeys } from '../../../src/data/advice/partly-held.js';
 import { findSimilarKeys } from '../../../src/data/advice/similar-keys.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { detailsJson, differencesOf } from '../../../src/report/model/differences.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
 import { NO_FINDINGS, verdictOf } from '../../../src/report/text/findings.js';

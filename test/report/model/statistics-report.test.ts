@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_PARAMETERS, type StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { columnStatistics, type OpenedStatistics } from '../../../src/data/records/statistics.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { statisticsReport } from '../../../src/report/model/statistics-report.js';
 
 const schema = defineSchema({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { parseWarningsFor, parseWarningsOf } from '../../../src/report/text/parse-warnings.js';
 import type { BankColumns } from '../../../src/sources/bank-tables.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';

@@ -1,7 +1,7 @@
 import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';

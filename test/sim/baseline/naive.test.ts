@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
 import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-messages.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Profile, ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';

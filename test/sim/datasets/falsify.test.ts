@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { DAY_MS, MAX_DAY, MIN_DAY } from '../../../src/data/schema/date.js';
 import { MAX_INTEGER } from '../../../src/data/schema/field.js';
 import { encodeRecord, keyDigest } from '../../../src/data/schema/record.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { falsifyRecord, misstateField } from '../../../src/sim/datasets/falsify.js';

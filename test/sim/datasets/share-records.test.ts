@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { shareRecords } from '../../../src/sim/datasets/share-records.js';
 
 const schema = defineSchema({

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { TrueKey } from '../../../src/sim/invariants/ground-truth.js';
 import { checkRows } from '../../../src/sim/invariants/result.js';

@@ -1,6 +1,6 @@
 import { memoryBases } from '../../../src/data/base/base-store.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset, type Entry } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { CheckerFacts } from '../../../src/sim/invariants/facts.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';

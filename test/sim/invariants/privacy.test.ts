@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { Dispersal, deal } from '../../../src/crypto/slices/slices.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { payloadCodec } from '../../../src/protocol/slices/slice-payload.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { PrivacyChecker } from '../../../src/sim/invariants/privacy.js';

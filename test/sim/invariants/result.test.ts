@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { Entry } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { datasetOf, entry, guarantees, judge, RIGHT } from './epoch-fixture.js';
 
 const partial = defineSchema({

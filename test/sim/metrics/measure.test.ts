@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { OutcomeRow } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { accuracyOf, type MeasureContext, measureEpoch } from '../../../src/sim/metrics/measure.js';

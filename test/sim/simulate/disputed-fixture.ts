@@ -1,9 +1,9 @@
 import type { ProtocolParameters, TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';

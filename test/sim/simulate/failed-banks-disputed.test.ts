@@ -1,9 +1,9 @@
 import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/schema/record.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';

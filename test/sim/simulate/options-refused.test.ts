@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 import { reconcile } from '../../../src/reconcile.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 

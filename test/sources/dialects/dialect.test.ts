@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Field } from '../../../src/data/schema/field.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { type Dialect, defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { plainNumber } from '../../../src/sources/dialects/plain-number.js';

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { formatDecimal, formatValue } from '../../../src/data/schema/value.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';

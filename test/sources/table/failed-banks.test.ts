@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { formatValue } from '../../../src/data/schema/value.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData } from '../../external-data.js';

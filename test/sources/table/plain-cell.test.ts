@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { defineDialect, PLAIN_DIALECT } from '../../../src/sources/dialects/dialect.js';
 import { readCell } from '../../../src/sources/table/cell.js';
 import { plainCellReader } from '../../../src/sources/table/plain-cell.js';

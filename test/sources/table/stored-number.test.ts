@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { RecordSorter } from '../../../src/data/paged/record-sorter.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { formatDecimal } from '../../../src/data/schema/value.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import type { FloatKind } from '../../../src/sources/source-row.js';

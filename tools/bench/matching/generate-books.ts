@@ -6,10 +6,10 @@
  * some are booked later than the rules allow.
  */
 
-import { BusinessCalendar, holidaysOf } from '../../../src/data/schema/matching/calendars.js';
-import { NOSTRO_RULES } from '../../../src/data/schema/matching/ready-rules.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { BusinessCalendar, holidaysOf } from '../../../src/data/matching-rules/calendars.js';
+import { NOSTRO_RULES } from '../../../src/data/matching-rules/ready-rules.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import type { Random } from '../../../src/protocol/local/random.js';
 

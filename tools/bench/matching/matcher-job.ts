@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
-import { readyRules } from '../../../src/data/schema/matching/ready-rules.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
+import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { SIDES, type Side, sharedRow } from '../../../src/matching/core/rows.js';
 import { readBook } from '../../../src/sources/book.js';

@@ -1,6 +1,6 @@
 /** Scores the matcher against the truth of two generated books. */
 
-import { matchingRules } from '../../../src/data/schema/matching/compile.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { canonicalRows } from '../../../src/matching/core/exchange/row-codec.js';
 import { allMatches, isReconciling } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';

@@ -1,8 +1,8 @@
 // Converts the flights dataset of Li, Dong, Lyons, Meng and Srivastava, "Truth Finding on the Deep Web",
 // PVLDB 2013, to records.
 
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
 const time = { type: 'integer', optional: true, empty: 'abstain', tolerance: '10' };

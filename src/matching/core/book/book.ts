@@ -4,7 +4,7 @@
  * docs/reference/matching.md has the rules. The book has no clock, and keeps nothing outside its store.
  */
 
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';

@@ -1,8 +1,8 @@
 /** The end of the balance proof: it compares a book's total with what the bank's own export says. */
 
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
+import type { ClosingBalance } from '../../../data/matching-rules/statements.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
-import type { ClosingBalance } from '../../../data/schema/matching/statements.js';
 import { addReconciled } from '../balance-proof.js';
 import { rowText } from '../rows.js';
 import type { Table } from './store.js';

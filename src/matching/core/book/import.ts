@@ -1,7 +1,7 @@
 /** Compares an export with the rows that a book knows. It changes nothing. */
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { fillReference } from '../matcher/preparation.js';
 import { append, rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';

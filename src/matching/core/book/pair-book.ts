@@ -1,6 +1,6 @@
 /** The part of a book that faces one counterparty. */
 
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
 import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';

@@ -6,7 +6,7 @@
  * statements one number. Entries alone do not either, because a double debit looks like a repeat. Balances nearly always do.
  */
 
-import type { BankStatementEntry, BankStatementHead } from '../../../data/schema/matching/statements.js';
+import type { BankStatementEntry, BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { append } from '../rows.js';
 import type { BookExport, ExportRow } from './types.js';
 

@@ -4,7 +4,7 @@ import type {
   BankStatementEntry,
   BankStatementHead,
   ClosingBalance,
-} from '../../../data/schema/matching/statements.js';
+} from '../../../data/matching-rules/statements.js';
 import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
 
 /** The reasons why a book does not take in an export. It is then unchanged. */

@@ -3,8 +3,8 @@
 import { uint64 } from '../../../crypto/encoding/bytes.js';
 import { type Codec, fixed, type Reader, struct, varint, Writer } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { Field } from '../../../data/schema/field.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { cellCodec } from '../../../data/schema/record.js';
 import { checkValue, type Value } from '../../../data/schema/value.js';
 import { pick, type Side, sharedRow, startOf } from '../rows.js';

@@ -28,7 +28,7 @@ import {
   Writer,
 } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { Value } from '../../../data/schema/value.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { compareRows, otherSide, pick } from '../rows.js';

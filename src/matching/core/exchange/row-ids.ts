@@ -10,7 +10,7 @@ import {
   sipHashKey,
   sipHashLanes,
 } from '../../../crypto/hashes/siphash.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import type { ItemHasher } from '../../../data/sketch/sketch-key.js';

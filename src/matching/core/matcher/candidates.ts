@@ -1,6 +1,6 @@
 /** The bookkeeping that all passes share: which rows are still open, and which of them are interchangeable. */
 
-import type { Pass } from '../../../data/schema/matching/rules.js';
+import type { Pass } from '../../../data/matching-rules/rules.js';
 import { pick, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, IndexedMatch, PairMatches, SharedRow } from '../types.js';

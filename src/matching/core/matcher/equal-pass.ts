@@ -1,7 +1,5 @@
 /** A pass without a key: rows or groups that are equal in some fields are matched, nearest first. */
 
-import { compareValues } from '../../../data/resolve/field-claims.js';
-import { abs } from '../../../data/schema/integer.js';
 import {
   type Comparison,
   type EqualPass,
@@ -9,7 +7,9 @@ import {
   type MatchingRules,
   positionOf,
   reachOf,
-} from '../../../data/schema/matching/rules.js';
+} from '../../../data/matching-rules/rules.js';
+import { compareValues } from '../../../data/resolve/field-claims.js';
+import { abs } from '../../../data/schema/integer.js';
 import type { Value } from '../../../data/schema/value.js';
 import { otherSide } from '../rows.js';
 import type { SharedRow } from '../types.js';

@@ -1,13 +1,13 @@
 /** A pass with a key: rows with equal keys are paired, and then compared field by field. */
 
-import { abs } from '../../../data/schema/integer.js';
 import {
   type Comparison,
   isTolerated,
   type KeyPass,
   type MatchingRules,
   positionOf,
-} from '../../../data/schema/matching/rules.js';
+} from '../../../data/matching-rules/rules.js';
+import { abs } from '../../../data/schema/integer.js';
 import type { Value } from '../../../data/schema/value.js';
 import {
   aloneAmong,

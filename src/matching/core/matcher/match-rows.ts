@@ -7,9 +7,9 @@
  * any input, because the counterparty chooses half of the rows.
  */
 
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import { abs } from '../../../data/schema/integer.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import type { Value } from '../../../data/schema/value.js';
 import { compareRows, mapSides, pick, RowLocator, rowText, SIDES, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';

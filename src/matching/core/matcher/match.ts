@@ -1,10 +1,10 @@
 /** The matcher for programs: rows as objects in, and the same objects out. It needs no keys and no network. */
 
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
+import { formatAmount } from '../../../data/matching-rules/amounts.js';
+import { matchingRules } from '../../../data/matching-rules/compile.js';
 import { optionError } from '../../../data/option-error.js';
 import { rowLoader } from '../../../data/records/row-loader.js';
-import { formatAmount } from '../../../data/schema/matching/amounts.js';
-import { matchingRules } from '../../../data/schema/matching/compile.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { checkValue, type Value, valueError } from '../../../data/schema/value.js';

@@ -1,8 +1,8 @@
 /** The two steps that a party takes within its own book, before it offers any row. */
 
 import { unlessRefused } from '../../../crypto/encoding/error.js';
+import { type MatchingRules, signedAmount } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
-import { type MatchingRules, signedAmount } from '../../../data/schema/matching/rules.js';
 import { readValue, type Value } from '../../../data/schema/value.js';
 import { append, rowText } from '../rows.js';
 import type { SharedRow } from '../types.js';

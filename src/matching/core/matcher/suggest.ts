@@ -1,7 +1,7 @@
 /** The search for near misses among the rows that no pass has paired. Its suggestions become proposals. */
 
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { editDistance } from '../../../data/schema/spelling.js';
 import { otherSide, SIDES, type Side } from '../rows.js';
 import type { BothSides, PairMatches, SharedRow } from '../types.js';

@@ -12,7 +12,7 @@ import { hash, hashEach } from '../../../crypto/hashes/hash.js';
 import type { WriteMessage } from '../../../crypto/hashes/sha256.js';
 import { leafHash, nodeHash, writtenLeafHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { encodeRows, PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
 import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { mapSides, pick } from '../rows.js';

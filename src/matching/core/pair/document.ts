@@ -16,10 +16,10 @@ import {
   text,
 } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { formatAmount } from '../../../data/matching-rules/amounts.js';
+import { matchingRules } from '../../../data/matching-rules/compile.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { formatDay } from '../../../data/schema/date.js';
-import { formatAmount } from '../../../data/schema/matching/amounts.js';
-import { matchingRules } from '../../../data/schema/matching/compile.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
 import { counterpartySign } from '../balance-proof.js';
 import { manifestsAfter } from '../succession.js';
 import type { ReconciledTotal } from '../types.js';

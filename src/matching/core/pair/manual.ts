@@ -3,7 +3,7 @@
 import { compareBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { encode, list } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { sharedRowCodec } from '../exchange/row-codec.js';
 import { compareRows } from '../rows.js';
 import type { ManualMatch } from '../types.js';

@@ -10,7 +10,7 @@ import { equalBytes, joinBytes, toHex, utf8 } from '../../../crypto/encoding/byt
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
-import type { MatchingRules } from '../../../data/schema/matching/rules.js';
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled } from '../balance-proof.js';
 import { canonicalRows, commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';

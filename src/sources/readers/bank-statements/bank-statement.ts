@@ -1,6 +1,6 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { formatDay } from '../../../data/schema/date.js';
-import type { BankStatementHead } from '../../../data/schema/matching/statements.js';
 import { formatDecimal } from '../../../data/schema/value.js';
 import type { SourceRow } from '../../source-row.js';
 

@@ -3,7 +3,7 @@ import { DEFAULT_PARAMETERS } from '../../../../src/consortium/manifest/paramete
 import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { BankSecrets, publicKeys } from '../../../../src/crypto/keys/keys.js';
-import { defineSchema } from '../../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 
 export type TestBankName = 'a' | 'b' | 'c' | 'd' | 'e';
 

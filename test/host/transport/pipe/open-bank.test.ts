@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { manifestDocument } from '../../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import { secureTransport } from '../../../../src/host/transport/pipe/secure-transport.js';
 import { EmbeddedWorld, ROWS } from '../../../node/bank/embedded-world.js';
 import { COUNTING_MACHINE } from '../../../node/service/ledger-api.js';

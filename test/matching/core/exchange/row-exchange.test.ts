@@ -3,8 +3,8 @@ import { deflateSync } from 'fflate';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { bytes, decode, encode, varint } from '../../../../src/crypto/encoding/encoding.js';
-import { matchingRules } from '../../../../src/data/schema/matching/compile.js';
-import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
 import { compress, decompress } from '../../../../src/matching/core/exchange/compression.js';
 import { commitRows } from '../../../../src/matching/core/exchange/row-codec.js';
 import {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { match } from '../../../../src/matching/index.js';
 import { Random } from '../../../../src/protocol/local/random.js';
 import { generateBooks } from '../../../../tools/bench/matching/generate-books.js';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { matchingRules } from '../../../../src/data/schema/matching/compile.js';
-import type { PassDefinition } from '../../../../src/data/schema/matching/definition.js';
-import { type MatchingRules, mirrorRow } from '../../../../src/data/schema/matching/rules.js';
-import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
+import type { PassDefinition } from '../../../../src/data/matching-rules/definition.js';
+import { type MatchingRules, mirrorRow } from '../../../../src/data/matching-rules/rules.js';
 import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../../src/matching/core/matcher/match-rows.js';
 import { compareRows, SIDES } from '../../../../src/matching/core/rows.js';

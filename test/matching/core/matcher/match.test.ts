@@ -1,5 +1,5 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
-import { defineSchema, parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { defineSchema, parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { type MatchResult, match, readyRules } from '../../../../src/matching/index.js';
 import { Random } from '../../../../src/protocol/local/random.js';
 

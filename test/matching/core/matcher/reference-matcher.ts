@@ -6,7 +6,7 @@ import {
   type KeyPass,
   type MatchingRules,
   positionOf,
-} from '../../../../src/data/schema/matching/rules.js';
+} from '../../../../src/data/matching-rules/rules.js';
 import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import type { BothSides, PairMatches, SharedRow } from '../../../../src/matching/core/types.js';
 

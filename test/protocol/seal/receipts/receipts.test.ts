@@ -5,8 +5,8 @@ import { decode } from 'cborg';
 import { describe, expect, it } from 'vitest';
 import { fromHex, toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../../src/crypto/encoding/error.js';
+import { defineSchema } from '../../../../src/data/definition/schema-json.js';
 import { reconcileOutcome } from '../../../../src/data/outcome/outcome.js';
-import { defineSchema } from '../../../../src/data/schema/schema-json.js';
 import { checkReceipt } from '../../../../src/protocol/seal/receipts/check-receipt.js';
 import {
   type CoseReceipt,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { zipSync } from 'fflate';
 import { afterAll, describe, expect, it } from 'vitest';
-import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { bankStatementSchema, defineDialect, openSource, readSource } from '../../../../src/sources/index.js';
 import { camt, changeOf, dateOf, type Entry, type Layout, NAMESPACES, totalOf } from './camt-writer.js';
 

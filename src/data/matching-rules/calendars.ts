@@ -5,7 +5,7 @@
  * Days are numbered from 1970-01-01, like the values of a date field.
  */
 
-import { dayNumber } from '../date.js';
+import { dayNumber } from '../schema/date.js';
 
 /** The names of the built-in calendars. */
 export const CALENDAR_NAMES = ['TARGET', 'FederalReserve'] as const satisfies readonly CalendarName[];

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { decode, encode } from '../../../../src/crypto/encoding/encoding.js';
-import { parseDay } from '../../../../src/data/schema/date.js';
-import { matchingRules } from '../../../../src/data/schema/matching/compile.js';
-import { isTolerated, mirrorRow, signedAmount } from '../../../../src/data/schema/matching/rules.js';
-import { isTable, optionalSchemaCodec } from '../../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../../src/data/schema/schema-json.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../../src/data/matching-rules/compile.js';
+import { isTolerated, mirrorRow, signedAmount } from '../../../src/data/matching-rules/rules.js';
+import { parseDay } from '../../../src/data/schema/date.js';
+import { isTable, optionalSchemaCodec } from '../../../src/data/schema/schema.js';
 
 const fields = {
   party: { type: 'string' },

@@ -7,12 +7,12 @@
  */
 
 import type * as v from 'valibot';
-import { formatDay, parseDay } from '../date.js';
-import { type Field, isOrdered, scaleOf } from '../field.js';
-import { isPlainObject } from '../normalise-json.js';
-import { type SchemaBody, schemaError } from '../schema.js';
-import { parseShape } from '../shape.js';
-import { parseDecimal, readValue, type Value } from '../value.js';
+import { formatDay, parseDay } from '../schema/date.js';
+import { type Field, isOrdered, scaleOf } from '../schema/field.js';
+import { isPlainObject } from '../schema/normalise-json.js';
+import { type SchemaBody, schemaError } from '../schema/schema.js';
+import { parseShape } from '../schema/shape.js';
+import { parseDecimal, readValue, type Value } from '../schema/value.js';
 import { BusinessCalendar, holidaysOf } from './calendars.js';
 import { matchingShape, mirrorShape, type passShape, toleranceShape } from './definition.js';
 import {

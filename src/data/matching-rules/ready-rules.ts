@@ -1,6 +1,6 @@
 /** Ready-made matching rules. `docs/reference/matching-rules.md` says what each of them simplifies. */
 
-import { schemaError } from '../schema.js';
+import { schemaError } from '../schema/schema.js';
 
 const CODE = { type: 'string', normalise: ['trim', 'upper'] } as const;
 const CURRENCY = { ...CODE, maxLength: 3 } as const;

@@ -3,8 +3,9 @@
  * time: `schema-json.ts` performs the same checks, and those that types cannot express, on every definition.
  */
 
-import type { NormaliseStep, ResolveRule } from './field.js';
-import type { MatchingDefinition } from './matching/definition.js';
+import type { MatchingDefinition } from '../matching-rules/definition.js';
+import type { NormaliseStep, ResolveRule } from '../schema/field.js';
+import type { Flatten, Instant, Refuse } from '../schema/schema-types.js';
 
 /**
  * The settings that a field of any type may have in the argument of {@link defineSchema}.
@@ -109,20 +110,10 @@ interface CommonDefinition<Name extends string, Fields> {
   readonly breaks?: { readonly reasons?: readonly string[] };
 }
 
-/**
- * A type that makes the compiler refuse an argument, and quote `Message` as the property that is missing. If
- * there is no message, it accepts everything.
- */
-export type Refuse<Message extends string> = [Message] extends [never] ? unknown : Record<Message, never>;
-
 /** Refuses unknown settings. The compiler does not check an inferred object for excess properties by itself. */
 export type OnlyKnownSettings<F> = F extends { readonly type: infer Type extends string }
   ? Refuse<`${Exclude<keyof F & string, keyof Extract<FieldDefinition, { readonly type: Type }>>} is not a setting of type ${Type}`>
   : unknown;
-
-/** The value of a timestamp field: a JavaScript `Date`. */
-// biome-ignore lint/style/noRestrictedGlobals: only the type is used, which cannot read the clock.
-export type Instant = Date;
 
 /** The type of a value in a returned row, by the type of its field. */
 interface ValueTypes {
@@ -175,9 +166,6 @@ type OptionalNames<Fields> = {
 type FunctionOf<F> = F extends { readonly resolve: { readonly function: infer Name extends string } }
   ? Name
   : never;
-
-/** Merges an intersection into one object type, so that editors show its members. */
-export type Flatten<T> = { [K in keyof T]: T[K] } & {};
 
 /** The types that `defineSchema` infers from a definition. */
 export type InferredTypes<Name extends string, Fields, Key extends string> = Flatten<{

@@ -4,9 +4,9 @@
  * that a user writes, and `compile.ts` checks it.
  */
 
-import type { Field } from '../field.js';
-import { abs, numberOf } from '../integer.js';
-import type { Value } from '../value.js';
+import type { Field } from '../schema/field.js';
+import { abs, numberOf } from '../schema/integer.js';
+import type { Value } from '../schema/value.js';
 import type { BusinessCalendar } from './calendars.js';
 import type { PassDefinition } from './definition.js';
 

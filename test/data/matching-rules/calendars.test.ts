@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';
-import { dayNumber, formatDay } from '../../../../src/data/schema/date.js';
 import {
   BusinessCalendar,
   CALENDAR_NAMES,
   FIRST_CALENDAR_YEAR,
   holidaysOf,
   LAST_CALENDAR_YEAR,
-} from '../../../../src/data/schema/matching/calendars.js';
+} from '../../../src/data/matching-rules/calendars.js';
+import { dayNumber, formatDay } from '../../../src/data/schema/date.js';
 
 describe('the built-in calendars', async () => {
   const require = createRequire(import.meta.url);

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import type { FieldDefinition, InferredTypes, SchemaDefinition } from './definition.js';
+import { canonicalMatching, matchingRules } from '../matching-rules/compile.js';
 import {
   DEFAULT_PIVOT,
   DEFAULT_STRING_BYTES,
@@ -7,12 +7,12 @@ import {
   type FieldCommon,
   type FieldKind,
   MAX_SCALE,
-} from './field.js';
-import { canonicalMatching, matchingRules } from './matching/compile.js';
-import { defineStep, plainObject, stepsShape } from './normalise-json.js';
-import { buildSchema, DEFAULT_REASONS, type Schema, schemaError } from './schema.js';
-import { parseShape } from './shape.js';
-import { parseDecimal } from './value.js';
+} from '../schema/field.js';
+import { defineStep, plainObject, stepsShape } from '../schema/normalise-json.js';
+import { buildSchema, DEFAULT_REASONS, type Schema, schemaError } from '../schema/schema.js';
+import { parseShape } from '../schema/shape.js';
+import { parseDecimal } from '../schema/value.js';
+import type { FieldDefinition, InferredTypes, SchemaDefinition } from './definition.js';
 
 const strings = v.array(v.string());
 

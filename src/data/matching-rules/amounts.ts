@@ -1,7 +1,7 @@
 /** Amounts as people read them. */
 
-import { scaleOf } from '../field.js';
-import { formatDecimal, formatValue, type Value } from '../value.js';
+import { scaleOf } from '../schema/field.js';
+import { formatDecimal, formatValue, type Value } from '../schema/value.js';
 import type { MatchingRules } from './rules.js';
 
 /** The currencies of ISO 4217 whose minor unit is not 2. `Intl` follows everyday use instead, and changes with Node. */

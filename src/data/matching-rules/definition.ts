@@ -1,7 +1,7 @@
 /** The `matching` section of a schema, as a user writes it. */
 
 import * as v from 'valibot';
-import { isPlainObject, plainObject } from '../normalise-json.js';
+import { isPlainObject, plainObject } from '../schema/normalise-json.js';
 import { CALENDAR_NAMES, type CalendarName } from './calendars.js';
 
 /**
