@@ -101,7 +101,7 @@ export class Epoch implements ConsensusApplication {
       onDraft: () => this.#onDraftStored(),
     });
     this.#consensus = new Consensus({
-      manifest,
+      committee: manifest,
       suite,
       epoch: chain.epoch,
       self,

@@ -1,3 +1,4 @@
+import type { Bls } from '../../crypto/bls/bls.js';
 import { verifyCertificate as verifySigners } from '../../crypto/bls/certificate.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import {
@@ -12,16 +13,9 @@ import {
   u32,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import type { Manifest } from '../manifest/manifest.js';
 import { compareSlots, type Slot, shortSlotCodec, slotCodec, slotKey } from '../signing/slot.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
-
-/**
- * The parts of a manifest that are needed to verify certificates.
- * @internal
- */
-export type Voters = Pick<Manifest, 'consortiumId' | 'keys' | 'size' | 'faults' | 'quorum'>;
+import type { Voters } from './committee.js';
 
 /** The two phases of consensus. A vote's signature covers its phase. */
 export const VOTE_PHASES = ['prepare', 'commit'] as const;
@@ -127,19 +121,19 @@ export function certifiedBallot(certificate: QuorumCertificate): Ballot {
 }
 
 /**
- * Verifies that a quorum of the manifest's banks signed the certificate's ballot. The signers of a valid
+ * Verifies that a quorum of the voters signed the certificate's ballot. The signers of a valid
  * attested certificate are its whole electorate, because they signed the electorate too.
  * @internal
  */
 export function verifyCertificate(
-  manifest: Voters,
-  suite: Pick<Suite, 'bls'>,
+  committee: Voters,
+  suite: { readonly bls: Bls },
   certificate: QuorumCertificate,
 ): boolean {
-  if (!areAscending(certificate.signers, manifest.size)) return false;
+  if (!areAscending(certificate.signers, committee.size)) return false;
   if (certificate.attested && certificate.phase !== 'prepare') return false;
-  const digest = ballotDigest(manifest, certifiedBallot(certificate));
-  return verifySigners(suite.bls, manifest.keys, manifest.quorum, digest, certificate);
+  const digest = ballotDigest(committee, certifiedBallot(certificate));
+  return verifySigners(suite.bls, committee.keys, committee.quorum, digest, certificate);
 }
 
 /**
@@ -193,23 +187,24 @@ export function highestSlot(highSlots: readonly (Slot | null)[]): Slot | null {
  * @internal
  */
 export function verifyTimeoutCertificate(
-  manifest: Voters,
-  suite: Pick<Suite, 'bls'>,
+  committee: Voters,
+  suite: { readonly bls: Bls },
   proof: TimeoutCertificate,
 ): boolean {
-  if (!areAscending(proof.signers, manifest.size)) return false;
-  if (proof.signers.length < manifest.quorum || proof.highSlots.length !== proof.signers.length) return false;
+  if (!areAscending(proof.signers, committee.size)) return false;
+  if (proof.signers.length < committee.quorum || proof.highSlots.length !== proof.signers.length)
+    return false;
   const highest = highestSlot(proof.highSlots);
   if ((highest === null) !== (proof.certificate === null)) return false;
   if (highest !== null && proof.certificate !== null) {
     const { phase, epoch, slot } = proof.certificate;
     if (phase !== 'prepare' || epoch !== proof.epoch || compareSlots(slot, highest) !== 0) return false;
     if (slot.view > proof.view) return false;
-    if (!verifyCertificate(manifest, suite, proof.certificate)) return false;
+    if (!verifyCertificate(committee, suite, proof.certificate)) return false;
   }
-  const keys = proof.signers.map((bank) => manifest.keys[bank]!);
+  const keys = proof.signers.map((bank) => committee.keys[bank]!);
   const messages = proof.highSlots.map((high) =>
-    statementDigest(manifest.consortiumId, timeoutStatement(proof.epoch, proof.view, high)),
+    statementDigest(committee.consortiumId, timeoutStatement(proof.epoch, proof.view, high)),
   );
   return suite.bls.aggregateVerify(keys, messages, proof.signature);
 }

@@ -13,14 +13,13 @@
  * votes (those after which an honest leader proposes no other value in the view) go to all banks, which saves
  * two message delays.
  *
- * docs/explanation/security.md has the safety argument. This folder depends only on `signing/` and the manifest.
+ * docs/explanation/security.md has the safety argument. This folder depends only on `signing/` and on BLS.
  */
 
+import type { Bls } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { Manifest } from '../manifest/manifest.js';
 import { invariant } from '../signing/invariant.js';
 import type { Slot } from '../signing/slot.js';
-import type { Suite } from '../signing/suite.js';
 import {
   type QuorumCertificate,
   type Round,
@@ -29,6 +28,7 @@ import {
   verifyCertificate,
   verifyTimeoutCertificate,
 } from './certificate.js';
+import type { Committee } from './committee.js';
 import type {
   CheckedProposal,
   ConsensusApplication,
@@ -45,7 +45,6 @@ import {
   NEW_VIEW_TIMER,
   newViewTimeout,
   PROGRESS_TIMER,
-  paceOf,
   provingTimeIn,
   RESEND_TIMER,
   resendInterval,
@@ -78,8 +77,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
 
   constructor(
     private readonly deps: {
-      readonly manifest: Manifest;
-      readonly suite: Suite;
+      readonly committee: Committee;
+      readonly suite: { readonly bls: Bls };
       readonly epoch: number;
       readonly self: number;
       readonly sender: ConsensusSender<A>;
@@ -90,7 +89,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
     },
   ) {
     this.#voting = new VoteRouter(deps);
-    this.#timeouts = new TimeoutCollector(deps.manifest, deps.suite, deps.epoch);
+    this.#timeouts = new TimeoutCollector(deps.committee, deps.suite, deps.epoch);
   }
 
   /** The current view; −1 before the epoch starts. */
@@ -150,8 +149,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    * certifies it.
    */
   proposeValue(slot: Slot, value: Uint8Array): void {
-    const { manifest, suite, epoch } = this.deps;
-    this.propose(slot, new VoteCollector(manifest, suite, { phase: 'prepare', epoch, slot, value }));
+    const { committee, suite, epoch } = this.deps;
+    this.propose(slot, new VoteCollector(committee, suite, { phase: 'prepare', epoch, slot, value }));
   }
 
   /** Called when the application has verified the new-view message of the current view. */
@@ -165,12 +164,11 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    * propose or vote for. That is always safe, but the view ends only after the last call.
    */
   startViewTimers(): void {
-    const { manifest, timers } = this.deps;
-    const pace = paceOf(manifest);
+    const { committee, timers } = this.deps;
     const view = this.#view;
-    if (!this.#isLeaderAlive) timers.timer(NEW_VIEW_TIMER, newViewTimeout(pace, view));
-    timers.timer(LIMIT_TIMER, viewLimit(pace, view));
-    timers.timer(PROGRESS_TIMER, firstProposalTimeout(pace, view));
+    if (!this.#isLeaderAlive) timers.timer(NEW_VIEW_TIMER, newViewTimeout(committee, view));
+    timers.timer(LIMIT_TIMER, viewLimit(committee, view));
+    timers.timer(PROGRESS_TIMER, firstProposalTimeout(committee, view));
   }
 
   /**
@@ -180,10 +178,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    * is added to every slot's timeout, and once to the view's limit.
    */
   extend(requiresProofs = false): void {
-    const { manifest, timers, safety } = this.deps;
+    const { committee, timers, safety } = this.deps;
     if (this.#decision || safety.abandoned >= this.#view) return;
-    if (requiresProofs) this.#provingTime = provingTimeIn(manifest, this.#view);
-    timers.timer(PROGRESS_TIMER, slotTimeout(paceOf(manifest), this.#view) + this.#provingTime);
+    if (requiresProofs) this.#provingTime = provingTimeIn(committee, this.#view);
+    timers.timer(PROGRESS_TIMER, slotTimeout(committee, this.#view) + this.#provingTime);
   }
 
   /** Casts a prepare vote if the safety rules allow it, and returns whether it did. */
@@ -214,7 +212,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   /** Verifies and handles a certificate. Returns false if it is invalid. */
   onCertificate(certificate: QuorumCertificate, from?: number): boolean {
     if (this.#decision || certificate.epoch !== this.deps.epoch) return true;
-    if (!verifyCertificate(this.deps.manifest, this.deps.suite, certificate)) return false;
+    if (!verifyCertificate(this.deps.committee, this.deps.suite, certificate)) return false;
     this.#onVerified(certificate, from);
     return true;
   }
@@ -303,7 +301,7 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    */
   onJustification(proof: TimeoutCertificate): boolean {
     if (proof.epoch !== this.deps.epoch || proof.view < this.#view - 1) return false;
-    if (!verifyTimeoutCertificate(this.deps.manifest, this.deps.suite, proof)) return false;
+    if (!verifyTimeoutCertificate(this.deps.committee, this.deps.suite, proof)) return false;
     if (this.#decision) return true;
     if (proof.view >= this.#view) this.#enter(proof.view + 1, proof);
     else {
@@ -410,6 +408,6 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   #scheduleResend(): void {
-    this.deps.timers.timer(RESEND_TIMER, resendInterval(this.deps.manifest.parameters.delta));
+    this.deps.timers.timer(RESEND_TIMER, resendInterval(this.deps.committee.delta));
   }
 }

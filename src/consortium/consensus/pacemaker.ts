@@ -5,16 +5,15 @@
  * lists them.
  */
 
-import type { Manifest } from '../manifest/manifest.js';
+import type { Bls } from '../../crypto/bls/bls.js';
 import { statementDigest } from '../signing/statement.js';
-import type { Suite } from '../signing/suite.js';
 import {
   highestSlot,
   type TimeoutCertificate,
   timeoutStatement,
-  type Voters,
   verifyTimeoutCertificate,
 } from './certificate.js';
+import type { Committee, Voters } from './committee.js';
 import type { Timeout } from './host.js';
 
 /** Fires when the leader's new-view message is overdue. */
@@ -34,21 +33,11 @@ export const CONSENSUS_TIMERS: readonly string[] = [...VIEW_TIMERS, RESEND_TIMER
  */
 const MAX_DOUBLINGS = 10;
 
-/** The two numbers from which all timeouts of a view are computed. */
-export interface Pace {
-  /** f, the number of Byzantine banks that are tolerated. */
-  readonly faults: number;
-  /** Δ in milliseconds. */
-  readonly delta: number;
-}
-
-/** Returns f and Δ of a manifest. Δ does not include the time for proofs: see {@link provingTimeIn}. */
-export function paceOf({ faults, parameters }: Manifest): Pace {
-  return { faults, delta: parameters.delta };
-}
+/** f and Δ, from which all timeouts of a view are computed. Δ does not include the time for proofs. */
+export type Pace = Pick<Committee, 'faults' | 'delta'>;
 
 /**
- * Returns the Δ that applies in a view, in milliseconds. It is the manifest's in views 0 to f, at least one
+ * Returns the Δ that applies in a view, in milliseconds. It is the committee's in views 0 to f, at least one
  * of which has an honest leader, and doubles with each later view. All waits of a view are multiples of it,
  * so on a slow network some view eventually waits long enough.
  */
@@ -60,8 +49,8 @@ export function deltaIn({ faults, delta }: Pace, view: number): number {
  * Returns the milliseconds that a view allows for making and verifying proofs. They double from view to view
  * as Δ does.
  */
-export const provingTimeIn = ({ faults, proofs }: Manifest, view: number): number =>
-  deltaIn({ faults, delta: proofs?.provingTime ?? 0 }, view);
+export const provingTimeIn = ({ faults, provingTime }: Committee, view: number): number =>
+  deltaIn({ faults, delta: provingTime }, view);
 
 /**
  * Returns the milliseconds that a bank waits for the new-view message: Δ for the leader to enter the view, Δ
@@ -130,8 +119,8 @@ export class TimeoutCollector {
   readonly #latest = new Map<number, Timeout>();
 
   constructor(
-    private readonly manifest: Voters,
-    private readonly suite: Pick<Suite, 'bls'>,
+    private readonly committee: Voters,
+    private readonly suite: { readonly bls: Bls },
     private readonly epoch: number,
   ) {}
 
@@ -150,7 +139,7 @@ export class TimeoutCollector {
    */
   get joinable(): number {
     const views = [...this.#latest.values()].map((timeout) => timeout.view).sort((a, b) => b - a);
-    return views[this.manifest.faults] ?? -1;
+    return views[this.committee.faults] ?? -1;
   }
 
   /**
@@ -158,14 +147,14 @@ export class TimeoutCollector {
    * invalid signatures.
    */
   certify(view: number): TimeoutCertificate | null {
-    const { quorum } = this.manifest;
+    const { quorum } = this.committee;
     for (let attempt = 0; attempt < 2; attempt++) {
       const chosen = [...this.#latest]
         .filter(([, timeout]) => timeout.view === view)
         .sort(([a], [b]) => a - b);
       if (chosen.length < quorum) return null;
       const proof = this.#assemble(view, chosen);
-      if (proof && verifyTimeoutCertificate(this.manifest, this.suite, proof)) return proof;
+      if (proof && verifyTimeoutCertificate(this.committee, this.suite, proof)) return proof;
       this.#dropBad(chosen);
     }
     return null;
@@ -192,8 +181,8 @@ export class TimeoutCollector {
   #dropBad(chosen: readonly (readonly [number, Timeout])[]): void {
     for (const [bank, timeout] of chosen) {
       const statement = timeoutStatement(this.epoch, timeout.view, timeout.certificate?.slot ?? null);
-      const digest = statementDigest(this.manifest.consortiumId, statement);
-      if (!this.suite.bls.verify(this.manifest.keys[bank]!, digest, timeout.signature))
+      const digest = statementDigest(this.committee.consortiumId, statement);
+      if (!this.suite.bls.verify(this.committee.keys[bank]!, digest, timeout.signature))
         this.#latest.delete(bank);
     }
   }

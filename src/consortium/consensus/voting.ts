@@ -1,8 +1,7 @@
+import type { Bls } from '../../crypto/bls/bls.js';
 import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import type { Manifest } from '../manifest/manifest.js';
 import { compareSlots, type Slot } from '../signing/slot.js';
-import type { Suite } from '../signing/suite.js';
 import {
   type Ballot,
   ballotDigest,
@@ -10,8 +9,8 @@ import {
   type Round,
   roundKey,
   type SignedBallot,
-  type Voters,
 } from './certificate.js';
+import type { Committee, Voters } from './committee.js';
 import type { ConsensusApplication, ConsensusSender } from './host.js';
 
 /** The leader's count of the votes for one ballot. */
@@ -29,12 +28,12 @@ export class VoteCollector implements VoteTally {
   readonly #signatures: SignatureCollector;
 
   constructor(
-    private readonly manifest: Manifest,
-    suite: Suite,
+    private readonly committee: Voters,
+    suite: { readonly bls: Bls },
     private readonly ballot: Omit<Ballot, 'electorate'>,
   ) {
-    const digest = ballotDigest(manifest, { ...ballot, electorate: null });
-    this.#signatures = new SignatureCollector(suite.bls, manifest.keys, digest);
+    const digest = ballotDigest(committee, { ...ballot, electorate: null });
+    this.#signatures = new SignatureCollector(suite.bls, committee.keys, digest);
   }
 
   add(bank: number, { phase, slot, value, electorate, signature }: SignedBallot): void {
@@ -48,7 +47,7 @@ export class VoteCollector implements VoteTally {
   }
 
   certify(): QuorumCertificate | null {
-    const aggregate = this.#signatures.aggregate(this.manifest.quorum);
+    const aggregate = this.#signatures.aggregate(this.committee.quorum);
     if (!aggregate) return null;
     const { phase, epoch, slot, value } = this.ballot;
     return { phase, epoch, slot, value, attested: false, ...aggregate };
@@ -73,15 +72,15 @@ export class VotePool {
   readonly #rounds = new Map<string, RoundVotes>();
 
   constructor(
-    private readonly manifest: Voters,
-    private readonly suite: Pick<Suite, 'bls'>,
+    private readonly committee: Voters,
+    private readonly suite: { readonly bls: Bls },
   ) {}
 
   /**
    * Adds an unverified vote. Returns the verified certificate that it completes, at most once for each round.
    */
   add(bank: number, vote: SignedBallot): QuorumCertificate | null {
-    const { keys, quorum } = this.manifest;
+    const { keys, quorum } = this.committee;
     const { phase, epoch, slot, value, electorate } = vote;
     // A Byzantine bank can name any electorate, even one that contains only itself.
     if (electorate && (phase !== 'prepare' || electorate.length < quorum || !electorate.includes(bank)))
@@ -89,7 +88,7 @@ export class VotePool {
     const votes = this.#votesOf({ phase, slot });
     if (!votes.ballots || votes.voters.has(bank)) return null;
     votes.voters.add(bank);
-    const digest = ballotDigest(this.manifest, vote);
+    const digest = ballotDigest(this.committee, vote);
     const name = toHex(digest);
     const collector = votes.ballots.get(name) ?? new SignatureCollector(this.suite.bls, keys, digest);
     votes.ballots.set(name, collector);
@@ -132,14 +131,14 @@ export class VoteRouter<V extends SignedBallot, A> {
 
   constructor(
     private readonly deps: {
-      readonly manifest: Manifest;
-      readonly suite: Suite;
+      readonly committee: Committee;
+      readonly suite: { readonly bls: Bls };
       readonly self: number;
       readonly sender: ConsensusSender<A>;
       readonly application: Pick<ConsensusApplication, 'leader'>;
     },
   ) {
-    this.#pool = deps.manifest.votes === 'all' ? new VotePool(deps.manifest, deps.suite) : null;
+    this.#pool = deps.committee.votes === 'all' ? new VotePool(deps.committee, deps.suite) : null;
   }
 
   /** Whether this bank, as the leader, has certified a proposal of this view. */
@@ -155,13 +154,13 @@ export class VoteRouter<V extends SignedBallot, A> {
 
   /** Sends a vote of this bank. */
   cast(vote: SignedBallot, attachment: A | null, final: boolean): void {
-    const { manifest, sender, application } = this.deps;
+    const { committee, sender, application } = this.deps;
     const leader = application.leader(vote.slot.view);
     if (this.#cast.has(roundKey(vote))) return;
     sender.vote(leader, vote, attachment);
     if (!this.#pool || !final) return;
     this.#cast.add(roundKey(vote));
-    for (const bank of manifest.banks.keys()) if (bank !== leader) sender.vote(bank, vote, null);
+    for (let bank = 0; bank < committee.size; bank++) if (bank !== leader) sender.vote(bank, vote, null);
   }
 
   /**
@@ -169,7 +168,7 @@ export class VoteRouter<V extends SignedBallot, A> {
    * leader's tally is broadcast instead, and comes back to this bank as a message.
    */
   count(from: number, vote: V): QuorumCertificate | null {
-    const { manifest, suite, self, application } = this.deps;
+    const { committee, suite, self, application } = this.deps;
     // Commit votes may reach the leader before its last prepare vote does, so they go to the pool as well.
     if (this.#pool && (vote.phase === 'commit' || application.leader(vote.slot.view) !== self))
       return this.#pool.add(from, vote);
@@ -180,7 +179,7 @@ export class VoteRouter<V extends SignedBallot, A> {
     this.#ballots.delete(roundKey(certificate));
     if (certificate.phase === 'prepare') {
       const second = { ...certificate, phase: 'commit' } as const;
-      this.#open(second, new VoteCollector(manifest, suite, second));
+      this.#open(second, new VoteCollector(committee, suite, second));
     }
     this.#announce(certificate);
     return null;

@@ -25,6 +25,7 @@ import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
+import type { VoteRoute } from '../consensus/committee.js';
 import { PROTOCOL_VERSION } from '../signing/statement.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from './oprf-terms.js';
@@ -36,7 +37,6 @@ import {
   parametersCodec,
   type StatisticsMode,
   type TotalsRoute,
-  type VoteRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
@@ -362,6 +362,16 @@ export class Manifest {
   /** @internal The terms under which statistics are proven; null for `proofs: none`. */
   get proofs(): ProofTerms | null {
     return this.body.proofs ?? null;
+  }
+
+  /** @internal Δ in milliseconds, as consensus reads it. */
+  get delta(): number {
+    return this.parameters.delta;
+  }
+
+  /** @internal The milliseconds that are allowed for proofs; 0 for `proofs: none`. */
+  get provingTime(): number {
+    return this.proofs?.provingTime ?? 0;
   }
 
   /** @internal The OPRF key and its budgets; null under the `shared` profile. */

@@ -25,8 +25,6 @@ export type StatisticsMode = 'none' | 'on';
 /** The way in which statistics are added up: not at all, in clear by the `leader`, or by secret `sharing`. */
 export type TotalsRoute = 'none' | 'leader' | 'sharing';
 
-/** The recipients of the votes for a view's last proposal: `all` banks, or only the `leader`. */
-export type VoteRoute = 'all' | 'leader';
 /**
  * The largest consortium in which votes go to all banks. That saves two message delays and costs 270 bytes
  * from every bank to every other. In a larger one they go to the leader, so that the number of consensus

@@ -9,7 +9,6 @@ import { bytes, type Codec, encode, nullable, oneOf, struct, u53 } from '../../c
 import { hash } from '../../crypto/hashes/hash.js';
 import { runOfStatement } from './run.js';
 import { type Slot, slotCodec, slotKey } from './slot.js';
-import type { Suite } from './suite.js';
 
 /**
  * The protocol version. It is part of every signed statement, so banks of different versions reject each
@@ -121,7 +120,9 @@ export function isSignedBy(
     readonly consortiumId: Uint8Array;
     readonly banks: readonly { readonly identity: Uint8Array }[];
   },
-  suite: Pick<Suite, 'identity'>,
+  suite: {
+    readonly identity: { verify(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean };
+  },
   bank: number,
   statement: Statement,
   signature: Uint8Array,

@@ -1,4 +1,4 @@
-import { deltaIn, paceOf } from '../../consortium/consensus/pacemaker.js';
+import { deltaIn } from '../../consortium/consensus/pacemaker.js';
 import { leaderOf } from '../../consortium/manifest/chain.js';
 import { compareSlots, type Slot } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -88,7 +88,7 @@ export class Attester {
     view: number,
   ) {
     this.#leader = leaderOf(context.chain, view);
-    this.#delta = deltaIn(paceOf(context.manifest), view);
+    this.#delta = deltaIn(context.manifest, view);
     this.inclusion = new InclusionTracker(context);
     this.deadlines = new ProofDeadlines(context, slices);
     // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as attestations do.

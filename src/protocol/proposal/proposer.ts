@@ -3,7 +3,6 @@ import {
   attestationTimeout,
   deltaIn,
   OBJECTION_DELAYS,
-  paceOf,
   REFUSAL_DELAYS,
 } from '../../consortium/consensus/pacemaker.js';
 import { inRun } from '../../consortium/signing/run.js';
@@ -135,7 +134,7 @@ export class Proposer {
     const saltProof = prove(saltVrfInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
     this.#newView = verifyViewProofs(context, view, proof, saltProof)!;
-    this.#delta = deltaIn(paceOf(manifest), view);
+    this.#delta = deltaIn(manifest, view);
     this.#collector = new SketchCollector(
       self,
       own.keyed(this.#newView.sketchKey),

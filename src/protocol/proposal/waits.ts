@@ -3,7 +3,7 @@
  * acknowledgements of slices.
  */
 
-import { deltaIn, paceOf, provingTimeIn } from '../../consortium/consensus/pacemaker.js';
+import { deltaIn, provingTimeIn } from '../../consortium/consensus/pacemaker.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { SliceStore } from '../dispersal/slice-store.js';
@@ -54,7 +54,7 @@ export class ProofDeadlines {
     const { manifest, outbox } = this.context;
     const name = toHex(decoded.digest);
     this.#drafts.set(name, { decoded, forward, passed: 0 });
-    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(paceOf(manifest), decoded.draft.header.slot.view));
+    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(manifest, decoded.draft.header.slot.view));
   }
 
   /** Whether a draft requires proofs and this deadline of it has not passed. */
@@ -84,7 +84,7 @@ export class ProofDeadlines {
     if (!draft) return;
     const { manifest, outbox, sender } = this.context;
     const { view } = draft.decoded.draft.header.slot;
-    const step = 2 * deltaIn(paceOf(manifest), view);
+    const step = 2 * deltaIn(manifest, view);
     if (draft.forward) {
       // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader has proposed since.
       for (const bank of this.slices.undelivered(draft.decoded))
@@ -190,7 +190,7 @@ export class AcknowledgementSender {
     this.#pending.set(index, { decoded, askers, overdue: false });
     for (const bank of this.slices.undelivered(decoded))
       sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
-    outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(paceOf(manifest), view));
+    outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(manifest, view));
     this.retry();
   }
 
@@ -269,7 +269,7 @@ export class AcknowledgementTracker {
     if (asked.length === 0) return [];
     this.#waits.set(name, wait);
     const { manifest, outbox } = this.context;
-    const delta = deltaIn(paceOf(manifest), header.slot.view);
+    const delta = deltaIn(manifest, header.slot.view);
     outbox.timer(`${AWAIT_TIMER}${name}/${wait.asked.length}`, 4 * delta);
     wait.asked.push(asked);
     for (const bank of header.inputs) {

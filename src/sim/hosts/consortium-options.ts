@@ -1,6 +1,7 @@
+import type { VoteRoute } from '../../consortium/consensus/committee.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
-import type { ProtocolParameters, VoteRoute } from '../../consortium/manifest/parameters.js';
+import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';

@@ -1,10 +1,11 @@
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import {
   genesisCommitment,
   Manifest,
   type ManifestBody,
   manifestDigest,
 } from '../../../src/consortium/manifest/manifest.js';
-import { DEFAULT_PARAMETERS, type VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
 import { uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';

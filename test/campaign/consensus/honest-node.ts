@@ -98,7 +98,7 @@ export class ConsensusCore implements ConsensusApplication {
       safety.restore(entry);
     }
     this.#agreement = new Consensus({
-      manifest,
+      committee: manifest,
       suite,
       epoch: 0,
       self: index,

@@ -1,4 +1,4 @@
-import type { VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';

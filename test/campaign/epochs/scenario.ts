@@ -1,4 +1,5 @@
-import type { StatisticsMode, VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
+import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Outage, SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
 import type { CrashPoint } from '../../../src/sim/hosts/process.js';

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { firstProposalTimeout, paceOf } from '../../../src/consortium/consensus/pacemaker.js';
+import { firstProposalTimeout } from '../../../src/consortium/consensus/pacemaker.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../../protocol/fixtures/network.js';
 
@@ -33,7 +33,7 @@ describe('a view whose leader is silent', () => {
     expect(net.sealed(honest)).toBe(true);
     for (const bank of honest) expect(viewOf(net, bank)).toBe(2);
     expect(valuesOf(net, honest).size).toBe(1);
-    expect(net.now).toBeLessThan(2 * firstProposalTimeout(paceOf(seven.manifest), 0) + 12 * DELTA);
+    expect(net.now).toBeLessThan(2 * firstProposalTimeout(seven.manifest, 0) + 12 * DELTA);
   });
 });
 

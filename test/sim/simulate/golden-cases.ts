@@ -1,4 +1,5 @@
-import type { ProtocolParameters, VoteRoute } from '../../../src/consortium/manifest/parameters.js';
+import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
+import type { ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import { verifyAttestations } from '../../../src/protocol/draft/attestations.js';
 import { agreedValue, draftDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';

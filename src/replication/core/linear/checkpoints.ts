@@ -1,4 +1,4 @@
-import type { Voters } from '../../../consortium/consensus/certificate.js';
+import type { Voters } from '../../../consortium/consensus/committee.js';
 import type { Bls } from '../../../crypto/bls/bls.js';
 import {
   SignatureCollector,

@@ -1,8 +1,5 @@
-import {
-  type QuorumCertificate,
-  type Voters,
-  verifyCertificate,
-} from '../../../consortium/consensus/certificate.js';
+import { type QuorumCertificate, verifyCertificate } from '../../../consortium/consensus/certificate.js';
+import type { Voters } from '../../../consortium/consensus/committee.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { quorum } from '../../../consortium/manifest/quorum.js';
 import type { Bls } from '../../../crypto/bls/bls.js';

@@ -2,9 +2,9 @@ import {
   certificateCodec,
   type QuorumCertificate,
   roundKey,
-  type Voters,
   verifyCertificate,
 } from '../../../consortium/consensus/certificate.js';
+import type { Voters } from '../../../consortium/consensus/committee.js';
 import { EquivocationDetector } from '../../../consortium/signing/equivocation-detector.js';
 import type { Bls } from '../../../crypto/bls/bls.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';

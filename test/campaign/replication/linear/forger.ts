@@ -4,8 +4,8 @@ import {
   timeoutStatement,
   VOTE_PHASES,
   type VotePhase,
-  type Voters,
 } from '../../../../src/consortium/consensus/certificate.js';
+import type { Voters } from '../../../../src/consortium/consensus/committee.js';
 import { statementDigest } from '../../../../src/consortium/signing/statement.js';
 import { toHex } from '../../../../src/crypto/encoding/bytes.js';
 import { type Codec, decode, encode } from '../../../../src/crypto/encoding/encoding.js';
