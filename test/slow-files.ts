@@ -134,6 +134,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/guides.test.ts',
   'test/package/replication-guides.test.ts',
   'test/package/package.test.ts',
+  'test/package/size.test.ts',
   'test/package/without-jobs.test.ts',
   'test/mutation/mutation.test.ts',
   'test/consortium/consensus/analysis-figures.test.ts',
