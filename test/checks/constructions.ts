@@ -9,14 +9,10 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/crypto/hashes/hash.test.ts', 'test/consortium/manifest/derivations.test.ts'],
   },
   {
-    name: 'SipHash-2-4-128, in JavaScript and as a WebAssembly module that the source assembles',
-    files: [
-      'src/crypto/hashes/siphash.ts',
-      'src/crypto/hashes/siphash-module.ts',
-      'src/crypto/hashes/wasm-code.ts',
-    ],
-    testedAgainst: 'libsodium; each other',
-    tests: ['test/crypto/hashes/siphash.test.ts', 'test/crypto/hashes/siphash-module.test.ts'],
+    name: 'SipHash-2-4-128',
+    files: ['src/crypto/hashes/siphash.ts'],
+    testedAgainst: 'libsodium',
+    tests: ['test/crypto/hashes/siphash.test.ts'],
   },
   {
     name: 'ECVRF (RFC 9381), suite ELL2 on edwards25519',

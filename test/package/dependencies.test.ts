@@ -92,15 +92,11 @@ describe('the packages that `npm ci` installs for development', () => {
 });
 
 describe('what runs where', () => {
-  it('no code compiles WebAssembly but that of SipHash and of the Reed-Solomon engine', () => {
+  it('no code compiles WebAssembly but that of the Reed-Solomon engine', () => {
     const compiling = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
       .map((name) => `src/${name.replaceAll(sep, '/')}`)
-      .filter((file) => file.endsWith('.ts') && /\bWebAssembly\.\w+\(|\/wasm-code\.js/.test(textOf(file)));
-    expect(compiling.sort()).toEqual([
-      'src/crypto/hashes/siphash-module.ts',
-      'src/crypto/hashes/wasm-code.ts',
-      'src/crypto/slices/reed-solomon.ts',
-    ]);
+      .filter((file) => file.endsWith('.ts') && /\bWebAssembly\.\w+\(/.test(textOf(file)));
+    expect(compiling).toEqual(['src/crypto/slices/reed-solomon.ts']);
   });
 
   it('a run loads libsodium under the private profile only', async () => {

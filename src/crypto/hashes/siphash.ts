@@ -1,11 +1,9 @@
-import { LANE, sipHashModule } from './siphash-module.js';
-
 /**
  * SipHash-2-4 with 128 bits of output (Aumasson, Bernstein, "SipHash: a fast short-input PRF", INDOCRYPT 2012; the
  * 128-bit output is that of the authors' reference code).
  *
- * It is a pseudorandom function for short messages under a 16-byte secret key, and about eight times as fast here as
- * SHA-256. Sketches evaluate it three times per record. It is NOT a cryptographic hash: anyone who knows the key can
+ * It is a pseudorandom function for short messages under a 16-byte secret key, and much faster than
+ * SHA-256 for them. Sketches evaluate it three times per record. It is NOT a cryptographic hash: anyone who knows the key can
  * find collisions and preimages.
  *
  * Branches and indices depend only on the length, not on the key or message. The JavaScript runtime's optimizations
@@ -46,44 +44,7 @@ export function sipHashLanes(
   length: number,
   out: Uint32Array,
 ): void {
-  fastHash ??= inWebAssembly() ?? inJavaScript;
-  if (length === 6 || length === 8) fastHash(key, message, from, length, out);
-  else inJavaScript(key, message, from, length, out);
-}
-
-/** The implementation for messages of six or eight lanes, chosen at first use. */
-let fastHash: typeof sipHashLanes | undefined;
-
-const inJavaScript: typeof sipHashLanes = (key, message, from, length, out) =>
-  sipHash(key, message, from, length, 0, (length << 26) | 0, out);
-
-/**
- * Returns a WebAssembly {@link sipHashLanes} for six or eight lanes, or null if it does not run or disagrees
- * with JavaScript.
- */
-export function inWebAssembly(): typeof sipHashLanes | null {
-  try {
-    const { memory, item, digest } = sipHashModule();
-    const lanes = new Uint32Array(memory.buffer);
-    const hash: typeof sipHashLanes = (key, message, from, length, out) => {
-      for (let i = 0; i < 4; i++) lanes[LANE.key + i] = key[i]!;
-      for (let i = 0; i < length; i++) lanes[LANE.message + i] = message[from + i]!;
-      if (length === 6) item();
-      else digest();
-      for (let i = 0; i < 4; i++) out[i] = lanes[LANE.out + i]!;
-    };
-    return probeOutputs(hash) === probeOutputs(inJavaScript) ? hash : null;
-  } catch {
-    return null;
-  }
-}
-
-function probeOutputs(hash: typeof sipHashLanes): string {
-  const input = new Uint32Array(12).map((_, i) => Math.imul(i + 1, 0x9e3779b1));
-  const out = new Uint32Array(8);
-  hash(input, input, 4, 6, out);
-  hash(input, input, 4, 8, out.subarray(4));
-  return out.join();
+  sipHash(key, message, from, length, 0, length << 26, out);
 }
 
 /**
@@ -148,18 +109,19 @@ function sipHash(
     let high = 0;
     let rounds = 4;
     if (step <= words) {
-      low = step < words ? message[from + 2 * step]! : lastLow;
-      high = step < words ? message[from + 2 * step + 1]! : lastHigh;
+      // Signed values keep the runtime in integer arithmetic.
+      low = step < words ? message[from + 2 * step]! | 0 : lastLow | 0;
+      high = step < words ? message[from + 2 * step + 1]! | 0 : lastHigh | 0;
       rounds = 2;
     } else if (step === words + 1) v2 ^= 0xee;
     else v1 ^= 0xdd;
     v3 ^= low;
     v3h ^= high;
-    // 64-bit additions are done in 32-bit halves, which saves a third of the time. The carry out of the low
-    // half is the majority of three top bits: those of both operands and of the sum's complement.
+    // 64-bit additions are done in 32-bit halves, because bigints are slow. The low half carries if its
+    // unsigned sum is less than an operand.
     for (let round = 0; round < rounds; round++) {
       let sum = (v0 + v1) | 0;
-      v0h = (v0h + v1h + (((v0 & v1) | ((v0 | v1) & ~sum)) >>> 31)) | 0;
+      v0h = (v0h + v1h + Number(sum >>> 0 < v0 >>> 0)) | 0;
       v0 = sum;
       let spare = (v1 << 13) | (v1h >>> 19);
       v1h = ((v1h << 13) | (v1 >>> 19)) ^ v0h;
@@ -169,21 +131,21 @@ function sipHash(
       v0h = spare;
 
       sum = (v2 + v3) | 0;
-      v2h = (v2h + v3h + (((v2 & v3) | ((v2 | v3) & ~sum)) >>> 31)) | 0;
+      v2h = (v2h + v3h + Number(sum >>> 0 < v2 >>> 0)) | 0;
       v2 = sum;
       spare = (v3 << 16) | (v3h >>> 16);
       v3h = ((v3h << 16) | (v3 >>> 16)) ^ v2h;
       v3 = spare ^ v2;
 
       sum = (v0 + v3) | 0;
-      v0h = (v0h + v3h + (((v0 & v3) | ((v0 | v3) & ~sum)) >>> 31)) | 0;
+      v0h = (v0h + v3h + Number(sum >>> 0 < v0 >>> 0)) | 0;
       v0 = sum;
       spare = (v3 << 21) | (v3h >>> 11);
       v3h = ((v3h << 21) | (v3 >>> 11)) ^ v0h;
       v3 = spare ^ v0;
 
       sum = (v2 + v1) | 0;
-      v2h = (v2h + v1h + (((v2 & v1) | ((v2 | v1) & ~sum)) >>> 31)) | 0;
+      v2h = (v2h + v1h + Number(sum >>> 0 < v2 >>> 0)) | 0;
       v2 = sum;
       spare = (v1 << 17) | (v1h >>> 15);
       v1h = ((v1h << 17) | (v1 >>> 15)) ^ v2h;
