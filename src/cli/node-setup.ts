@@ -31,7 +31,6 @@ import {
   hasLog,
   parseHostPort,
   replicationSchema,
-  sharedNatsSchema,
   storeFolder,
   strictSection,
 } from '../node/service/config.js';
@@ -106,7 +105,7 @@ With "partitions", a fourth round makes the manifests of all partitions, and
 each gets a node's folder. In --data, {partition} stands for its index.
 
 Leave out --data if a program passes the records to openBank. If "transport"
-is "nats", or "custom" because programs bring their own, list "banks" by name.
+is "custom", because programs bring their own, list "banks" by name.
 ${PASSWORD_HELP}`;
 
 const JOIN_HELP = `
@@ -183,7 +182,6 @@ export function defineSetupCommands(node: Command): void {
   creating('join')
     .description('Generate keys, join a running consortium, and write node.json.')
     .option('--machine <file>', 'the state machine of the replicated log, if the consortium has one')
-    .option('--nats <server...>', 'the NATS servers, if the consortium uses NATS')
     .addHelpText('after', JOIN_HELP)
     .action(joinConsortium);
   changing('add-bank')
@@ -236,7 +234,6 @@ export const consortiumSchema = strictSection({
     v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
   ),
   transport: configSchema.entries.transport,
-  nats: v.optional(sharedNatsSchema),
   epochs: v.optional(epochsSchema),
   replication: v.optional(replicationSchema),
 });
@@ -250,9 +247,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const ids = names.map((id) => expectName(id, `${file}: banks`));
   if (new Set(ids).size < ids.length) usageError(`${file}: banks names a bank twice`);
   if (!peers && terms.transport === 'tls')
-    usageError(`${file}: banks needs the address of each bank, unless "transport" is "nats" or "custom"`);
-  if ((terms.transport === 'nats') !== Boolean(terms.nats))
-    usageError(`${file}: "transport": "nats" and the section "nats" need each other`);
+    usageError(`${file}: banks needs the address of each bank, unless "transport" is "custom"`);
   if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   const beside = (path: string): string => resolve(dirname(file), path);
   const whole = readTableSchema(terms.schema && beside(terms.schema), ids);
@@ -286,7 +281,6 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   }).finally(() => secrets.erase());
   const config = {
     transport: terms.transport,
-    nats: terms.nats,
     peers,
     epochs: terms.epochs,
     replication: terms.replication && { ...terms.replication, machine },
@@ -312,16 +306,12 @@ function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSch
 
 interface JoinFlags extends InitFlags {
   readonly machine?: string;
-  readonly nats?: string[];
 }
 
 /** Makes the successor manifest together with the members, waits until it is in force, and creates the node's folder. */
 async function joinConsortium(flags: JoinFlags): Promise<void> {
   const bank = expectName(flags.bank, '--bank');
   const machine = flags.machine && resolve(flags.machine);
-  const servers = flags.nats;
-  const { issues } = v.safeParse(v.optional(sharedNatsSchema.entries.servers), servers);
-  if (issues) usageError(`--nats ${issues[0].message}`);
   for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
   const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
   const folder = new NewNodeFolder(flags, exchange);
@@ -332,7 +322,7 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
     warn(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
     const file = invitationFile(exchange);
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
-    const { inForce, roles, peers, transport, natsPrefix, epochs, services } = invitation;
+    const { inForce, roles, peers, transport, epochs, services } = invitation;
     const isInvited = transport !== 'tls' || Object.hasOwn(peers, bank);
     if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
@@ -342,14 +332,6 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
           ? '--machine: the consortium has no replicated log'
           : '--machine is required: the consortium has a replicated log',
       );
-    // Nor does it name servers, which would receive this bank's credentials.
-    if ((transport === 'nats') !== Boolean(servers))
-      usageError(
-        servers
-          ? '--nats: the consortium does not use NATS'
-          : '--nats is required: ask a member for the servers, over a channel that authenticates it',
-      );
-    const nats = servers && { servers, prefix: natsPrefix };
     if (flags.data && !kindOf(inForce.manifest.schema).takesRecords)
       usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
@@ -372,7 +354,7 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
       ? { machine, firstEpoch: invitation.logFirstEpoch }
       : undefined;
     const proofKeys = manifest.proofs ? 'proving.zkey' : undefined;
-    await folder.finish(next, { transport, nats, peers, epochs, replication, proofKeys }, [
+    await folder.finish(next, { transport, peers, epochs, replication, proofKeys }, [
       ...invitation.reconfigurations,
       json,
     ]);
@@ -384,7 +366,6 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
 /** The members of `node.json` that follow from what the banks agreed. */
 interface AgreedConfig {
   readonly transport: string;
-  readonly nats: v.InferOutput<typeof sharedNatsSchema> | undefined;
   readonly peers: Readonly<Record<string, string>> | undefined;
   readonly epochs: object | undefined;
   readonly replication: { readonly machine: string | undefined } | undefined;
@@ -492,7 +473,6 @@ class NewNodeFolder {
         agreed.peers && Object.fromEntries(Object.entries(agreed.peers).map(([id, at]) => [id, shift(at)]));
       await this.#writeNode(partitionConfig(path, index), own, genesisConfiguration(manifest), {
         ...agreed,
-        nats: agreed.nats && { ...agreed.nats, prefix: `${agreed.nats.prefix}.${index}` },
         peers,
       });
     }
@@ -544,7 +524,6 @@ class NewNodeFolder {
         ...this.#limit,
       },
       transport: agreed.transport,
-      nats: agreed.nats,
       ...(agreed.transport === 'tls' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
       data: data && { source: isUrl(data) ? data : resolve(data), export: this.flags.export },
       epochs: agreed.epochs,

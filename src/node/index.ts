@@ -4,7 +4,7 @@
  * @categoryDescription Running a bank
  * Embed a bank in a service: give it records, and iterate over the sealed results.
  * @categoryDescription Transports
- * Connect the banks over TLS, or over any message pipe.
+ * Connect the banks over TLS, or over byte streams of your own.
  * @categoryDescription Replication
  * Run the replicated log or decisions on their own, without epochs.
  * @categoryDescription Break ledger
@@ -15,7 +15,7 @@
 export { openBaseStore, type StoredBases } from '../host/storage/base-store.js';
 export type { LinkLimits } from '../host/transport/limits.js';
 export type { LinkError } from '../host/transport/link-error.js';
-export { type MessagePipe, secureTransport } from '../host/transport/pipe/secure-transport.js';
+export { type StreamTransport, secureTransport } from '../host/transport/secure-transport.js';
 export { tlsTransport } from '../host/transport/tls.js';
 export type { Transport } from '../host/transport/transport.js';
 export type {

@@ -205,12 +205,6 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/host/transport/hostile.test.ts'],
   },
   {
-    name: 'Numbered pieces and connection cookies beneath TLS on a message pipe',
-    files: ['src/host/transport/pipe/'],
-    testedAgainst: 'properties and a hostile relay',
-    tests: ['test/host/transport/pipe/'],
-  },
-  {
     name: 'Keys encrypted under a key in a hardware token, with AES-GCM',
     files: ['src/host/pkcs11/token.ts'],
     testedAgainst: 'SoftHSM 2',

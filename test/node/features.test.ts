@@ -1,5 +1,5 @@
 /**
- * The life of one consortium on real nodes, once over each transport. After each step, reconciliation, the log and
+ * The life of one consortium on real nodes. After each step, reconciliation, the log and
  * decisions must work at every bank, and show on its page. docs/generated/features.md names these tests.
  */
 
@@ -14,8 +14,6 @@ import type { BankHandle } from '../../src/node/bank/types.js';
 import { verifyDecision } from '../../src/replication/core/decisions/document.js';
 import { Folder } from '../cli/folder.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from '../host/pkcs11/softhsm.js';
-import { NATS_SERVER, startNatsServer } from '../host/transport/pipe/nats-server.js';
-import { reservePort } from '../ports.js';
 import { Api, COUNTING_MACHINE } from './service/ledger-api.js';
 import { founded, freeAddresses, KEYS, newKeys, until, World } from './service/world.js';
 
@@ -155,120 +153,110 @@ class Story extends World {
   }
 }
 
+const TOKEN_LABEL = 'bank';
 const tokens = new Folder();
 beforeAll(() => {
-  if (hasSoftHsm) createTokens(tokens, ['TLS', 'NATS']);
+  if (hasSoftHsm) createTokens(tokens, [TOKEN_LABEL]);
 });
 afterAll(() => tokens.remove());
 
-for (const transport of ['TLS', 'NATS'])
-  describe.skipIf(transport === 'NATS' && !NATS_SERVER)(`all jobs over ${transport}`, () => {
-    let story: Story;
-    let server: Awaited<ReturnType<typeof startNatsServer>> | undefined;
+describe('all jobs', () => {
+  let story: Story;
 
-    beforeAll(async () => {
-      story = new Story();
-      const port = await reservePort();
-      if (transport === 'NATS') server = await startNatsServer(port);
-      story.write('machine.mjs', COUNTING_MACHINE);
-      await story.configure({
-        data: undefined,
-        replication: { machine: '../machine.mjs' },
-        ...(server && {
-          transport: 'nats',
-          nats: { servers: [`nats://127.0.0.1:${port}`] },
-          listen: undefined,
-          peers: undefined,
-        }),
-      });
-      for (const bank of 'abcd') {
-        story.write(`${bank}/manifest.json`, manifestDocument(story.manifest));
-        await story.open(bank, 'new');
-      }
-      await story.openQuestion();
+  beforeAll(async () => {
+    story = new Story();
+    story.write('machine.mjs', COUNTING_MACHINE);
+    await story.configure({
+      data: undefined,
+      replication: { machine: '../machine.mjs' },
     });
-    afterEach(({ task }) => {
-      if (task.result?.state === 'fail')
-        console.log(
-          story.lines
-            .slice(-60)
-            .map((line) => JSON.stringify(line))
-            .join('\n'),
-        );
-    });
-    afterAll(async () => {
-      await Promise.all([...story.banks.keys()].map((bank) => story.close(bank)));
-      await server?.stop();
-      story.remove();
-    });
-
-    it('work in a new consortium', async () => {
-      await story.expectJobsWork('a');
-      expect(await story.section('a', 'setup')).toMatch(new RegExp(`${transport} .* keystore .* first`));
-    });
-
-    it('work with a new member', async () => {
-      story.keys.set('e', newKeys('e'));
-      await story.configureNewBank(story.keys.get('e')!);
-      await story.changeManifest();
-      story.copyReconfiguration('b', 'e', story.epoch);
-      await story.open('e', 'new');
-      expect(await story.section('b', 'setup')).toContain(`since epoch ${story.epoch}: e joined`);
-      await story.expectJobsWork('e');
-    });
-
-    it('work without a removed member', async () => {
-      story.keys.delete('a');
-      await story.changeManifest();
-      await story.close('a');
-      expect(await story.section('b', 'setup')).toContain('a left');
-      await story.expectJobsWork('e');
-    });
-
-    it('work after a key rotation', async () => {
-      // The backup is a snapshot of a running node. It is restored after the manifest has changed.
-      cpSync(story.at('d/state'), story.at('d/backup'), {
-        recursive: true,
-        filter: (path) => !path.endsWith('lock'),
-      });
-      story.keys.set('b', newKeys('b'));
-      story.secret(`b/successors/${story.epoch}.keystore.json`, story.keys.get('b')!.keystore);
-      await story.changeManifest();
-      expect(await story.section('c', 'setup')).toContain('b has new keys');
-      await story.expectJobsWork('b');
-    });
-
-    it.skipIf(!hasSoftHsm)('work with a bank on a token', async () => {
-      await story.close('c');
-      story.secret(
-        'c/keystore.json',
-        await enrolInToken(story.keys.get('c')!.secrets, { module: MODULE, label: transport, pin: PIN }),
-      );
-      story.secret('c/pin', PIN);
-      story.alter('c/node.json', { keys: { keystore: 'keystore.json', pinFile: 'pin' } });
-      await story.open('c');
-      expect(await story.section('c', 'setup')).toContain('hardware token');
-      await story.expectJobsWork('c');
-    });
-
-    async function recover(bank: string): Promise<void> {
-      await story.open(bank, 'lost');
-      await story.expectJobsWork(bank);
-      expect(await story.section(bank, 'setup')).toContain('lost or restored');
-      expect(await story.section(bank, 'decisions')).toContain('lost its votes');
+    for (const bank of 'abcd') {
+      story.write(`${bank}/manifest.json`, manifestDocument(story.manifest));
+      await story.open(bank, 'new');
     }
-
-    it('work after a restored backup', async () => {
-      await story.close('d');
-      rmSync(story.at('d/state'), { recursive: true });
-      renameSync(story.at('d/backup'), story.at('d/state'));
-      chmodSync(story.at('d/state'), 0o700);
-      await recover('d');
-    });
-
-    it('work after a lost disk', async () => {
-      await story.close('e');
-      for (const folder of ['state', 'results']) rmSync(story.at(`e/${folder}`), { recursive: true });
-      await recover('e');
-    });
+    await story.openQuestion();
   });
+  afterEach(({ task }) => {
+    if (task.result?.state === 'fail')
+      console.log(
+        story.lines
+          .slice(-60)
+          .map((line) => JSON.stringify(line))
+          .join('\n'),
+      );
+  });
+  afterAll(async () => {
+    await Promise.all([...story.banks.keys()].map((bank) => story.close(bank)));
+    story.remove();
+  });
+
+  it('work in a new consortium', async () => {
+    await story.expectJobsWork('a');
+    expect(await story.section('a', 'setup')).toMatch(/TLS .* keystore .* first/);
+  });
+
+  it('work with a new member', async () => {
+    story.keys.set('e', newKeys('e'));
+    await story.configureNewBank(story.keys.get('e')!);
+    await story.changeManifest();
+    story.copyReconfiguration('b', 'e', story.epoch);
+    await story.open('e', 'new');
+    expect(await story.section('b', 'setup')).toContain(`since epoch ${story.epoch}: e joined`);
+    await story.expectJobsWork('e');
+  });
+
+  it('work without a removed member', async () => {
+    story.keys.delete('a');
+    await story.changeManifest();
+    await story.close('a');
+    expect(await story.section('b', 'setup')).toContain('a left');
+    await story.expectJobsWork('e');
+  });
+
+  it('work after a key rotation', async () => {
+    // The backup is a snapshot of a running node. It is restored after the manifest has changed.
+    cpSync(story.at('d/state'), story.at('d/backup'), {
+      recursive: true,
+      filter: (path) => !path.endsWith('lock'),
+    });
+    story.keys.set('b', newKeys('b'));
+    story.secret(`b/successors/${story.epoch}.keystore.json`, story.keys.get('b')!.keystore);
+    await story.changeManifest();
+    expect(await story.section('c', 'setup')).toContain('b has new keys');
+    await story.expectJobsWork('b');
+  });
+
+  it.skipIf(!hasSoftHsm)('work with a bank on a token', async () => {
+    await story.close('c');
+    story.secret(
+      'c/keystore.json',
+      await enrolInToken(story.keys.get('c')!.secrets, { module: MODULE, label: TOKEN_LABEL, pin: PIN }),
+    );
+    story.secret('c/pin', PIN);
+    story.alter('c/node.json', { keys: { keystore: 'keystore.json', pinFile: 'pin' } });
+    await story.open('c');
+    expect(await story.section('c', 'setup')).toContain('hardware token');
+    await story.expectJobsWork('c');
+  });
+
+  async function recover(bank: string): Promise<void> {
+    await story.open(bank, 'lost');
+    await story.expectJobsWork(bank);
+    expect(await story.section(bank, 'setup')).toContain('lost or restored');
+    expect(await story.section(bank, 'decisions')).toContain('lost its votes');
+  }
+
+  it('work after a restored backup', async () => {
+    await story.close('d');
+    rmSync(story.at('d/state'), { recursive: true });
+    renameSync(story.at('d/backup'), story.at('d/state'));
+    chmodSync(story.at('d/state'), 0o700);
+    await recover('d');
+  });
+
+  it('work after a lost disk', async () => {
+    await story.close('e');
+    for (const folder of ['state', 'results']) rmSync(story.at(`e/${folder}`), { recursive: true });
+    await recover('e');
+  });
+});

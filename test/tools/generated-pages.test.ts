@@ -44,14 +44,13 @@ describe('the table of features', () => {
       expect(readFileSync(file, 'utf8'), file).toContain(`('${title}'`);
   });
 
-  it('is not proven by a run that skipped one transport, or by none', () => {
-    const skipped = FEATURE_TESTS.filter(({ suite }) => suite?.endsWith('NATS'));
+  it('is not proven by a run that skipped one step, or by none', () => {
+    const skipped = FEATURE_TESTS.filter(({ title }) => title === 'work with a bank on a token');
     const testResults = FEATURE_TESTS.map((test) => ({
       name: `/project/${test.file}`,
       assertionResults: [
         {
           title: test.title,
-          ancestorTitles: [test.suite ?? ''],
           status: skipped.includes(test) ? 'skipped' : 'passed',
         },
       ],

@@ -1,10 +1,9 @@
 /** The table of jobs and features. Each cell names its tests, or says why the feature does not apply. */
 
-/** A test, by its file, its title and, where titles repeat, its suite. */
+/** A test, by its file and its title. */
 interface NamedTest {
   readonly file: string;
   readonly title: string;
-  readonly suite?: string;
 }
 
 type Cell = readonly NamedTest[] | string;
@@ -13,29 +12,22 @@ type Cell = readonly NamedTest[] | string;
 interface TestReport {
   readonly testResults: readonly {
     readonly name: string;
-    readonly assertionResults: readonly { title: string; ancestorTitles: string[]; status: string }[];
+    readonly assertionResults: readonly { title: string; status: string }[];
   }[];
 }
 
 type Row = readonly [reconciliation: Cell, log: Cell, decisions: Cell, matching: Cell];
 
-const matchingStep = (title: string, transports = ['TLS', 'NATS']): Cell =>
-  transports.map((transport) => ({
-    file: 'test/matching/node/features.test.ts',
-    title,
-    suite: `pairs over ${transport}`,
-  }));
+const matchingStep = (title: string): Cell => [{ file: 'test/matching/node/features.test.ts', title }];
 
 /** Returns the cells of a step that two stories have: that of the first three jobs, and that of matching. */
-function step(title: string, transports = ['TLS', 'NATS']): Row {
-  const file = 'test/node/features.test.ts';
-  const tests = transports.map((transport) => ({ file, title, suite: `all jobs over ${transport}` }));
-  return [tests, tests, tests, matchingStep(title, transports)];
+function step(title: string): Row {
+  const tests = [{ file: 'test/node/features.test.ts', title }];
+  return [tests, tests, tests, matchingStep(title)];
 }
 
 const FEATURES: Readonly<Record<string, Row>> = {
-  TLS: step('work in a new consortium', ['TLS']),
-  NATS: step('work in a new consortium', ['NATS']),
+  TLS: step('work in a new consortium'),
   "The operator's page": step('work in a new consortium'),
   'A new member': step('work with a new member'),
   'A removed member': step('work without a removed member'),
@@ -75,11 +67,11 @@ export const FEATURE_TESTS: readonly NamedTest[] = [
 /** Returns the named tests that the reports do not show as passed: they failed, were skipped, or do not exist. */
 export function unprovenTests(reports: readonly TestReport[]): NamedTest[] {
   const files = reports.flatMap(({ testResults }) => testResults);
-  const hasPassed = ({ file, title, suite }: NamedTest): boolean =>
+  const hasPassed = ({ file, title }: NamedTest): boolean =>
     files
       .filter(({ name }) => name.endsWith(file))
       .flatMap(({ assertionResults }) => assertionResults)
-      .filter((test) => test.title === title && (!suite || test.ancestorTitles.includes(suite)))
+      .filter((test) => test.title === title)
       .some(({ status }) => status === 'passed');
   return FEATURE_TESTS.filter((test) => !hasPassed(test));
 }
@@ -93,7 +85,7 @@ export function featuresPage(): string {
     '# Jobs and features',
     '',
     'Each cell names a test on real nodes. `.ci/run` fails if one of them is missing, skipped or failing.',
-    "Every step of `features.test.ts` runs over both TLS and NATS, under the `shared` profile, and checks the jobs and each bank's page.",
+    "Every step of `features.test.ts` runs over TLS, under the `shared` profile, and checks the jobs and each bank's page.",
     '',
     '| Feature | Reconciliation | Replicated log | Decisions | Matching |',
     '|---|---|---|---|---|',

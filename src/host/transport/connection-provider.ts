@@ -2,8 +2,15 @@
 export interface SecureStream {
   /** The 32-byte Ed25519 key that the handshake proved. */
   readonly key: Uint8Array;
-  /** Starts reading. No callback is called before this returns. */
-  listen(events: { data(bytes: Uint8Array): void; drain(): void; closed(): void }): void;
+  /**
+   * Starts reading. No callback is called before this returns. `closed` may be called more than once, and its
+   * first call gives the reason.
+   */
+  listen(events: {
+    data(bytes: Uint8Array): void;
+    drain(): void;
+    closed(reason: 'closed' | 'corrupted'): void;
+  }): void;
   /**
    * Writes the bytes. Returns false if the caller should wait for `drain` before writing more. Never throws.
    */
@@ -15,7 +22,7 @@ export interface SecureStream {
 /** The callbacks for an incoming connection, from the moment that it is accepted. */
 export interface InboundConnection {
   /** Called when the handshake has completed. */
-  secured(pipe: SecureStream): void;
+  secured(stream: SecureStream): void;
   /** Called when the connection has closed. */
   closed(): void;
 }

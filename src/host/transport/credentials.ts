@@ -5,6 +5,9 @@ import { badOption, linkError } from './link-error.js';
 import type { VerifiedPeer } from './peer.js';
 import type { LinkRefusal, Membership } from './types.js';
 
+/** The name of the handshake in endorsements. */
+const TRANSPORT = 'tls';
+
 /**
  * Binds link keys, the ephemeral keys of handshakes, to the identity keys of a manifest. It obtains this
  * bank's endorsement (its identity key's signature on its link key), and verifies those of its peers.
@@ -19,7 +22,6 @@ export class Credentials {
 
   constructor(
     private readonly membership: Membership,
-    private readonly transport: string,
     /** The lifetime of an endorsement by a token, in milliseconds. */
     private readonly endorsementMs: number,
   ) {
@@ -64,7 +66,7 @@ export class Credentials {
     key: Uint8Array,
     expected?: number,
   ): VerifiedPeer | LinkRefusal {
-    const endorsed = verifyLinkEndorsement(this.membership.manifest, this.transport, endorsement);
+    const endorsed = verifyLinkEndorsement(this.membership.manifest, TRANSPORT, endorsement);
     if (!endorsed || Buffer.compare(endorsed.key, key) !== 0) return 'stranger';
     if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected)
       return 'wrong-bank';
@@ -81,7 +83,7 @@ export class Credentials {
     // A link key that is read from this process must not outlast the thief's access to the token. Without a token the
     // thief has the identity key too, so an expiry would only add a dependence on clocks.
     const expires = secrets.hasTokenKey ? Date.now() + this.endorsementMs : Number.MAX_SAFE_INTEGER;
-    const body = { bank: this.self, transport: this.transport, key, expires };
+    const body = { bank: this.self, transport: TRANSPORT, key, expires };
     return endorseLink(manifest, body, (digest) => secrets.sign(digest));
   }
 }

@@ -1,10 +1,16 @@
 import { randomInt } from 'node:crypto';
+import type { SecureStream } from './connection-provider.js';
 import type { Credentials } from './credentials.js';
 import { Link } from './link.js';
 import type { Peer } from './peer.js';
 import type { SharedPort } from './port.js';
 import type { LinkReporter } from './reporter.js';
 import type { LinkRefusal } from './types.js';
+
+interface DialFailure {
+  readonly reason: LinkRefusal;
+  readonly cause?: unknown;
+}
 
 /** Dials one bank while its link is down, with exponential backoff and jitter. */
 export class Dialer {
@@ -60,15 +66,15 @@ export class Dialer {
     if (!address || peer.up || this.#attempt) return;
     const attempt = new AbortController();
     this.#attempt = attempt;
-    const deadline = setTimeout(() => attempt.abort(), port.limits.handshakeMs);
-    const reason = await this.#connect(address, attempt.signal, () => {
+    const deadline = setTimeout(() => attempt.abort('it did not answer in time'), port.limits.handshakeMs);
+    const failure = await this.#connect(address, attempt.signal, () => {
       clearTimeout(deadline);
       if (this.#attempt === attempt) this.#attempt = null;
     });
-    if (!reason || peer.up) return;
+    if (!failure || peer.up) return;
     if (attempt.signal.reason !== 'cancelled') {
-      peer.reason = reason;
-      this.reporter.refuse(reason, peer.bank, address);
+      peer.reason = failure.reason;
+      this.reporter.refuse(failure.reason, peer.bank, address, failure.cause);
     }
     this.scheduleDial(false);
   }
@@ -77,20 +83,25 @@ export class Dialer {
    * Connects and authenticates. Returns null once the peer has adopted the link, or else the reason for the
    * failure. Calls `detach` as soon as the signal must no longer end the connection.
    */
-  async #connect(address: string, signal: AbortSignal, detach: () => void): Promise<LinkRefusal | null> {
+  async #connect(address: string, signal: AbortSignal, detach: () => void): Promise<DialFailure | null> {
     const { peer, port, credentials } = this;
-    const stream = await port.provider?.dial(address, signal).catch(() => null);
-    if (!stream || signal.aborted) {
+    let stream: SecureStream | undefined;
+    try {
+      stream = await port.provider!.dial(address, signal);
+      signal.throwIfAborted();
+    } catch (cause) {
       detach();
       stream?.destroy();
-      return 'unreachable';
+      return { reason: 'unreachable', cause: signal.reason ?? cause };
     }
     return new Promise((resolve) => {
       const ours = credentials.hello!;
       const link: Link = new Link(stream, address, port.limits, {
         ended: (reason) => {
           detach();
-          resolve(reason === 'closed' ? 'rejected' : reason === 'malformed' ? 'handshake' : reason);
+          resolve({
+            reason: reason === 'closed' ? 'rejected' : reason === 'malformed' ? 'handshake' : reason,
+          });
         },
         hello: (hello) => {
           const verified = credentials.verify(hello, stream.key, peer.index);

@@ -8,10 +8,8 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 export type LinkError =
   /** The named option or argument, such as `peers.north` or `limits.silenceMs`, is invalid. */
   | { readonly code: 'LINK_OPTION'; readonly option: string }
-  /** The port cannot be opened, or the pipe's `onMessage` failed. */
+  /** The port cannot be opened. */
   | { readonly code: 'LINK_LISTEN'; readonly address: string }
-  /** The client for NATS is not installed. `install` is the command that adds it. */
-  | { readonly code: 'LINK_PACKAGE_MISSING'; readonly install: string }
   /** The secrets do not belong to this bank under this manifest. */
   | { readonly code: 'LINK_IDENTITY'; readonly bank: string }
   /** The transport was already started or stopped, or its manifest already runs on this port. */

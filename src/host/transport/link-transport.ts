@@ -1,6 +1,6 @@
 /**
  * The link layer: reliable, ordered and authenticated delivery among the banks of a manifest, over
- * connections that may break. A connection provider (TLS over TCP or over a message pipe) supplies
+ * connections that may break. A connection provider (TLS over TCP or over the program's streams) supplies
  * encrypted streams under an ephemeral key, and each end proves with an endorsement by its identity key that this key is its own.
  * Messages are numbered, and queued until they are acknowledged, so a new connection resumes where the last
  * one stopped. The framing is our own.
@@ -31,7 +31,7 @@ export class LinkTransport implements PeerTransport, PortUser {
   #stopping: Promise<void> | null = null;
 
   constructor(port: SharedPort, membership: Membership) {
-    const credentials = new Credentials(membership, port.network.kind, port.limits.endorsementMs);
+    const credentials = new Credentials(membership, port.limits.endorsementMs);
     this.#port = port;
     this.#dials = membership.dial ?? true;
     this.reporter = new LinkReporter(membership.onEvent);

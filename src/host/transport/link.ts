@@ -74,7 +74,7 @@ export class Link {
         this.#blocked = false;
         this.handler.drain?.();
       },
-      closed: () => this.end('closed'),
+      closed: (reason) => this.end(reason),
     });
   }
 

@@ -6,10 +6,8 @@ import { linkError } from './link-error.js';
 import type { LinkReporter } from './reporter.js';
 import type { LinkRefusal } from './types.js';
 
-/** The network beneath a port: TCP, or a message pipe. */
+/** The network beneath a port: TCP, or streams that the program supplies. */
 export interface Network {
-  /** The name of this kind of link in endorsements. */
-  readonly kind: string;
   readonly limits: LinkLimits;
   /** Returns the address at which to dial a bank, or null if it is not dialed. */
   addressOf(bank: string): string | null;
@@ -32,8 +30,8 @@ interface PendingHandshake {
 }
 
 /**
- * A listening port or a message pipe that the links of several manifests share. It is open while it has a
- * user, and it holds incoming connections until they authenticate.
+ * A listening port, or the program's source of streams, that the links of several manifests share. It is open
+ * while it has a user, and it holds incoming connections until they authenticate.
  */
 export class SharedPort {
   provider: ConnectionProvider | null = null;
@@ -81,9 +79,9 @@ export class SharedPort {
   }
 
   /** Reports a refusal that concerns no particular manifest to the user that joined first. */
-  refuse(reason: LinkRefusal, bank: string | null, address: string | null, cause?: unknown): void {
+  refuse(reason: LinkRefusal, bank: string | null, address: string | null): void {
     const [first] = this.#users;
-    first?.reporter.refuse(reason, bank, address, cause);
+    first?.reporter.refuse(reason, bank, address);
   }
 
   #userOf({ consortium }: { readonly consortium: Uint8Array }): PortUser | undefined {

@@ -48,7 +48,6 @@ export function tcpTransport(open: OpenTcp, options: TcpOptions): TcpTransport {
   const listen = parseAddress(options.listen, 'listen', 0);
   let addresses = parsePeers(options.peers);
   const port = new SharedPort({
-    kind: 'tls',
     limits: linkLimits(options.limits),
     addressOf: (bank) => addresses.get(bank) ?? null,
     open: (accept) =>

@@ -72,6 +72,9 @@ function provenKey(socket: TLSSocket): Uint8Array | null {
   }
 }
 
+/** Returns whether TLS itself failed, at this end or by the peer's alert, and not the stream beneath it. */
+const isTlsError = ({ code }: NodeJS.ErrnoException): boolean => String(code).startsWith('ERR_SSL_');
+
 function secureStreamOf(socket: TLSSocket): SecureStream | null {
   socket.on('error', () => socket.destroy());
   const key = provenKey(socket);
@@ -80,7 +83,12 @@ function secureStreamOf(socket: TLSSocket): SecureStream | null {
   return {
     key,
     listen: ({ data, drain, closed }) =>
-      socket.on('data', data).on('drain', drain).on('end', closed).on('close', closed),
+      socket
+        .on('data', data)
+        .on('drain', drain)
+        .on('error', (error) => closed(isTlsError(error) ? 'corrupted' : 'closed'))
+        .on('end', () => closed('closed'))
+        .on('close', () => closed('closed')),
     write: (bytes) => socket.write(bytes),
     destroy: () => socket.destroy(),
   };

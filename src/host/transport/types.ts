@@ -13,7 +13,7 @@ import type { Transport } from './transport.js';
 export interface TransportFactory {
   /**
    * Creates the links among the banks of one manifest, without starting them. Links for different manifests
-   * may run side by side. They share the port or the pipe, and no message crosses between them.
+   * may run side by side. They share the port, if any, and no message crosses between them.
    * @throws `LINK_OPTION`
    */
   links(membership: Membership): PeerTransport;
@@ -143,10 +143,8 @@ export const LINK_REFUSALS = {
   /** Reported on that bank's word, which a Byzantine bank may give falsely. */
   'own-second-copy':
     'it sees a second copy of this node running with the same keys; stop one at once, or they may sign conflicting statements',
-  /** Occurs only with `secureTransport`. The piece counts as lost, and is sent again. */
-  'pipe-failed': 'the message pipe failed to send',
-  /** Occurs only with `secureTransport`. Usually the pipe converts bytes to text, or mixes up the banks. */
-  stray: 'the message pipe delivered something that is not from a known bank for this bank',
+  /** Detected by TLS at either end. Nothing after the fault is delivered, and the next link sends it again. */
+  corrupted: 'bytes were lost, reordered or altered on the way',
   /** The renewal is retried at every heartbeat. */
   'not-renewed': 'the hardware token did not renew the endorsement of our key',
 } as const;
@@ -182,7 +180,7 @@ export type LinkEvent =
       readonly bank: string | null;
       readonly address: string | null;
       readonly count: number;
-      /** The error of the pipe's `send`, if the reason is `pipe-failed`. */
+      /** The error with which a dial failed, if the reason is `unreachable`. */
       readonly cause?: unknown;
     };
 

@@ -54,22 +54,7 @@ export interface BankConfig {
    */
   successors?: string;
   /** The transport, by default `tls`. With `custom`, the program must pass its own to {@link openBank}. */
-  transport?: 'tls' | 'nats' | 'custom';
-  /** The settings of the transport `nats`, which needs `@nats-io/transport-node`. Each connection rereads the files. */
-  nats?: {
-    /** The servers of one cluster, which are tried in turn: `tls://host:port`, or `nats://host:port` to allow plain TCP. */
-    servers: string[];
-    /** The start of each bank's subject, `PREFIX.BANK`, by default `concordat`. It must be the same at all banks. */
-    prefix?: string;
-    /** A `.creds` file, or a file with `user:password` or a token. */
-    credentialsFile?: string;
-    /** The root certificates of the servers, in PEM. The default is those of Node.js. */
-    caFile?: string;
-    /** The certificate for mutual TLS, in PEM. */
-    certFile?: string;
-    /** The key of that certificate, in PEM. */
-    keyFile?: string;
-  };
+  transport?: 'tls' | 'custom';
   /** The `host:port` to listen on. The transport `tls` requires it. */
   listen?: string;
   /** The `host:port` of each bank, by name. The transport `tls` requires it. This bank may be included. */

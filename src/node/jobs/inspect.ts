@@ -9,7 +9,6 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectKeystore, type KeystoreTerminal } from '../../host/keys/keystore.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import { checkNats } from '../../host/transport/pipe/nats.js';
 import { existsSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
@@ -69,7 +68,7 @@ export async function inspectNode(
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
   const consortium = latest && options.isStarting ? startingConfiguration(latest, checked) : latest;
-  await checkTransport(checked, consortium, options);
+  checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   const keyring =
     bank && keys && successors
@@ -155,29 +154,21 @@ async function checkLog(
 }
 
 /**
- * Checks a built-in transport and its addresses. Addresses of banks outside the manifest are allowed: those
+ * Checks the transport and its addresses. Addresses of banks outside the manifest are allowed: those
  * banks may be about to join, or have left.
  */
-async function checkTransport(
+function checkTransport(
   checked: CheckedConfig,
   consortium: ConsortiumConfiguration | undefined,
   options: InspectOptions,
-): Promise<void> {
-  const { transport, bank, peers, nats } = checked.valid;
+): void {
+  const { transport, bank, peers } = checked.valid;
   if (options.transport || (transport === 'custom' && options.embedded)) return;
   if (transport === 'custom') {
     checked.report('transport', 'is custom, so a program must pass its own transport to openBank');
     return;
   }
-  if (transport === 'nats') {
-    if (isAbsent(checked, 'nats')) checked.report('nats', 'is missing');
-    if (!nats) return;
-    if (Boolean(nats.certFile) !== Boolean(nats.keyFile))
-      checked.report('nats', 'needs both certFile and keyFile, or neither');
-    await checked.check('nats', () => checkNats(nats));
-    return;
-  }
-  if (nats) checked.report('nats', 'has no effect unless transport is nats');
+  if (!transport) return;
   if (isAbsent(checked, 'listen')) checked.report('listen', 'is missing');
   if (!consortium || !peers) return;
   const ids = consortium.manifest.banks.map(({ id }) => id);

@@ -85,20 +85,6 @@ export const replicationSchema = strictSection({
   firstEpoch: v.optional(integerIn(0)),
 });
 
-const natsServer = v.custom<string>(
-  (url) => typeof url === 'string' && parseHostPort(/^(?:nats|tls):\/\/(.*)$/.exec(url)?.[1] ?? '') !== null,
-  'must be tls://host:port or nats://host:port, without credentials',
-);
-
-/** The schema of the members of the `nats` section that all banks share. It names no file. */
-export const sharedNatsSchema = strictSection({
-  servers: v.pipe(v.array(natsServer, 'must be a list of servers'), v.nonEmpty('must not be empty')),
-  prefix: v.optional(
-    v.pipe(text, v.regex(/^[\w-]+(\.[\w-]+)*$/, 'must be a subject without wildcards, such as banks.fx')),
-    'concordat',
-  ),
-});
-
 const rollingDay = v.union(
   [integerIn(0, 3660), v.custom<string>((day) => typeof day === 'string' && parseDay(day) !== null)],
   'must be a day as yyyy-mm-dd, or a number of days before that of the epoch',
@@ -126,15 +112,13 @@ export const configSchema = strictSection({
   unmaskedBreaks: v.optional(flag, false),
   maxSurplusRows: v.optional(integerIn(0)),
   successors: v.optional(text, 'successors'),
-  transport: v.optional(oneOf(['tls', 'nats', 'custom']), 'tls'),
-  nats: v.optional(
-    strictSection({
-      ...sharedNatsSchema.entries,
-      credentialsFile: v.optional(text),
-      caFile: v.optional(text),
-      certFile: v.optional(text),
-      keyFile: v.optional(text),
-    }),
+  transport: v.optional(
+    v.picklist(['tls', 'custom'], ({ input }) =>
+      input === 'nats'
+        ? 'must be tls or custom, because NATS is no longer supported'
+        : 'must be one of tls, custom',
+    ),
+    'tls',
   ),
   listen: v.optional(address),
   peers: v.optional(v.record(text, address, 'must be an object of addresses by bank'), {}),
@@ -289,7 +273,6 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);
   anchor(valid.data, 'source');
   anchor(valid.replication, 'machine');
-  anchor(valid.nats, 'credentialsFile', 'caFile', 'certFile', 'keyFile');
   anchor(valid.http, 'tokenFile');
   return checked;
 }

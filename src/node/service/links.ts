@@ -3,7 +3,6 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { type Channel, channelRefusal, decodeFrame } from '../../host/transport/channels.js';
-import { NatsPipe } from '../../host/transport/pipe/nats.js';
 import { tlsTransport } from '../../host/transport/tls.js';
 import type { Transport } from '../../host/transport/transport.js';
 import {
@@ -128,14 +127,6 @@ function linkFactoryOf(
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
     return tcp.links({ onEvent, ...membership, bank });
   };
-}
-
-/** Returns the pipe through the NATS servers of the settings, with its events in the log. */
-export function natsPipeOf(settings: NonNullable<NodeConfig['nats']>, log: NodeLog): NatsPipe {
-  return new NatsPipe(settings, (server, problem) => {
-    if (problem === null) log.throttled('info', 'NATS connected', { server }, MAX_LOGGED_FLAPS);
-    else log.alert('warn', 'NATS failed', { peer: server, reason: `${server}: ${problem}` });
-  });
 }
 
 /**

@@ -11,8 +11,6 @@ import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reco
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
-import type { NatsPipe } from '../../host/transport/pipe/nats.js';
-import { secureTransport } from '../../host/transport/pipe/secure-transport.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { usageError } from '../../system/errors.js';
 import { expectPermissions } from '../../system/input.js';
@@ -24,7 +22,7 @@ import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, readConfig } from './config.js';
 import type { CreateJobs, Job, JobContext, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
-import { natsPipeOf, SessionLinks } from './links.js';
+import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
@@ -65,9 +63,6 @@ export class NodeService {
   readonly monitor: Monitor;
   readonly jobs: ReturnType<CreateJobs>;
   readonly #main: MainJob;
-  /** The connection to NATS, if the settings ask for one. It outlasts the sessions. */
-  readonly #nats: NatsPipe | null;
-  readonly #transport: NodeSetup['transport'];
   #config: NodeConfig;
   #consortium: ConsortiumConfiguration;
   /** The verified configuration to which the node switches once its jobs let it, with its settings. */
@@ -97,9 +92,6 @@ export class NodeService {
     private readonly options: ServiceOptions = {},
   ) {
     this.#config = setup.config;
-    const { nats } = setup.config;
-    this.#nats = nats && !setup.transport ? natsPipeOf(nats, log) : null;
-    this.#transport = this.#nats ? secureTransport(this.#nats) : setup.transport;
     this.#logState = options.log;
     this.monitor = new Monitor(setup.config.bank, () => this.#status());
     this.jobs = setup.createJobs({ setup, log, monitor: this.monitor, cut: options.cut });
@@ -163,11 +155,7 @@ export class NodeService {
    * @returns false if results remain unwritten, or if the epoch of `once` did not yield the sealed rows
    * @throws any error that is not transient
    */
-  run(): Promise<boolean> {
-    return this.#runSessions().finally(() => this.#nats?.close());
-  }
-
-  async #runSessions(): Promise<boolean> {
+  async run(): Promise<boolean> {
     this.#eraseShares();
     while (this.#stopAt === null && this.#consortium.manifest.indexOf(this.#config.bank) >= 0) {
       try {
@@ -248,7 +236,7 @@ export class NodeService {
       this.#logState = undefined;
       if (this.#stopAt !== null) return;
       this.log.write('info', 'listening', {
-        listen: this.#transport ? null : config.listen,
+        listen: this.setup.transport ? null : config.listen,
         consortiumId: toHex(consortium.manifest.consortiumId),
       });
       await this.#main.resume();
@@ -278,7 +266,7 @@ export class NodeService {
       manifest: this.#consortium.manifest,
       secrets,
       config: this.#config,
-      transport: this.#transport,
+      transport: this.setup.transport,
       channels: this.jobs.flatMap(({ channels }) => channels),
       log: this.log,
       monitor: this.monitor,
@@ -353,7 +341,7 @@ export class NodeService {
     const checked = readConfig(this.setup.source);
     const { peers, data } = checked.orThrow();
     for (const { id } of consortium.manifest.banks)
-      if (id !== bank && !this.#transport && !Object.hasOwn(peers, id))
+      if (id !== bank && !this.setup.transport && !Object.hasOwn(peers, id))
         usageError(`${checked.file}: peers has no address of ${id}`);
     expectProver({ ...this.setup.proving, manifest: consortium.manifest });
     (await this.setup.keyring.shareOf(consortium, onNoShare))?.fill(0);
@@ -438,17 +426,14 @@ export class NodeService {
   }
 
   #describeTransport(): string {
-    const { nats, listen } = this.#config;
-    if (this.setup.transport) return 'the program’s own';
-    return nats ? `NATS at ${nats.servers.join(', ')}` : `TLS on ${listen}`;
+    return this.setup.transport ? 'the program’s own' : `TLS on ${this.#config.listen}`;
   }
 
   #status(): NodeStatus {
     const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
     const [failedWork] = this.#retryAt.keys();
-    const linkProblem = this.#nats?.isConnected === false ? 'it has no connection to NATS' : this.#rejection;
-    const reason = failedWork ?? linkProblem ?? this.#firstOf((job) => job.notReadyReason);
+    const reason = failedWork ?? this.#rejection ?? this.#firstOf((job) => job.notReadyReason);
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,

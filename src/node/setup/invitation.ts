@@ -18,7 +18,6 @@ import {
   epochsSchema,
   type NodeConfig,
   replicationSchema,
-  sharedNatsSchema,
   strictSection,
 } from '../service/config.js';
 import {
@@ -40,7 +39,6 @@ const invitationSchema = strictSection({
   services: v.array(v.picklist(SERVICES), `must be a list of ${SERVICES.join(', ')}`),
   peers: v.record(v.string(), address, 'must be an object of addresses by bank'),
   transport: configSchema.entries.transport,
-  natsPrefix: sharedNatsSchema.entries.prefix,
   epochs: strictSection({ cron: epochsSchema.entries.cron, timezone: epochsSchema.entries.timezone }),
   logFirstEpoch: replicationSchema.entries.firstEpoch,
   genesis: v.unknown(),
@@ -68,7 +66,6 @@ export function invitationDocument(
     services: SERVICES.filter((service) => configured[service]),
     peers: { [config.bank]: config.listen, ...config.peers },
     transport: config.transport,
-    natsPrefix: config.nats?.prefix,
     epochs: { cron: config.epochs.cron, timezone: config.epochs.timezone },
     logFirstEpoch: config.replication?.firstEpoch,
     genesis: manifestDocument(genesis!.manifest),

@@ -19,9 +19,17 @@ import { transportConformance } from './conformance/conformance.js';
 import { Harness } from './conformance/harness.js';
 import type { CreateTcp } from './conformance/tcp-network.js';
 import { testBanks } from './conformance/test-banks.js';
+import { direct, rechunking } from './memory-streams.js';
 
 describe('over TLS', () => {
   for (const { name, run } of transportConformance({ tcp: tlsTransport })) it(name, run);
+});
+
+describe.each([
+  ['deliver synchronously', direct],
+  ['split and join chunks', rechunking],
+])('over streams that %s', (_, streams) => {
+  for (const { name, run } of transportConformance({ streams })) it(name, run);
 });
 
 const ignoring =
@@ -56,7 +64,11 @@ const unencrypted: OpenTcp = async (listen, knock) => {
   const pipeOf = (socket: Socket): SecureStream => ({
     key,
     listen: ({ data, drain, closed }) =>
-      socket.on('data', data).on('drain', drain).on('error', closed).on('close', closed),
+      socket
+        .on('data', data)
+        .on('drain', drain)
+        .on('error', () => {})
+        .on('close', () => closed('closed')),
     write: (bytes) => socket.write(bytes),
     destroy: () => socket.destroy(),
   });

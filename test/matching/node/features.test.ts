@@ -1,5 +1,5 @@
 /**
- * The life of one consortium that matches, on real nodes and through the operators' commands, once over each transport.
+ * The life of one consortium that matches, on real nodes and through the operators' commands.
  * After each step every pair must match a new payment, and keep its agreed balance. docs/generated/features.md names these tests.
  */
 
@@ -13,10 +13,8 @@ import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
 import { Folder } from '../../cli/folder.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from '../../host/pkcs11/softhsm.js';
-import { NATS_SERVER, startNatsServer } from '../../host/transport/pipe/nats-server.js';
 import { Api } from '../../node/service/ledger-api.js';
 import { freeAddresses, PASSWORD, until, World } from '../../node/service/world.js';
-import { reservePort } from '../../ports.js';
 import { DEFINITION, TOLERANT } from './world.js';
 
 const creating = (bank: string): string => `--bank ${bank} --data ${bank}.csv --export full --kdf-cost 10`;
@@ -129,153 +127,145 @@ class Story extends World {
 }
 
 const home = process.cwd();
+const TOKEN_LABEL = 'bank';
 const tokens = new Folder();
 beforeAll(() => {
-  if (hasSoftHsm) createTokens(tokens, ['TLS', 'NATS']);
+  if (hasSoftHsm) createTokens(tokens, [TOKEN_LABEL]);
 });
 afterAll(() => tokens.remove());
 
-for (const transport of ['TLS', 'NATS'])
-  describe.skipIf(transport === 'NATS' && !NATS_SERVER)(`pairs over ${transport}`, () => {
-    let story: Story;
-    let server: Awaited<ReturnType<typeof startNatsServer>> | undefined;
-    let serverUrl: string;
-    let umask: number;
+describe('pairs', () => {
+  let story: Story;
+  let umask: number;
 
-    beforeAll(async () => {
-      story = new Story();
-      umask = process.umask(0o022);
-      process.chdir(story.path);
-      vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
-      for (const stream of [process.stdout, process.stderr])
-        vi.spyOn(stream, 'write').mockImplementation((text) => {
-          story.printed += text;
-          return true;
-        });
-      const port = await reservePort();
-      if (transport === 'NATS') server = await startNatsServer(port);
-      serverUrl = `nats://127.0.0.1:${port}`;
-      const people = [];
-      for (const name of ['maker', 'checker']) {
-        const [key] = /[\da-f]{64}/.exec(await story.type(`breaks person ${name}.key --json`))!;
-        people.push({ name, key, may: ['propose', 'approve'] });
-      }
-      story.write('policy.json', people);
-    });
-    afterEach(({ task }) => {
-      if (task.result?.state === 'fail')
-        console.log(
-          story.lines
-            .slice(-30)
-            .map((line) => JSON.stringify(line))
-            .join('\n'),
-        );
-    });
-    afterAll(async () => {
-      await Promise.all([...story.banks.keys()].map((bank) => story.close(bank)));
-      await server?.stop();
-      vi.restoreAllMocks();
-      vi.unstubAllEnvs();
-      process.chdir(home);
-      process.umask(umask);
-      story.remove();
-    });
-
-    it('work in a new consortium', async () => {
-      const [a, b] = await freeAddresses(2);
-      const links = server
-        ? { banks: ['a', 'b'], transport: 'nats', nats: { servers: [serverUrl] } }
-        : { banks: { a, b } };
-      story.write('schema.json', DEFINITION);
-      story.write('consortium.json', { schema: 'schema.json', delta: 200, ...links });
-      await story.type(...[...'ab'].map((bank) => `node init consortium.json ${creating(bank)}`));
-      for (const bank of 'ab') await story.open(bank);
-      // These rows face a bank that is not yet a member, and one differs by more than the rules allow.
-      story.payments.push({ payer: 'a', payee: 'c', fee: 0 }, { payer: 'b', payee: 'c', fee: 1 });
-      await story.expectPairsWork();
-      await story.expectPairsWork();
-      expect(await story.section('a', 'setup')).toContain(transport);
-    });
-
-    it('work with a new member', async () => {
-      const joining = story.type(`node join ${creating('c')}${server ? ` --nats ${serverUrl}` : ''}`);
-      const fingerprint = () => /fingerprint of c: (\w+)/.exec(story.printed)?.[1];
-      await until(() => fingerprint() !== undefined);
-      const address = server ? '' : ` --address ${(await freeAddresses(1))[0]}`;
-      await story.typeAtEach(
-        (bank) => `node add-bank c --config ${bank}/node.json --fingerprint ${fingerprint()}${address}`,
-      );
-      await joining;
-      await story.switched(1);
-      await story.open('c');
-      await story.expectPairsWork();
-      expect(await story.section('b', 'setup')).toContain('c joined');
-    });
-
-    it('work without a removed member', async () => {
-      await story.close('a');
-      await story.typeAtEach((bank) => `node remove-bank a --config ${bank}/node.json`);
-      await story.switched(2);
-      await story.expectPairsWork();
-      // The backup is restored after two more changes of the manifest.
-      cpSync('b/state', 'b/backup', { recursive: true, filter: (path) => !path.endsWith('lock') });
-    });
-
-    it('work with a changed tolerance', async () => {
-      story.write('schema.json', { ...DEFINITION, matching: { ...DEFINITION.matching, passes: [TOLERANT] } });
-      mkdirSync('next');
-      for (const bank of 'bc') cpSync(`${bank}/${bank}.keystore.json`, `next/${bank}.keystore.json`);
-      const keystore = (bank: string) => `--keystore next/${bank}.keystore.json`;
-      const both = (kind: string) => `next/b.${kind}.json next/c.${kind}.json`;
-      const succeeds = '--succeeds b/successors/2.manifest.json';
-      await story.typeAtEach((bank) => `keygen ${keystore(bank)} ${succeeds}`);
-      await story.type(`manifest --schema schema.json ${succeeds} --out next.json ${both('pub')}`);
-      await story.typeAtEach((bank) => `reveal ${keystore(bank)} next.proposal.json`);
-      await story.typeAtEach((bank) => `sign ${keystore(bank)} next.proposal.json ${both('reveal')}`);
-      await story.type(`manifest --out next.json next.proposal.json ${both('reveal')} ${both('signature')}`);
-      for (const bank of 'bc') cpSync('next.json', `${bank}/successors/3.manifest.json`);
-      await story.switched(3);
-      story.toleratedFee = 1;
-      await story.expectPairsWork();
-    });
-
-    it('work after a key rotation', async () => {
-      const step = (name: string, bank: string) =>
-        `rotate ${name} rotation --manifest ${bank}/manifest.json --successors ${bank}/successors --keystore ${bank === 'b' ? 'new' : 'c/c'}.keystore.json`;
-      await story.type('keygen --id b --out new.keystore.json --profile shared --kdf-cost 10');
-      const { fingerprint } = JSON.parse(
-        await story.type(`${step('start', 'b')} --bank b --old b/b.keystore.json --json`),
-      );
-      await story.type(`${step('approve', 'c')} --fingerprint ${fingerprint}`);
-      for (const name of ['sign', 'install']) await story.typeAtEach((bank) => step(name, bank));
-      await story.switched(4);
-      await story.expectPairsWork();
-      expect(await story.section('c', 'setup')).toContain('b has new keys');
-    });
-
-    it.skipIf(!hasSoftHsm)('work with a bank on a token', async () => {
-      await story.close('c');
-      story.secret('c/pin', PIN);
-      await story.type(
-        `token enrol c/c.keystore.json --module ${MODULE} --label ${transport} --pin-file c/pin --backup c.backup.json`,
-      );
-      story.alter('c/node.json', { keys: { keystore: 'c.keystore.json', pinFile: 'pin' } });
-      await story.open('c');
-      await story.expectPairsWork();
-      expect(await story.section('c', 'setup')).toContain('hardware token');
-    });
-
-    it('work after a restored backup', async () => {
-      await story.close('b');
-      rmSync('b/state', { recursive: true });
-      renameSync('b/backup', 'b/state');
-      chmodSync('b/state', 0o700);
-      await story.recover('b');
-    });
-
-    it('work after a lost disk', async () => {
-      await story.close('c');
-      for (const folder of ['state', 'results', 'ledger']) rmSync(`c/${folder}`, { recursive: true });
-      await story.recover('c');
-    });
+  beforeAll(async () => {
+    story = new Story();
+    umask = process.umask(0o022);
+    process.chdir(story.path);
+    vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
+    for (const stream of [process.stdout, process.stderr])
+      vi.spyOn(stream, 'write').mockImplementation((text) => {
+        story.printed += text;
+        return true;
+      });
+    const people = [];
+    for (const name of ['maker', 'checker']) {
+      const [key] = /[\da-f]{64}/.exec(await story.type(`breaks person ${name}.key --json`))!;
+      people.push({ name, key, may: ['propose', 'approve'] });
+    }
+    story.write('policy.json', people);
   });
+  afterEach(({ task }) => {
+    if (task.result?.state === 'fail')
+      console.log(
+        story.lines
+          .slice(-30)
+          .map((line) => JSON.stringify(line))
+          .join('\n'),
+      );
+  });
+  afterAll(async () => {
+    await Promise.all([...story.banks.keys()].map((bank) => story.close(bank)));
+    vi.restoreAllMocks();
+    vi.unstubAllEnvs();
+    process.chdir(home);
+    process.umask(umask);
+    story.remove();
+  });
+
+  it('work in a new consortium', async () => {
+    const [a, b] = await freeAddresses(2);
+    story.write('schema.json', DEFINITION);
+    story.write('consortium.json', { schema: 'schema.json', delta: 200, banks: { a, b } });
+    await story.type(...[...'ab'].map((bank) => `node init consortium.json ${creating(bank)}`));
+    for (const bank of 'ab') await story.open(bank);
+    // These rows face a bank that is not yet a member, and one differs by more than the rules allow.
+    story.payments.push({ payer: 'a', payee: 'c', fee: 0 }, { payer: 'b', payee: 'c', fee: 1 });
+    await story.expectPairsWork();
+    await story.expectPairsWork();
+    expect(await story.section('a', 'setup')).toContain('TLS');
+  });
+
+  it('work with a new member', async () => {
+    const joining = story.type(`node join ${creating('c')}`);
+    const fingerprint = () => /fingerprint of c: (\w+)/.exec(story.printed)?.[1];
+    await until(() => fingerprint() !== undefined);
+    const [address] = await freeAddresses(1);
+    await story.typeAtEach(
+      (bank) =>
+        `node add-bank c --config ${bank}/node.json --fingerprint ${fingerprint()} --address ${address}`,
+    );
+    await joining;
+    await story.switched(1);
+    await story.open('c');
+    await story.expectPairsWork();
+    expect(await story.section('b', 'setup')).toContain('c joined');
+  });
+
+  it('work without a removed member', async () => {
+    await story.close('a');
+    await story.typeAtEach((bank) => `node remove-bank a --config ${bank}/node.json`);
+    await story.switched(2);
+    await story.expectPairsWork();
+    // The backup is restored after two more changes of the manifest.
+    cpSync('b/state', 'b/backup', { recursive: true, filter: (path) => !path.endsWith('lock') });
+  });
+
+  it('work with a changed tolerance', async () => {
+    story.write('schema.json', { ...DEFINITION, matching: { ...DEFINITION.matching, passes: [TOLERANT] } });
+    mkdirSync('next');
+    for (const bank of 'bc') cpSync(`${bank}/${bank}.keystore.json`, `next/${bank}.keystore.json`);
+    const keystore = (bank: string) => `--keystore next/${bank}.keystore.json`;
+    const both = (kind: string) => `next/b.${kind}.json next/c.${kind}.json`;
+    const succeeds = '--succeeds b/successors/2.manifest.json';
+    await story.typeAtEach((bank) => `keygen ${keystore(bank)} ${succeeds}`);
+    await story.type(`manifest --schema schema.json ${succeeds} --out next.json ${both('pub')}`);
+    await story.typeAtEach((bank) => `reveal ${keystore(bank)} next.proposal.json`);
+    await story.typeAtEach((bank) => `sign ${keystore(bank)} next.proposal.json ${both('reveal')}`);
+    await story.type(`manifest --out next.json next.proposal.json ${both('reveal')} ${both('signature')}`);
+    for (const bank of 'bc') cpSync('next.json', `${bank}/successors/3.manifest.json`);
+    await story.switched(3);
+    story.toleratedFee = 1;
+    await story.expectPairsWork();
+  });
+
+  it('work after a key rotation', async () => {
+    const step = (name: string, bank: string) =>
+      `rotate ${name} rotation --manifest ${bank}/manifest.json --successors ${bank}/successors --keystore ${bank === 'b' ? 'new' : 'c/c'}.keystore.json`;
+    await story.type('keygen --id b --out new.keystore.json --profile shared --kdf-cost 10');
+    const { fingerprint } = JSON.parse(
+      await story.type(`${step('start', 'b')} --bank b --old b/b.keystore.json --json`),
+    );
+    await story.type(`${step('approve', 'c')} --fingerprint ${fingerprint}`);
+    for (const name of ['sign', 'install']) await story.typeAtEach((bank) => step(name, bank));
+    await story.switched(4);
+    await story.expectPairsWork();
+    expect(await story.section('c', 'setup')).toContain('b has new keys');
+  });
+
+  it.skipIf(!hasSoftHsm)('work with a bank on a token', async () => {
+    await story.close('c');
+    story.secret('c/pin', PIN);
+    await story.type(
+      `token enrol c/c.keystore.json --module ${MODULE} --label ${TOKEN_LABEL} --pin-file c/pin --backup c.backup.json`,
+    );
+    story.alter('c/node.json', { keys: { keystore: 'c.keystore.json', pinFile: 'pin' } });
+    await story.open('c');
+    await story.expectPairsWork();
+    expect(await story.section('c', 'setup')).toContain('hardware token');
+  });
+
+  it('work after a restored backup', async () => {
+    await story.close('b');
+    rmSync('b/state', { recursive: true });
+    renameSync('b/backup', 'b/state');
+    chmodSync('b/state', 0o700);
+    await story.recover('b');
+  });
+
+  it('work after a lost disk', async () => {
+    await story.close('c');
+    for (const folder of ['state', 'results', 'ledger']) rmSync(`c/${folder}`, { recursive: true });
+    await story.recover('c');
+  });
+});

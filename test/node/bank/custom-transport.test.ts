@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { secureTransport } from '../../../src/host/transport/pipe/secure-transport.js';
 import { openBank } from '../../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../../src/node/bank/types.js';
 import { build } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { memoryTransports } from '../../host/transport/memory-streams.js';
 import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { PASSWORD, until } from '../service/world.js';
 
@@ -39,12 +39,9 @@ it('banks without addresses or data files create a consortium, and admit a fifth
   const expectSuccess = async (runs: readonly ReturnType<typeof command>[]) => {
     for (const run of runs) expect(await run.code, run.stderr).toBe(0);
   };
-  const inboxes = new Map<string, (bytes: Uint8Array) => void>();
+  const transportOf = memoryTransports();
   const open = async (bank: string) => {
-    const transport = secureTransport({
-      send: (to, bytes) => setImmediate(() => inboxes.get(to)?.(bytes)),
-      onMessage: (handler) => void inboxes.set(bank, handler),
-    });
+    const transport = transportOf(bank);
     const config = folder.at(`${bank}/node.json`);
     banks.push(await openBank({ config, password: PASSWORD, transport, records: () => [{ id: 1 }] }));
   };
@@ -59,7 +56,7 @@ it('banks without addresses or data files create a consortium, and admit a fifth
   const terms = { schema: 'schema.json', profile: 'shared', banks: FOUNDERS, epochs: { gatherMs: 120_000 } };
   folder.write('consortium.json', terms);
   const refused = command('init consortium.json --bank a');
-  expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "nats" or "custom"')]);
+  expect([await refused.code, refused.stderr]).toEqual([2, expect.stringContaining('is "custom"')]);
   folder.alter('consortium.json', { transport: 'custom' });
   await expectSuccess(FOUNDERS.map((bank) => command(`init consortium.json --bank ${bank} --kdf-cost 10`)));
   expect(Object.keys(folder.json('a/node.json'))).toEqual(['bank', 'keys', 'transport', 'epochs']);

@@ -70,6 +70,7 @@ export const ADMISSION: ConformanceCases = {
     await harness.until('all has arrived', () => b.received.length > 0);
     ok(!read, 'the network read it');
     ok(altered && b.texts[0] === `0:${text}`, 'not as it was sent');
+    await harness.expectRefusals(b, 'corrupted');
   },
 
   async 'nonsense is named and harms no link'(harness) {

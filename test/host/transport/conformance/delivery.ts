@@ -71,8 +71,7 @@ export const DELIVERY: ConformanceCases = {
   },
 
   async 'a bank that starts again, elsewhere, gets what waited and is heard'(harness) {
-    // A pipe may lose the notice that a connection is closed, and then only the silence shows it.
-    const { a, b } = await harness.pair({}, { limits: { silenceMs: 5000 } });
+    const { a, b } = await harness.pair();
     a.send(1, 'before');
     b.send(0, 'first run');
     await harness.until(

@@ -11,8 +11,9 @@ import type {
   PeerTransport,
   TcpOptions,
 } from '../../../../src/host/transport/types.js';
+import type { CreateCarrier } from '../memory-streams.js';
 import type { RawSocket, Relay, TestNetwork, TestTransport } from './network.js';
-import { type CreatePipe, PipeNetwork } from './pipe-network.js';
+import { streamNetwork } from './stream-network.js';
 import { type CreateTcp, tcpNetwork } from './tcp-network.js';
 import { type TestBankName, type TestBanks, testBanks } from './test-banks.js';
 
@@ -64,8 +65,8 @@ export class Endpoint {
   }
 }
 
-/** The subject of the cases: a transport over TCP, or `secureTransport` over a pipe. */
-export type Subject = { readonly tcp: CreateTcp } | { readonly pipe: CreatePipe };
+/** The subject of the cases: a transport over TCP on 127.0.0.1, or `secureTransport` over streams in memory. */
+export type Subject = { readonly tcp: CreateTcp } | { readonly streams: CreateCarrier };
 
 export type BankOptions = Partial<TcpOptions & Pick<Membership, 'manifest' | 'bank' | 'identity'>>;
 
@@ -85,7 +86,7 @@ export class Harness {
     body: (harness: Harness) => Promise<void>,
     patienceMs = 30_000,
   ): Promise<void> {
-    const network = 'tcp' in subject ? tcpNetwork(subject.tcp) : new PipeNetwork(subject.pipe);
+    const network = 'tcp' in subject ? tcpNetwork(subject.tcp) : streamNetwork(subject.streams);
     const harness = new Harness(await testBanks(), network, patienceMs);
     try {
       await body(harness);

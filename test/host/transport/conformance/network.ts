@@ -29,7 +29,7 @@ export interface RawSocket {
   destroy(): void;
 }
 
-/** The network of one case: TCP, or a message pipe. */
+/** The network of one case: TCP, or streams in memory. */
 export interface TestNetwork {
   transport(options: TcpOptions): TestTransport | Promise<TestTransport>;
   relay(): Relay | Promise<Relay>;

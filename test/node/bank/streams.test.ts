@@ -1,13 +1,12 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { manifestDocument } from '../../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../../src/data/schema/schema-json.js';
-import { secureTransport } from '../../../../src/host/transport/pipe/secure-transport.js';
-import { EmbeddedWorld, ROWS } from '../../../node/bank/embedded-world.js';
-import { COUNTING_MACHINE } from '../../../node/service/ledger-api.js';
-import { BANKS, founded, KEYS } from '../../../node/service/world.js';
-import { Broker, meddling } from './broker.js';
+import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { memoryTransports, rechunking } from '../../host/transport/memory-streams.js';
+import { COUNTING_MACHINE } from '../service/ledger-api.js';
+import { BANKS, founded, KEYS } from '../service/world.js';
+import { EmbeddedWorld, ROWS } from './embedded-world.js';
 
-it('banks on a meddling relay seal epochs before and after a change of manifest', async () => {
+it('banks on streams that split and join chunks seal epochs before and after a change of manifest', async () => {
   const world = new EmbeddedWorld();
   onTestFinished(async () => {
     await world.closeAll();
@@ -17,8 +16,8 @@ it('banks on a meddling relay seal epochs before and after a change of manifest'
   const replication = { machine: '../machine.mjs' };
   await world.configure({ transport: 'custom', listen: undefined, peers: undefined, replication });
   world.write('machine.mjs', COUNTING_MACHINE);
-  const broker = new Broker(meddling);
-  for (const bank of BANKS) await world.open([bank], { transport: secureTransport(broker.pipe(bank)) });
+  const transportOf = memoryTransports(rechunking);
+  for (const bank of BANKS) await world.open([bank], { transport: transportOf(bank) });
   for (const { rows } of await world.seal(0)) expect(rows).toEqual(ROWS);
 
   const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
