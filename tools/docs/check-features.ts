@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { unprovenTests } from './features.js';
 
 const reports = process.argv.slice(2).map((file) => JSON.parse(readFileSync(file, 'utf8')));
-for (const { file, suite, title } of unprovenTests(reports)) {
-  console.error(`missing, skipped or failed: ${[file, suite, title].filter(Boolean).join(' > ')}`);
+for (const { file, title } of unprovenTests(reports)) {
+  console.error(`missing, skipped or failed: ${file} > ${title}`);
   process.exitCode = 1;
 }

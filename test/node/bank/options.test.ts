@@ -49,6 +49,14 @@ describe('openBank refuses', () => {
     );
   });
 
+  it('a configuration that asks for NATS', async () => {
+    world.alter('a/node.json', { transport: 'nats', listen: undefined });
+    const reason = expect.stringContaining('NATS is no longer supported');
+    await expect(world.open('a')).rejects.toMatchObject({
+      detail: { code: 'CONFIG_INVALID', problems: [{ member: 'transport', reason }] },
+    });
+  });
+
   it('a schema that is not the manifest’s, before it writes anything', async () => {
     const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
     const other = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
