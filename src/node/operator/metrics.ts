@@ -29,7 +29,6 @@ export function metricsRenderer(
   monitor.onEpochDuration = (seconds) => durations.observe(seconds);
   return async () => {
     const registry = new Registry();
-    const texts: string[] = [];
     const create = (name: string, help: string, labelNames: string[]): Counter | Gauge => {
       const options = { name, help, labelNames, registers: [registry] };
       return name.endsWith('_total') ? new Counter(options) : new Gauge(options);
@@ -46,11 +45,10 @@ export function metricsRenderer(
         for (const [text, value] of values) metric.inc({ [label]: text }, Number(value));
       },
       addEpochDurations: () => registry.registerMetric(durations),
-      addText: (text) => texts.push(text),
     };
     measureNode(scrape, monitor);
     for (const panel of panels) await panel.measure(scrape, results);
-    return (await registry.metrics()) + texts.join('');
+    return registry.metrics();
   };
 }
 

@@ -74,8 +74,6 @@ export interface Scrape {
   labelled(name: string, help: string, label: string, values: Iterable<readonly [string, MetricValue]>): void;
   /** Adds the histogram of the durations that the monitor has reported. */
   addEpochDurations(): void;
-  /** Adds metrics that are already in the text format. */
-  addText(text: string): void;
 }
 
 /** Returns a time as the value of a metric, in Unix seconds. */

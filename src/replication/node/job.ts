@@ -13,6 +13,7 @@ import type { StateMachine } from '../core/operations/state-machine.js';
 import { expectLogCanFollow, expectNewManifest } from './log-reconfiguration.js';
 import { NodeReplication, replicaFile } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
+import { measureReplica } from './replica-metrics.js';
 import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
 import { replicationSections } from './sections.js';
 
@@ -22,7 +23,9 @@ export class ReplicationJob implements Job {
   readonly panel: Panel = {
     routes: replicationRoutes(() => this.access),
     sections: () => replicationSections(this.access),
-    measure: (metrics) => metrics.addText(this.replica?.metrics() ?? ''),
+    measure: (metrics) => {
+      if (this.replica) measureReplica(metrics, this.replica.measurements);
+    },
   };
   readonly #isOn: boolean;
   #consortium: ConsortiumConfiguration;

@@ -115,8 +115,6 @@ export interface ReplicaHandle {
    * @returns the number of deleted records
    */
   dropAudit(before: number): number;
-  /** Returns the metrics since the replica was opened, in the Prometheus text format. */
-  metrics(): string;
   /** Hands leadership to another bank. It has an effect only if this bank leads and the engine is `raft`. */
   transferLeadership(bank: string): void;
   /**
@@ -212,7 +210,6 @@ export async function openReplica(options: OpenReplicaOptions): Promise<ReplicaH
     checkpoint: () => host.checkpoint(),
     exportAudit: (from) => host.exportAudit(from),
     dropAudit: (before) => host.state.dropAudit(before),
-    metrics: () => host.metrics(),
     transferLeadership(bank) {
       const index = member.manifest.indexOf(bank);
       if (index < 0) optionError('bank', `is "${bank}", which is not in the manifest`);

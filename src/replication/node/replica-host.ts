@@ -23,6 +23,7 @@ import type { Executor } from '../core/operations/executor.js';
 import { completeOperation, type OperationInput } from '../core/operations/operation.js';
 import type { OperationOutcome } from '../core/operations/outcome.js';
 import type { ReplicaSetup } from '../core/setup.js';
+import type { ReplicaMeasurements } from './replica-metrics.js';
 
 /** The options of a {@link ReplicaHost}. */
 export interface ReplicaHostOptions extends Omit<HostedReplicaOptions, 'random'> {
@@ -118,20 +119,16 @@ export class ReplicaHost {
     return healthOf(this.status, this.#metrics, this.#hosted.isStopped);
   }
 
-  /**
-   * Returns the metrics since the host was opened, in the Prometheus text format. Rates are left to the
-   * scraper.
-   */
-  metrics(): string {
-    const { store } = this.options;
-    const storageBytes = this.#hosted.isStopped ? undefined : store.bytes;
-    return this.#metrics.text(this.status, {
-      ...(storageBytes !== undefined && { storageBytes }),
+  /** The measurements since the host was opened, from which a node derives its metrics. */
+  get measurements(): ReplicaMeasurements {
+    return {
+      counts: this.#metrics,
+      status: this.status,
+      health: this.health.score,
+      storageBytes: this.#hosted.isStopped ? undefined : this.options.store.bytes,
       signatures: this.#work.reduce((sum, { signatures }) => sum + signatures, 0),
       verifications: this.#work.reduce((sum, { verifications }) => sum + verifications, 0),
-      intact: this.status.intact,
-      health: this.health.score,
-    });
+    };
   }
 
   /**

@@ -114,6 +114,8 @@ describe('the API of the replicated log', () => {
     expect((await api.request('/log/operations/z')).body.status).toBe('unknown');
     const metrics: string = (await stranger.request('/metrics')).body;
     expect(metrics).toMatch(/^concordat_healthy 1$[\s\S]*^concordat_replication_applied_index \d/m);
+    expect(metrics).toMatch(/^concordat_replication_health_percent \d+$/m);
+    expect(metrics).toMatch(/^concordat_replication_store_intact 1$/m);
   });
 
   it('answers each bad request with its status and code, and keeps running', async () => {

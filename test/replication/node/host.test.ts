@@ -111,13 +111,11 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
     await expect(hosts[1]!.submit([{ ...tally('x'), access: 'auditor' }])).rejects.toMatchObject({
       code: 'SUBMISSION_REFUSED',
     });
-    for (const metric of [
-      /denied_total\{demand="access"\} [1-9]/,
-      /signatures_total [1-9]/,
-      /store_intact 1/,
-      /outcome="done"\} 3/,
-    ])
-      expect(hosts[1]!.metrics()).toMatch(metric);
+    const { counts, signatures, status } = hosts[1]!.measurements;
+    expect(counts.denied.get('access')).toBeGreaterThan(0);
+    expect(counts.outcomes.get('done')).toBe(3);
+    expect(signatures).toBeGreaterThan(0);
+    expect(status.intact).toBe(true);
   });
 
   it('execute the payload as it was submitted, although the caller reuses its buffer', async () => {
@@ -194,7 +192,7 @@ it('a host whose store was altered stops, and says so in status, health and metr
   expect(onFailure.mock.calls).toMatchObject([[{ code: 'STORE_CORRUPT' }]]);
   expect(host.status.intact).toBe(false);
   expect(host.health).toMatchObject({ score: 0, lowest: 'state' });
-  expect(host.metrics()).toContain('store_intact 0');
+  expect(host.measurements).toMatchObject({ status: { intact: false }, storageBytes: undefined });
   await host.close();
 });
 

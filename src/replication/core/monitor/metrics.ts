@@ -1,22 +1,7 @@
-/** Monitoring of a replica: Prometheus metrics derived from its outputs, and a health score. */
+/** Monitoring of a replica: counters derived from its outputs, and a health score. */
 
 import { MAX_UNEXECUTED, type ReplicaOutput, type ReplicaStatus } from '../log/replica.js';
 import type { BatchResult } from '../operations/task.js';
-import { Histogram, type Metric, prometheusText, type Sample } from './prometheus.js';
-
-/** Measurements that only the host can take. A metric is omitted if its value is not given. */
-export interface HostMeasurements {
-  /** The size of the store and the log in bytes. */
-  readonly storageBytes?: number;
-  /** The number of signatures made since the start. See `countedAuthenticator`. */
-  readonly signatures?: number;
-  /** The number of signatures verified since the start. */
-  readonly verifications?: number;
-  /** False once the state or the audit log was found corrupt. */
-  readonly intact?: boolean;
-  /** The health score, 0 to 100. */
-  readonly health?: number;
-}
 
 /**
  * The most entries whose phase is timed at once. The bound is needed because an engine may abandon entries.
@@ -26,16 +11,11 @@ const MAX_ENTRIES = 10_000;
 const ORDERED = 'ordered';
 const EXECUTED = 'executed';
 const DENIED = 'denied-';
-const PREFIX = 'concordat_replication';
 
 /** A counter for each value of one label. */
 class Counts extends Map<string, number> {
   add(value: string, by = 1): void {
     this.set(value, (this.get(value) ?? 0) + by);
-  }
-
-  samples(name: string, label: string): Sample[] {
-    return [...this].map(([value, count]) => ({ name, labels: { [label]: value }, value: count }));
   }
 }
 
@@ -44,17 +24,19 @@ class Counts extends Map<string, number> {
  * time with each observation. Unprovable faults are counted under the reason that the engine gives.
  */
 export class ReplicationMetrics {
-  readonly #phases = new Map<string, Histogram>();
+  /** The number of entries that have left each phase, and the seconds that they spent in it. */
+  readonly phaseEntries = new Counts();
+  readonly phaseSeconds = new Counts();
+  readonly outcomes = new Counts();
+  readonly denied = new Counts();
+  readonly suspected = new Counts();
+  readonly faults = new Counts();
+  readonly refused = new Counts();
+  viewChanges = 0;
   /** The latest phase of each entry, and when it began. */
   readonly #entries = new Map<number, { readonly phase: string; readonly at: number }>();
-  readonly #outcomes = new Counts();
-  readonly #denied = new Counts();
-  readonly #suspected = new Counts();
-  readonly #proven = new Counts();
-  readonly #refused = new Counts();
   /** The indexes of the checkpoints that are not stable yet. */
   readonly #checkpoints = new Set<number>();
-  #views = 0;
   #view: number | null = null;
 
   /**
@@ -72,7 +54,7 @@ export class ReplicationMetrics {
 
   /** The number of proven faults of other replicas. */
   get proven(): number {
-    return [...this.#proven.values()].reduce((sum, count) => sum + count, 0);
+    return [...this.faults.values()].reduce((sum, count) => sum + count, 0);
   }
 
   #observe(now: number, event: ReplicaOutput): void {
@@ -94,21 +76,21 @@ export class ReplicationMetrics {
           if (index <= event.checkpoint.index) this.#checkpoints.delete(index);
         return;
       case 'leader':
-        if (this.#view !== null && event.view !== this.#view) this.#views++;
+        if (this.#view !== null && event.view !== this.#view) this.viewChanges++;
         this.#view = event.view;
         return;
       case 'suspected':
-        this.#suspected.add(event.reason);
+        this.suspected.add(event.reason);
         return;
       case 'proven':
-        this.#proven.add(event.fault);
+        this.faults.add(event.fault);
         return;
       case 'refused':
       case 'refused-submission':
-        this.#refused.add(event.code);
+        this.refused.add(event.code);
         // Most unauthorized operations are refused before they are ordered, so they are counted here too.
         if (event.type === 'refused-submission' && event.code.startsWith(DENIED))
-          this.#denied.add(event.code.slice(DENIED.length));
+          this.denied.add(event.code.slice(DENIED.length));
         return;
       case 'restored':
     }
@@ -117,9 +99,8 @@ export class ReplicationMetrics {
   #enterPhase(index: number, phase: string, now: number): void {
     const before = this.#entries.get(index);
     if (before) {
-      const histogram = this.#phases.get(before.phase) ?? new Histogram();
-      this.#phases.set(before.phase, histogram);
-      histogram.add((now - before.at) / 1000);
+      this.phaseEntries.add(before.phase);
+      this.phaseSeconds.add(before.phase, (now - before.at) / 1000);
     }
     this.#entries.set(index, { phase, at: now });
     if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value!);
@@ -127,71 +108,13 @@ export class ReplicationMetrics {
 
   #count({ status, outcomes }: BatchResult): void {
     if (status !== 'executed') {
-      this.#outcomes.add(status, outcomes?.length ?? 1);
+      this.outcomes.add(status, outcomes?.length ?? 1);
       return;
     }
     for (const outcome of outcomes!) {
-      this.#outcomes.add(outcome.type);
-      if (outcome.type === 'denied') this.#denied.add(outcome.code);
+      this.outcomes.add(outcome.type);
+      if (outcome.type === 'denied') this.denied.add(outcome.code);
     }
-  }
-
-  /** Renders all metrics in the Prometheus text format. */
-  text(status: ReplicaStatus, host: HostMeasurements = {}): string {
-    const metrics: Metric[] = [];
-    const labelled = (suffix: string, label: string, counts: Counts, help: string): void => {
-      const name = `${PREFIX}_${suffix}`;
-      metrics.push({ name, type: 'counter', help, samples: counts.samples(name, label) });
-    };
-    const scalar = (type: Metric['type']) => (suffix: string, value: number | undefined, help: string) => {
-      const name = `${PREFIX}_${suffix}`;
-      if (value !== undefined) metrics.push({ name, type, help, samples: [{ name, labels: {}, value }] });
-    };
-    const counter = scalar('counter');
-    const gauge = scalar('gauge');
-    const phases = `${PREFIX}_phase_seconds`;
-    metrics.push({
-      name: phases,
-      type: 'histogram',
-      help: 'Time that entries spend in each phase.',
-      samples: [...this.#phases].flatMap(([phase, histogram]) => [...histogram.samples(phases, { phase })]),
-    });
-    labelled(
-      'operations_total',
-      'outcome',
-      this.#outcomes,
-      'Ordered operations by outcome. An expired batch counts as one.',
-    );
-    labelled(
-      'denied_total',
-      'demand',
-      this.#denied,
-      'Requests and ordered operations that their bank may not submit, by missing permission.',
-    );
-    labelled('suspicions_total', 'reason', this.#suspected, 'Misbehavior of replicas that cannot be proven.');
-    labelled('faults_total', 'fault', this.#proven, 'Proven faults of replicas.');
-    labelled('refused_total', 'code', this.#refused, 'Refused messages and requests.');
-    counter('view_changes_total', this.#views, 'Views or terms that began after the first.');
-    gauge('view', status.view, 'The current view or term.');
-    gauge('leader', status.role === 'leader' ? 1 : 0, 'Whether this replica leads.');
-    gauge('committed_index', status.committed, 'Index of the last committed entry.');
-    gauge('applied_index', status.applied, 'Index of the last executed entry.');
-    gauge('stable_index', status.stable, 'Index of the last stable checkpoint.');
-    gauge('lag_entries', lagOf(status), 'Entries that the peers have committed and this replica has not.');
-    gauge('leader_slowness_ratio', status.leaderSlowness, 'Shortfall of the leader; at 1 it is replaced.');
-    gauge('pending_checkpoints', this.pendingCheckpoints, 'Checkpoints that are not stable yet.');
-    gauge('pending_batches', status.pending.batches, 'Batches that wait to be executed.');
-    gauge('pending_entries', status.pending.entries, 'Entries that are committed but not executed.');
-    counter('state_parts_checked_total', status.inspected.nodes, 'Stored state nodes found intact.');
-    counter('audit_records_checked_total', status.inspected.records, 'Stored audit records found intact.');
-    gauge('uncommitted_entries', Math.max(0, status.last - status.committed), 'Entries not committed yet.');
-    const intact = host.intact === undefined ? undefined : Number(host.intact);
-    gauge('store_intact', intact, '0 once the state or the audit log was found corrupt.');
-    gauge('health_percent', host.health, 'The lowest health factor of this replica.');
-    gauge('storage_bytes', host.storageBytes, 'Size of the store and the log.');
-    counter('signatures_total', host.signatures, 'Signatures made.');
-    counter('verifications_total', host.verifications, 'Signatures verified.');
-    return prometheusText(metrics);
   }
 }
 
@@ -270,7 +193,7 @@ export function healthOf(
 }
 
 /** Returns the number of entries that the peers have committed and this replica has not. */
-const lagOf = ({ reported, committed }: ReplicaStatus): number => Math.max(0, reported - committed);
+export const lagOf = ({ reported, committed }: ReplicaStatus): number => Math.max(0, reported - committed);
 
 /** Returns 100 for a value up to `usual`, 0 for one from `worst` on, and interpolates in between. */
 const scoreOf = (value: number, usual: number, worst: number): number =>

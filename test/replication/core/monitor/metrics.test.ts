@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { countedAuthenticator } from '../../../../src/replication/core/engine/authenticator.js';
 import type { ReplicaOutput, ReplicaStatus } from '../../../../src/replication/core/log/replica.js';
 import { healthOf, ReplicationMetrics } from '../../../../src/replication/core/monitor/metrics.js';
+import { measureReplica } from '../../../../src/replication/node/replica-metrics.js';
 import { AUTHENTICATORS } from '../operations-fixture.js';
 
 const STATUS: ReplicaStatus = {
@@ -44,6 +45,30 @@ const stable = (index: number): ReplicaOutput => ({
   checkpoint: { index, root: new Uint8Array(32), proof: new Uint8Array(0) },
 });
 
+/** Returns the samples that a node's scrape gets for these counts, by name and label. */
+function samplesOf(counts: ReplicationMetrics): Record<string, unknown> {
+  const samples: Record<string, unknown> = {};
+  measureReplica(
+    {
+      single(name, _, value) {
+        samples[name] = value;
+      },
+      labelled(name, _, label, values) {
+        for (const [text, value] of values) samples[`${name}{${label}=${text}}`] = value;
+      },
+    },
+    {
+      counts,
+      status: { ...STATUS, intact: true },
+      health: 97,
+      storageBytes: 4096,
+      signatures: 0,
+      verifications: 0,
+    },
+  );
+  return samples;
+}
+
 describe('the metrics of a replica', () => {
   it('measure how long an entry stays in each phase, by the clock of the host', () => {
     const metrics = new ReplicationMetrics();
@@ -52,11 +77,8 @@ describe('the metrics of a replica', () => {
       { type: 'task', task: { type: 'execute', index: 1, payload: new Uint8Array(0) } },
     ]);
     metrics.observe(1021, [executed(1, false)]);
-    const lines = metrics.text(STATUS).split('\n');
-    expect(lines).toContain('concordat_replication_phase_seconds_bucket{phase="proposed",le="0.01"} 0');
-    expect(lines).toContain('concordat_replication_phase_seconds_bucket{phase="proposed",le="0.025"} 1');
-    expect(lines).toContain('concordat_replication_phase_seconds_sum{phase="proposed"} 0.02');
-    expect(lines).toContain('concordat_replication_phase_seconds_count{phase="ordered"} 1');
+    expect(Object.fromEntries(metrics.phaseSeconds)).toEqual({ proposed: 0.02, ordered: 0.001 });
+    expect(Object.fromEntries(metrics.phaseEntries)).toEqual({ proposed: 1, ordered: 1 });
   });
 
   it('count outcomes, denials, suspicions apart from proof, and views after the first', () => {
@@ -67,43 +89,26 @@ describe('the metrics of a replica', () => {
       { type: 'leader', view: 1, leader: 2 },
       { type: 'leader', view: 2, leader: 1 },
       { type: 'suspected', replica: 2, reason: 'slow' },
-      { type: 'proven', replica: 2, fault: 'two "views"\n', proof: new Uint8Array(0) },
+      { type: 'proven', replica: 2, fault: 'equivocation', proof: new Uint8Array(0) },
       { type: 'refused', from: 1, code: 'ENCODING_TRUNCATED' },
     ]);
-    const text = metrics.text(STATUS, { storageBytes: 4096 });
-    for (const line of [
-      'concordat_replication_operations_total{outcome="done"} 1',
-      'concordat_replication_denied_total{demand="compliance"} 1',
-      'concordat_replication_suspicions_total{reason="slow"} 1',
-      'concordat_replication_faults_total{fault="two \\"views\\"\\n"} 1',
-      'concordat_replication_refused_total{code="ENCODING_TRUNCATED"} 1',
-      'concordat_replication_view_changes_total 1',
-      'concordat_replication_storage_bytes 4096',
-    ])
-      expect(text.split('\n')).toContain(line);
-    expect(text).not.toContain('signatures_total');
+    expect(samplesOf(metrics)).toMatchObject({
+      'concordat_replication_operations_total{outcome=done}': 1,
+      'concordat_replication_denied_total{demand=compliance}': 1,
+      'concordat_replication_suspicions_total{reason=slow}': 1,
+      'concordat_replication_faults_total{fault=equivocation}': 1,
+      'concordat_replication_refused_total{code=ENCODING_TRUNCATED}': 1,
+      concordat_replication_view_changes_total: 1,
+      concordat_replication_health_percent: 97,
+      concordat_replication_storage_bytes: 4096,
+    });
   });
 
   it('count a batch that is ordered again by its operations, as one that is executed', () => {
     const metrics = new ReplicationMetrics();
     const first = executed(1, false) as Extract<ReplicaOutput, { type: 'executed' }>;
     metrics.observe(0, [{ ...first, results: [{ ...first.results[0]!, status: 'repeated' }] }]);
-    expect(metrics.text(STATUS)).toContain('operations_total{outcome="repeated"} 2\n');
-  });
-
-  it('are text that Prometheus reads: each name explained once, before its samples', () => {
-    const text = new ReplicationMetrics().text(STATUS, { signatures: 1, verifications: 2 });
-    const known = new Set<string>();
-    for (const line of text.trimEnd().split('\n')) {
-      const [, name] = /^# TYPE (\S+) (?:counter|gauge|histogram)$/.exec(line) ?? [];
-      if (name) {
-        expect(known.has(name)).toBe(false);
-        known.add(name);
-      } else if (!line.startsWith('#')) {
-        expect(line).toMatch(/^[a-z_]+(\{[^}]*\})? -?[0-9.e+-]+$/);
-        expect([...known].some((each) => line.startsWith(each))).toBe(true);
-      }
-    }
+    expect(metrics.outcomes.get('repeated')).toBe(2);
   });
 
   it('count signatures without changing them', () => {
