@@ -36,15 +36,5 @@ export default {
     // merkletreejs imports it without declaring it, and a browser has none built in.
     'buffer',
   ],
-  ignoreBinaries: [
-    'openssl',
-    'biome',
-    'knip',
-    'typedoc',
-    'mount',
-    'prlimit',
-    'softhsm2-util',
-    'umount',
-    'unshare',
-  ],
+  ignoreBinaries: ['biome', 'knip', 'typedoc', 'mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
 };

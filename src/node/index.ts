@@ -15,7 +15,11 @@
 export { openBaseStore, type StoredBases } from '../host/storage/base-store.js';
 export type { LinkLimits } from '../host/transport/limits.js';
 export type { LinkError } from '../host/transport/link-error.js';
-export { type StreamTransport, secureTransport } from '../host/transport/secure-transport.js';
+export {
+  type ByteStream,
+  type StreamTransport,
+  secureTransport,
+} from '../host/transport/secure-transport.js';
 export { tlsTransport } from '../host/transport/tls.js';
 export type { Transport } from '../host/transport/transport.js';
 export type {

@@ -13,6 +13,19 @@ import { TlsEndpoint } from './tls-endpoint.js';
 import type { TransportFactory } from './types.js';
 
 /**
+ * A Node.js `Duplex` of bytes, such as a socket. The type names only enough members to tell a `Duplex` from other
+ * streams, so that Concordat's declarations do not need those of Node.js.
+ * @category Transports
+ * @stable
+ */
+export interface ByteStream {
+  /** Whether the stream stays writable after its readable side ends. Either value works. */
+  readonly allowHalfOpen: boolean;
+  /** Closes the stream in both directions. */
+  destroy(): unknown;
+}
+
+/**
  * A transport over the program's own byte streams, as {@link secureTransport} returns it.
  * @category Transports
  * @stable
@@ -25,7 +38,7 @@ export interface StreamTransport extends TransportFactory {
    * the most loses its oldest, so do not let callers choose it.
    * @throws `LINK_OPTION` if `stream` is not a `Duplex` of bytes
    */
-  readonly accept: (stream: Duplex, origin?: string) => void;
+  readonly accept: (stream: ByteStream, origin?: string) => void;
 }
 
 /**
@@ -55,7 +68,7 @@ export function secureTransport(options: {
    * backoff while the link is down, and a failure is reported as `unreachable`. The signal aborts if the
    * attempt is given up.
    */
-  readonly connect: (bank: string, signal: AbortSignal) => Duplex | Promise<Duplex>;
+  readonly connect: (bank: string, signal: AbortSignal) => ByteStream | Promise<ByteStream>;
   /** The limits that differ from the defaults. */
   readonly limits?: Partial<LinkLimits> | undefined;
 }): StreamTransport {
@@ -94,12 +107,12 @@ export function secureTransport(options: {
 /** Opens a stream and performs the client's handshake. It rejects on abort even if `open` never settles. */
 function dial(
   tls: TlsEndpoint,
-  open: () => Duplex | Promise<Duplex>,
+  open: () => ByteStream | Promise<ByteStream>,
   signal: AbortSignal,
 ): Promise<SecureStream> {
   return new Promise((resolve, reject) => {
     signal.addEventListener('abort', () => reject(signal.reason));
-    const handshake = (stream: Duplex): Promise<SecureStream> => {
+    const handshake = (stream: ByteStream): Promise<SecureStream> => {
       expectByteStream(stream);
       stream.on('error', reject);
       stream.once('close', () => reject(new Error('the stream closed during the handshake')));
@@ -111,7 +124,7 @@ function dial(
   });
 }
 
-function expectByteStream(stream: Duplex): void {
+function expectByteStream(stream: ByteStream): asserts stream is Duplex {
   if (!(stream instanceof Duplex) || stream.readableObjectMode || stream.readableEncoding)
     throw badOption('stream', 'must be a Duplex of bytes, without an encoding and not in object mode');
 }
