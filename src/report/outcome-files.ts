@@ -3,9 +3,7 @@ import type { Seal } from '../protocol/seal/seal.js';
 import { breaksCsv } from './files/breaks-csv.js';
 import { explainJsonl } from './files/result-texts.js';
 import { outcomePage } from './html/node-page.js';
-import { analysisOf } from './model/break-analysis.js';
 import { nameOutcome, type ReportedOutcome } from './model/outcome-details.js';
-import { jsonText } from './text/formats.js';
 
 /** A sealed epoch as one bank holds it. */
 interface BankResult {
@@ -22,7 +20,7 @@ function* lazily(render: () => string): Generator<string> {
 }
 
 /**
- * Returns the reports of a sealed epoch by name: `breaks.csv`, `explain.jsonl`, `advice.json` and `report.html`. They
+ * Returns the reports of a sealed epoch by name: `breaks.csv`, `explain.jsonl` and `report.html`. They
  * show only what this bank may know of other banks' records. Each is rendered when it is read, and can be read once.
  * @param unmaskedBreaks whether to add `breaks-unmasked.csv`, if the schema has sensitive fields
  */
@@ -30,12 +28,11 @@ export function outcomeFiles(
   { manifest, bank, seal, outcome }: BankResult,
   unmaskedBreaks = false,
 ): Map<string, Iterable<string>> {
-  const details = nameOutcome(manifest, outcome);
+  const details = nameOutcome(manifest.schema, outcome);
   const sealed = { epoch: seal.header.epoch, inputs: seal.header.inputs, seal, outcome };
   const files = new Map([
     ['breaks.csv', breaksCsv(details.breaks, { reportOf: bank })],
     ['explain.jsonl', explainJsonl(manifest.schema, details.explanations)],
-    ['advice.json', lazily(() => jsonText({ version: 1, ...analysisOf(details) }))],
     ['report.html', lazily(() => outcomePage({ manifest, bank, sealed, details }))],
   ]);
   if (unmaskedBreaks && details.unmaskedBreaks)

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { partlyHeldKeys } from '../../data/advice/partly-held.js';
-import { findSimilarKeys, type SimilarKeys } from '../../data/advice/similar-keys.js';
+import { partlyHeldKeys } from '../../data/diagnostics/partly-held.js';
+import { findSimilarKeys, type SimilarKeys } from '../../data/diagnostics/similar-keys.js';
 import type { TableReadResult } from '../../node/datasets/tables.js';
 import { kindOf } from '../../node/jobs/registry.js';
 import { failureLine } from '../../report/terminal/failure.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { whyBilateral } from '../../data/advice/looks-bilateral.js';
+import { whyBilateral } from '../../data/diagnostics/looks-bilateral.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';

@@ -12,14 +12,7 @@ import { epochFolder } from '../ledger/files.js';
 export const ROW_FILES = [CHANGES_FILE, TABLE_FILE];
 
 /** The only files of an epoch that are served. */
-export const RESULT_FILES = [
-  'report.html',
-  'breaks.csv',
-  ...ROW_FILES,
-  'explain.jsonl',
-  'advice.json',
-  'seal.json',
-];
+export const RESULT_FILES = ['report.html', 'breaks.csv', ...ROW_FILES, 'explain.jsonl', 'seal.json'];
 
 /** The files that are not in an epoch's folder, but are rendered on request. */
 const RENDERED_FILES = RESULT_FILES.filter((name) => name !== CHANGES_FILE && name !== 'seal.json');

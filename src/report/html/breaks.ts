@@ -1,7 +1,7 @@
+import type { BreakPattern } from '../../data/diagnostics/patterns.js';
 import { quotedName } from '../../data/resolve/bank-names.js';
 import { isAgreedAbsent, ownSide } from '../files/breaks-csv.js';
 import type { ContestedField } from '../files/result-texts.js';
-import type { BreakAnalysis } from '../model/break-analysis.js';
 import { URGENCY } from '../model/break-order.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
@@ -31,8 +31,8 @@ export type ShownBreak = Pick<
 };
 
 /**
- * The size limit of the table rows for decided breaks, in characters of HTML. The sections on decisions,
- * patterns and advice each get a fraction of it.
+ * The size limit of the table rows for decided breaks, in characters of HTML. The sections on decisions
+ * and patterns each get a fraction of it.
  */
 const MAX_MARKUP = 600_000;
 /**
@@ -240,25 +240,12 @@ function* decisionRows(decided: readonly ContestedField[], banks: number): Gener
 /**
  * Renders the patterns: systematic errors in a bank's values, such as amounts that are 100 times too large.
  */
-export function patternsList({ patterns }: BreakAnalysis): Html {
+export function patternsList(patterns: readonly BreakPattern[]): Html {
   const items = rowsWithin(
     MAX_MARKUP / 4,
     patterns.map((each) => html`<li>${patternInWords(each)}</li>`),
   );
   return html`<p class="soft">Each row was tested against the agreed value. Records that are hidden here are not counted.</p><ul>${items}</ul>${omitted(patterns.length - items.length, '')}`;
-}
-
-/** Renders the values that truth discovery suggests for undecided cells. */
-export function adviceTable({ advice: { note, cells } }: BreakAnalysis, all: number): Html {
-  const rows = rowsWithin(
-    MAX_MARKUP / 4,
-    cells.map(
-      ({ key, field, value, banks, vouched }) =>
-        html`<tr><td><code>${clipped(key ?? '')}</code></td><td class="word">${field ?? ''}</td><td class="value">${value === '' ? 'empty' : html`<q>${clipped(value ?? '')}</q>`}</td><td>${namesInShort(banks, [], all, 'some')}</td><td>${vouched ? 'yes' : 'no: all of them may be Byzantine'}</td></tr>`,
-    ),
-  );
-  const heads = ['Key', 'Field', 'Advised', 'Held by', 'Vouched for'];
-  return html`<p>This is <b>${note}</b>. Banks count by how often they seem right, and those that share errors count as little more than one. The cells stay open.</p>${dataTable(heads, rows, 'Advice for open cells', { isLong: true, stacks: true })}${omitted(cells.length - rows.length, '')}`;
 }
 
 const omitted = (count: number, rest: string, what = ''): Html =>

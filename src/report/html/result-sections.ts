@@ -1,14 +1,12 @@
 import type { ContestedField } from '../files/result-texts.js';
 import { contestedFields } from '../files/result-texts.js';
-import type { BreakAnalysis } from '../model/break-analysis.js';
-import { analysisOf } from '../model/break-analysis.js';
 import { shownKey, sortedBreaks } from '../model/break-order.js';
 import type { Differences } from '../model/differences.js';
 import { differencesOf } from '../model/differences.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import type { ResultSummary } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
-import { adviceTable, breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
+import { breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
 import { statisticsTable } from './dry-run-tables.js';
 import { html } from './html.js';
 import type { Section } from './page-shell.js';
@@ -22,8 +20,8 @@ export interface ShownResult {
   readonly decided: readonly ContestedField[] | null;
   /** The totals of the breaks. */
   readonly differences?: Differences | null;
-  /** The systematic errors behind breaks, and the suggested values for undecided cells. */
-  readonly analysis?: BreakAnalysis | undefined;
+  /** The systematic errors behind breaks. */
+  readonly patterns?: OutcomeDetails['patterns'];
   /** The bank for which the page is made. Null or omitted if it shows the records of all banks. */
   readonly reportOf?: string | null;
   /** True if breaks.csv and explain.jsonl are written beside the page. */
@@ -56,7 +54,7 @@ export function shownResultOf(
     }),
     decided: contestedFields(details.schema, details.explanations),
     differences,
-    analysis: analysisOf(details),
+    patterns: details.patterns,
   };
 }
 
@@ -68,9 +66,9 @@ export function statisticsSections({ statistics, statisticsWithheld }: ResultSum
   return content ? [{ id: 'statistics', title: 'Column statistics', content }] : [];
 }
 
-/** Returns the sections on totals, patterns, breaks, advice and decisions. Sections without content are left out. */
+/** Returns the sections on totals, patterns, breaks and decisions. Sections without content are left out. */
 export function resultSections({ agreement, banks, keys }: ResultSummary, result: ShownResult): Section[] {
-  const { analysis, decided, differences, reportOf = null, hasFiles } = result;
+  const { patterns, decided, differences, reportOf = null, hasFiles } = result;
   // Without agreement there is no result for a bank to differ from.
   const breaks = agreement ? result.breaks : null;
   const breaksFile = hasFiles ? 'breaks.csv' : result.breaksFile;
@@ -81,8 +79,8 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
     ...(differences && differences.byField.length > 0
       ? [{ id: 'totals', title: 'Differences by bank and field', content: totalsTables(differences) }]
       : []),
-    ...(analysis?.patterns.length
-      ? [{ id: 'patterns', title: 'Patterns in the breaks', content: patternsList(analysis) }]
+    ...(patterns?.length
+      ? [{ id: 'patterns', title: 'Patterns in the breaks', content: patternsList(patterns) }]
       : []),
     ...(breaks
       ? [
@@ -92,9 +90,6 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
             content: breaksTable(breaks, context),
           },
         ]
-      : []),
-    ...(analysis?.advice.cells.length
-      ? [{ id: 'advice', title: 'Advice for open cells', content: adviceTable(analysis, banks) }]
       : []),
     ...(decided && decided.length > 0
       ? [

@@ -1,6 +1,5 @@
-import type { UnfilledFields } from '../../data/advice/setup-faults.js';
-import type { SimilarKeys } from '../../data/advice/similar-keys.js';
-import { analysisOf } from './break-analysis.js';
+import type { UnfilledFields } from '../../data/diagnostics/setup-faults.js';
+import type { SimilarKeys } from '../../data/diagnostics/similar-keys.js';
 import { compareKeyText, shownKey } from './break-order.js';
 import type { Distance, NamedBreak, OutcomeDetails } from './outcome-details.js';
 
@@ -188,7 +187,7 @@ class Tallies {
 
 /**
  * Returns the properties that a run's JSON output adds to its report: the bank that it is written for, the
- * totals of the breaks, the patterns and the advice.
+ * totals of the breaks, and the patterns.
  */
 export function detailsJson(details: OutcomeDetails): object {
   const { byField, ...rest } = differencesOf(details);
@@ -199,6 +198,6 @@ export function detailsJson(details: OutcomeDetails): object {
   return {
     reportOf: details.reportOf ?? null,
     differences: { ...rest, byField: fields },
-    ...analysisOf(details),
+    patterns: details.patterns ?? [],
   };
 }

@@ -184,5 +184,5 @@ export function dryRunDetails(
       explanations: [],
       ...context,
     };
-  return { ...nameOutcome(manifest, result.outcome, result.shown), ...context };
+  return { ...nameOutcome(manifest.schema, result.outcome, result.shown), ...context };
 }

@@ -1,5 +1,4 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import type { Advice } from '../../data/advice/truth-discovery.js';
 import type { Break, BreakSide } from '../../data/outcome/breaks.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import type { Field } from '../../data/schema/field.js';
@@ -62,11 +61,6 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
    * from the smallest to the largest. Null unless two numbers are known.
    */
   readonly difference?: Distance | null;
-  /**
-   * The side that truth discovery considers most credible, for an unresolved field. This is only advice: the
-   * field stays unresolved.
-   */
-  readonly advice?: Advice;
   /** Set if the break is an exact copy of a row in the dissenters' files, found while reading them. */
   readonly isRepeat?: true;
 }

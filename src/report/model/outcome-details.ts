@@ -1,9 +1,12 @@
 import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { type BreakPattern, breakPatterns } from '../../data/advice/patterns.js';
-import { type UnfilledFields, uncomparedGroups, unfilledFields } from '../../data/advice/setup-faults.js';
-import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/advice/similar-keys.js';
-import { discoverTruth } from '../../data/advice/truth-discovery.js';
+import { type BreakPattern, breakPatterns } from '../../data/diagnostics/patterns.js';
+import {
+  type UnfilledFields,
+  uncomparedGroups,
+  unfilledFields,
+} from '../../data/diagnostics/setup-faults.js';
+import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/diagnostics/similar-keys.js';
 import {
   contestedRows,
   type ExplainedDecision,
@@ -84,12 +87,12 @@ export interface ReportedOutcome
 }
 
 /**
- * Converts an outcome into readable form, adds patterns and advice, and redacts sensitive values.
+ * Converts an outcome into readable form, adds patterns, and redacts sensitive values.
  * @param visible the breaks and explanations to report, if they are not the outcome's own
  * @internal
  */
 export function nameOutcome(
-  { schema, faults }: { readonly schema: Schema; readonly faults: number },
+  schema: Schema,
   outcome: Outcome | ReportedOutcome,
   visible: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
 ): Pick<
@@ -121,22 +124,12 @@ export function nameOutcome(
     }
     return keys.get(keyDigest)!;
   };
-  const advised = new Map(
-    discoverTruth(schema, outcome, faults).map(({ id, field, value: _, ...advice }) => [
-      `${toHex(id)} ${field}`,
-      advice,
-    ]),
-  );
-  const withAdvice = (each: NamedBreak): NamedBreak => {
-    const advice = each.field !== null && advised.get(`${each.id} ${each.field}`);
-    return advice ? { ...each, advice } : each;
-  };
   const held = contestedKeys(schema, visible, rowOf);
   const unknown = visible.breaks.filter(({ entry }) => !entry);
   const named = {
     schema,
     rowCounts: { all, complete: all - partial },
-    breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)).map(withAdvice),
+    breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)),
     patterns: breakPatterns(schema, visible.breaks),
     similarKeys: findSimilarKeys(schema, held),
     notCompared: uncomparedGroups(

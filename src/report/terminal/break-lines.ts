@@ -1,4 +1,3 @@
-import { ADVICE_ONLY } from '../model/break-analysis.js';
 import { URGENCY } from '../model/break-order.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
@@ -8,28 +7,24 @@ import type { Paint } from '../text/paint.js';
 
 /**
  * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are
- * shown, and any patterns and advice.
+ * shown, and any patterns.
  */
 export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   ...label('Breaks', breaksInWords(outcome.breaks), paint),
   ...reasonLines(outcome.breaks, paint),
   ...(outcome.breaks.length > 0 ? label('', whoseInWords(outcome), paint) : []),
-  ...adviceLines(outcome, paint),
+  ...patternLines(outcome, paint),
   '',
 ];
 
-/** Lists the systematic errors behind breaks, and counts the undecided cells that have a suggested value. */
-function adviceLines({ breaks, patterns = [] }: OutcomeDetails, paint: Paint): string[] {
+/** Lists the systematic errors behind breaks. */
+function patternLines({ patterns = [] }: OutcomeDetails, paint: Paint): string[] {
   const rest = patterns.length - MAX_REASONS;
-  const advised = breaks.filter(({ advice }) => advice).length;
   return [
     ...patterns
       .slice(0, MAX_REASONS)
       .flatMap((each, i) => label(i === 0 ? 'Patterns' : '', patternInWords(each), paint)),
     ...(rest > 0 ? label('', `and ${grouped(rest)} more in report.html`, paint) : []),
-    ...(advised > 0
-      ? label('Advice', `for ${counted(advised, 'open cell')} in report.html; ${ADVICE_ONLY}`, paint)
-      : []),
   ];
 }
 

@@ -1,7 +1,7 @@
 // The wording of banks' states, evidence and suspicions, shared by the terminal, the report page and the
 // operator page.
 
-import type { BreakPattern } from '../../data/advice/patterns.js';
+import type { BreakPattern } from '../../data/diagnostics/patterns.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankReport, BankState, DifferenceReport, Report, SuspicionReport } from '../model/report.js';
 import { counted, grouped } from './numbers.js';

@@ -85,7 +85,7 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
   expect(last!.breaks!.map((each) => each.id).sort()).toEqual(ids.sort());
   const files = bankFiles(direct);
   const headers = { authorization: `Bearer ${TOKEN}` };
-  for (const name of ['breaks.csv', 'explain.jsonl', 'advice.json', 'report.html']) {
+  for (const name of ['breaks.csv', 'explain.jsonl', 'report.html']) {
     const served = await (await fetch(`http://${listen}/epochs/4/${name}`, { headers })).text();
     expect(served === [...files.get(name)!].join(''), name).toBe(true);
   }

@@ -184,10 +184,6 @@ describe('nodes in service', () => {
     await world.said('abcd', 'clock jumped');
     world.request('ab');
     expect(await world.sealed('ad', 1)).toEqual(['complete', 'seal-only']);
-    expect(JSON.parse(world.report('a', 0, 'advice.json'))).toMatchObject({
-      patterns: [],
-      advice: { cells: [] },
-    });
     const scheduled = [0, 1].map((epoch) => world.json(`a/results/00000${epoch}/epoch.json`).scheduled);
     expect(scheduled).toEqual([`${new Date(Date.now()).getUTCFullYear()}-01-01T00:00:00.000Z`, null]);
     // As if it was killed between store and folder.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { partlyHeldKeys } from '../../../src/data/advice/partly-held.js';
-import { findSimilarKeys } from '../../../src/data/advice/similar-keys.js';
+import { partlyHeldKeys } from '../../../src/data/diagnostics/partly-held.js';
+import { findSimilarKeys } from '../../../src/data/diagnostics/similar-keys.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { detailsJson, differencesOf } from '../../../src/report/model/differences.js';

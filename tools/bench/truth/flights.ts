@@ -27,7 +27,7 @@ export const FLIGHTS: Schema = parseSchema({
   },
 });
 
-/** The first day that played no part in developing the rules and the advice. Do not tune on it or on later days. */
+/** The first day that played no part in developing the rules. Do not tune on it or on later days. */
 const FIRST_HELD_OUT_DAY = '20111215';
 
 /** Splits days, written as YYYYMMDD, into those that were used for tuning and those that were held out. */
@@ -35,9 +35,6 @@ export const splitDays = (days: readonly string[]): Record<'tuning' | 'held-out'
   tuning: days.filter((day) => day < FIRST_HELD_OUT_DAY).sort(),
   'held-out': days.filter((day) => day >= FIRST_HELD_OUT_DAY).sort(),
 });
-
-/** The sources that are the airlines' own sites, from which the gold standard was also taken. */
-export const AIRLINES: ReadonlySet<string> = new Set(['aa', 'ua', 'CO']);
 
 /**
  * Returns the first time of day in a text, in minutes, or null for texts such as "Cancelled". Ignores dates

@@ -1,11 +1,10 @@
 // Measures how often the reconciled result matches the gold standard, and prints the figures of docs/explanation/accuracy.md.
 //
-//   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [--without-airlines] [DAY…]
+//   CONCORDAT_TEST_DATA=folder npm run bench -- truth [--rules-only] [--scored-only] [DAY…]
 //
 // The tuning days and the held-out days are summed separately. Only the held-out days estimate the accuracy on new data.
 // --rules-only applies the rules to the input that an epoch of honest banks would produce, without running one.
-// --scored-only uses only the flights with a gold answer. The rules decide the same, but advice has less to learn from.
-// --without-airlines drops the claims of the airlines' sites, from which the gold standard comes.
+// --scored-only uses only the flights with a gold answer. The rules decide the same.
 
 import { deepStrictEqual } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -17,19 +16,17 @@ import { isOpened } from '../../../src/data/conflict/key-class.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { agree, compareValues } from '../../../src/data/resolve/field-claims.js';
-import { parseValue, type Value } from '../../../src/data/schema/value.js';
+import type { Value } from '../../../src/data/schema/value.js';
 import { Dataset } from '../../../src/index.js';
 import { dryRun } from '../../../src/report/model/dry-run.js';
-import { nameOutcome } from '../../../src/report/model/outcome-details.js';
 import { requestOf } from '../../../test/data/outcome/reconcile-fixture.js';
-import { AIRLINES, recordsOf, FLIGHTS as schema, splitDays } from './flights.js';
+import { recordsOf, FLIGHTS as schema, splitDays } from './flights.js';
 
 const { values: flags, positionals } = parseArgs({
   args: process.argv.slice(3),
   options: {
     'rules-only': { type: 'boolean' },
     'scored-only': { type: 'boolean' },
-    'without-airlines': { type: 'boolean' },
   },
   allowPositionals: true,
 });
@@ -48,14 +45,14 @@ const linesOf = (file: Buffer): string[][] =>
     .map((line) => line.split('\t').map((cell) => cell.trim()))
     .filter(([first]) => first);
 
-async function resultOf(tables: readonly Value[][][]) {
+async function rowsOf(tables: readonly Value[][][]) {
   const faults = maxFaults(tables.length);
   const request = requestOf(schema, faults, tables, {
     opened: ({ classification }) => isOpened(classification),
   });
   const outcome = reconcileOutcome(request);
   const rows = sortedRows(outcome);
-  if (flags['rules-only']) return { ...nameOutcome(request, outcome), rows };
+  if (flags['rules-only']) return rows;
   const datasets = tables.map((rows, i) => ({
     id: request.banks[i]!,
     dataset: Dataset.fromRecords(schema, rows),
@@ -68,23 +65,22 @@ async function resultOf(tables: readonly Value[][][]) {
     reportOf: datasets[0]!.id,
   });
   deepStrictEqual([result.report.agreement, sortedRows(result.result!)], [true, rows]);
-  return { ...result, rows };
+  return rows;
 }
 
 /**
  * Whether each method is right about a cell that has a gold answer. Undefined if the method gives no answer.
  */
-type Cell = Record<'voted' | 'decided' | 'advised', boolean | undefined>;
+type Cell = Record<'voted' | 'decided', boolean | undefined>;
 
 async function cellsOf(day: string): Promise<Cell[]> {
   const lines = linesOf(gunzipSync(readFileSync(join(folder, `${day}-claims.tsv.gz`))));
   const sources = [...new Set(lines.map(([source]) => source!))]
-    .filter((source) => !(flags['without-airlines'] && AIRLINES.has(source)))
     .sort()
     .map((source) => recordsOf(lines.filter((line) => line[0] === source).map((line) => line.slice(1))));
   const gold = recordsOf(linesOf(readFileSync(join(folder, `${day}-truth.tsv`))));
   const isTaken = ([flight]: Value[]): boolean => !flags['scored-only'] || gold.has(flight!);
-  const { rows, breaks } = await resultOf(sources.map((records) => [...records.values()].filter(isTaken)));
+  const rows = await rowsOf(sources.map((records) => [...records.values()].filter(isTaken)));
   return [...gold].flatMap(([flight, truth]) =>
     schema.fields.flatMap((field, f) => {
       if (f === 0 || truth[f] === null) return [];
@@ -96,12 +92,9 @@ async function cellsOf(day: string): Promise<Cell[]> {
       const [voted] = [...new Set(claims)].sort(
         (a, b) => near(b) - near(a) || exact(b) - exact(a) || compareValues(a, b),
       );
-      const { advice, sides } = breaks.find((each) => each.key === flight && each.field === field.name) ?? {};
-      const advised = advice && sides!.find(({ banks }) => banks.includes(advice.banks[0]!))!.value;
       return {
         voted: scored(voted),
         decided: scored(rows.find(({ values }) => values[0] === flight)?.values[f]),
-        advised: scored(parseValue(field, advised ?? '')),
       };
     }),
   );
@@ -111,9 +104,6 @@ const COLUMNS: Readonly<Record<string, (cell: Cell) => boolean | undefined>> = {
   'plain voting': ({ voted }) => voted,
   'the rules': ({ decided }) => decided,
   'voting on the decided cells': ({ voted, decided }) => (decided === undefined ? undefined : voted),
-  'rules and advice': ({ decided, advised }) => decided ?? advised,
-  'advice alone': ({ advised }) => advised,
-  'voting on the advised cells': ({ voted, advised }) => (advised === undefined ? undefined : voted),
 };
 
 function print(name: string, cells: readonly Cell[]): void {

@@ -1,4 +1,4 @@
-/** Finds faults of a consortium's setup that no single break shows. The findings are advice, and are never sealed. */
+/** Finds faults of a consortium's setup that no single break shows. The findings are never sealed. */
 
 import type { Break } from '../outcome/breaks.js';
 import type { Schema } from '../schema/schema.js';

@@ -1,5 +1,4 @@
 import { afterAll, expect, it } from 'vitest';
-import { REDACTED } from '../../../src/data/schema/redaction.js';
 import { concordat } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
 
@@ -13,8 +12,8 @@ const amountsByBank = {
   d: [1, 2, 3, 4, 7773],
 };
 
-async function told(flags: string[], sensitive = false): Promise<string> {
-  const fields = { id: { type: 'integer' }, amount: { type: 'integer', sensitive } };
+async function told(flags: string[]): Promise<string> {
+  const fields = { id: { type: 'integer' }, amount: { type: 'integer' } };
   folder.write(
     'schema.json',
     JSON.stringify({ name: 't', version: 1, absence: 'vote', key: ['id'], fields }),
@@ -30,26 +29,15 @@ async function told(flags: string[], sensitive = false): Promise<string> {
   return run.stdout;
 }
 
-it('a bank is told the rule behind its breaks, and advice is marked and stays out of the table', async () => {
+it('a bank is told the rule behind its breaks', async () => {
   for (const text of [await told(['--for', 'c']), folder.text('out/report.html')]) {
     expect(text).toContain('c: amount 100 times too large in 3 rows (of 4');
-    expect(text).toContain('advice only');
   }
-  expect(folder.text('out/reconciled.csv')).not.toContain('777');
 });
 
 it('another bank is not told the rule, from which it could compute hidden values', async () => {
   expect(JSON.parse(await told(['--for', 'a', '--json']))).toMatchObject({
     patterns: [],
-    advice: {
-      cells: [{ key: '4', field: 'amount', value: '7771', rule: 'truth-discovery', banks: ['a', 'b'] }],
-    },
   });
   expect(folder.text('out/report.html')).not.toContain('times too large');
-});
-
-it('advice on a sensitive field names banks and no value', async () => {
-  const { advice } = JSON.parse(await told(['--json'], true));
-  expect(advice.cells).toMatchObject([{ value: REDACTED, banks: ['a', 'b'] }]);
-  expect(folder.text('out/report.html')).not.toContain('>7771<');
 });

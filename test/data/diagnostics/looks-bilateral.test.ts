@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { whyBilateral } from '../../../src/data/advice/looks-bilateral.js';
+import { whyBilateral } from '../../../src/data/diagnostics/looks-bilateral.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
 

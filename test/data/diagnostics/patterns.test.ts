@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { AccuCopy } from '../../../src/data/advice/accu-copy.js';
-import { breakPatterns } from '../../../src/data/advice/patterns.js';
-import { TRANSFORMATIONS } from '../../../src/data/advice/transformations.js';
-import { discoverTruth } from '../../../src/data/advice/truth-discovery.js';
 import { isOpened } from '../../../src/data/conflict/key-class.js';
+import { breakPatterns } from '../../../src/data/diagnostics/patterns.js';
+import { TRANSFORMATIONS } from '../../../src/data/diagnostics/transformations.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { parseSchema } from '../../../src/data/schema/schema-json.js';
@@ -18,14 +16,13 @@ const schemaOf = (x: object) =>
     key: ['id'],
     fields: { id: { type: 'integer' }, x },
   });
-const TEXT = schemaOf({ type: 'string' });
 const NUMBER = schemaOf({ type: 'integer' });
 
 /** Each row has one value a bank; f is 1. */
-function outcomeOf(schema: Schema, rows: readonly (string | readonly Value[])[], self = 0, opens = true) {
-  const tables = [...rows[0]!].map((_, bank) => rows.map((row, id) => [BigInt(id), row[bank]!]));
+function outcomeOf(schema: Schema, rows: readonly Value[][], self: number) {
+  const tables = rows[0]!.map((_, bank) => rows.map((row, id) => [BigInt(id), row[bank]!]));
   return reconcileOutcome({
-    ...requestOf(schema, 1, tables, { self, opened: (row) => opens && isOpened(row.classification) }),
+    ...requestOf(schema, 1, tables, { self, opened: (row) => isOpened(row.classification) }),
     self,
   });
 }
@@ -72,51 +69,5 @@ describe('the rules behind breaks', () => {
       { bank: 'bank-2', rule: 'times-100', rows: 30, of: 32 },
     ]);
     expect(breakPatterns(NUMBER, outcomeOf(NUMBER, rows, 0).breaks)).toEqual([]);
-  });
-});
-
-describe('truth discovery', () => {
-  const advised = (rows: string[], self = 0, opens = true) =>
-    discoverTruth(TEXT, outcomeOf(TEXT, rows, self, opens), 1);
-
-  it('believes who erred less, also at a bank that erred, and is silent on decided cells', () => {
-    const rows = [...times(9, 'xaaa'), ...times(9, 'axaa'), 'ppqq'];
-    for (const self of [0, 3])
-      expect(advised(rows, self)).toMatchObject([{ value: 'q', banks: ['bank-2', 'bank-3'], vouched: true }]);
-  });
-
-  it('counts three who share their errors for less than two who err as often apart', () => {
-    const apart = ['aaaxaaaa', 'aaaaxaaa', 'aaaaaxaa', 'aaaaaaxa', 'aaaaaaax'];
-    const given = (...errors: string[]) => advised([...times(8, [...errors, ...apart]).flat(), 'pppqqrst']);
-    expect(given('xxxaaaaa')).toMatchObject([{ value: 'q' }]);
-    expect(given('xaaaaaaa', 'axaaaaaa', 'aaxaaaaa')).toMatchObject([{ value: 'p' }]);
-  });
-
-  it('discounts a pair in the field where it shares its errors, and not in another', () => {
-    const model = new AccuCopy(7, [
-      ...times(30, {
-        field: 0,
-        answers: [
-          [0, 1],
-          [2, 3, 4, 5, 6],
-        ],
-      }),
-      ...times(30, { field: 1, answers: [[0], [1], [2, 3, 4, 5, 6]] }),
-      ...times(30, { field: 1, answers: [[0, 1, 2, 3, 4, 5, 6]] }),
-    ]);
-    const votes = (field: number) => model.votes(field, [0, 1]) / model.votes(field, [0]);
-    expect(votes(0)).toBeLessThan(1.1);
-    expect(votes(1)).toBeCloseTo(2);
-  });
-
-  it('can be steered by one bank, and then says that nobody vouches', () =>
-    expect(advised([...times(5, ['xaaa', 'axaa', 'aaxa']).flat(), 'pqrs'])).toMatchObject([
-      { value: 's', vouched: false },
-    ]));
-
-  it('does not guess at a tie, or at a key that was not opened', () => {
-    expect(advised(['ppqq'])).toEqual([]);
-    expect(advised(['ppqr'])).toHaveLength(1);
-    expect(advised(['ppqr'], 0, false)).toEqual([]);
   });
 });
