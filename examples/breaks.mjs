@@ -1,5 +1,5 @@
 // Four banks run ten epochs while the teams of three of them resolve 40 breaks. Two people sign each
-// resolution, the bank corrects its record, and the next epoch seals the correction. One promise is broken.
+// resolution, the bank corrects its record, and the next epoch seals the correction.
 //
 //   node examples/breaks.mjs [FOLDER]
 //   npx concordat breaks verify --config FOLDER/north/node.json
@@ -7,7 +7,7 @@
 // This is a dry run, so one process has all keys. Each bank's folder ends up as `concordat node` and
 // `concordat breaks` would leave it.
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Dataset, defineSchema } from 'concordat';
 import { openLedger } from 'concordat/node';
@@ -147,25 +147,16 @@ function correctRecord(bank, i) {
   bank.records[i] = correctPayment(i);
 }
 
-/** Promises all banks to fix the break of payment `i` by epoch `due`. */
-function promise(bank, i, due) {
-  const file = bank.ledger.promise(breakOf(bank, i).id, due, bank.signer);
-  for (const { ledger } of banks) ledger.adopt(readFileSync(file, 'utf8'));
-}
-
 for (let epoch = 0; epoch < 10; epoch++) {
   await runEpoch();
   const left = north.ledger.breaks().filter(({ status }) => status !== 'cleared');
   console.log(`epoch ${epoch}: ${left.length} left, P-139 is ${breakOf(north, 39).status}`);
   for (const bank of [north, south, east]) {
-    if (epoch === 0) {
+    if (epoch === 0)
       bank.ledger.setPolicy(
         bank.team.map(({ entry }) => entry),
         bank.signer,
       );
-      // East promises a fix that it will not make in time.
-      promise(bank, bank === east ? 38 : 6 + bank.index, 3);
-    }
     for (const i of [0, 3].map((n) => 6 * epoch + n + bank.index))
       if (i < 39) {
         resolveBreak(bank, i, 'keying-error');
@@ -177,6 +168,4 @@ for (let epoch = 0; epoch < 10; epoch++) {
   if (epoch === 8) for (const bank of [north, south]) correctRecord(bank, 39);
 }
 
-for (const { bank, due, verdict, why } of north.ledger.promises())
-  console.log(`${bank} promised for epoch ${due}: ${verdict}; ${why}`);
 console.log(`to verify all of this: npx concordat breaks verify --config ${join(out, 'north/node.json')}`);

@@ -74,7 +74,6 @@ export type {
   LedgerBreak,
   LedgerOptions,
   LedgerPerson,
-  LedgerPromise,
   LedgerSide,
   SignFunction,
 } from './ledger/contract.js';

@@ -1,17 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { equalBytes, toHex } from '../../src/crypto/encoding/bytes.js';
+import { describe, expect, it } from 'vitest';
+import { equalBytes } from '../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import type { Base } from '../../src/data/base/base.js';
 import { type Claims, changeClaims, claimsOf, rebase } from '../../src/data/base/claims.js';
 import { resultListCodec, sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { fitsBase } from '../../src/data/sketch/numbered-claims.js';
-import { ledgerFiles } from '../../src/node/ledger/observations.js';
-import { judgePromise } from '../../src/node/ledger/promises.js';
-import type { PromiseStatement } from '../../src/node/ledger/statements.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { commitmentStatement } from '../../src/protocol/commitment/commitment.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
@@ -212,31 +206,6 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
       expect(learnt(sealed)).toEqual(full);
       claims = rebase(claims, net.banks[0]!.base!);
     }
-  });
-
-  it("bind the keys of the base's rows, so that another bank's draft.json frames nobody", () => {
-    const { manifest, suite } = fixture;
-    const sealed = runEpoch(
-      afterFirstEpoch(),
-      [{ 3: 31 }, { 4: 41 }, {}, {}].map((each) => datasetWith(each)),
-    )[0]!;
-    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const epochs = new Map([
-      [1, { findFolder: () => folder, manifest, seal: sealed.seal, disclosurePenalties: [0, 0, 0, 0] }],
-    ]);
-    const keyOf = (key: bigint) =>
-      toHex(datasetWith().entries.find(({ values }) => values[0] === key)!.keyDigest);
-    const verdict = (draft: string, key: bigint) => {
-      writeFileSync(join(folder, 'draft.json'), draft);
-      const promise = { bank: 'bank-0', key: keyOf(key), wrong: null, epoch: 0, due: 1 } as PromiseStatement;
-      return judgePromise(promise, manifest, epochs, 1, suite).verdict;
-    };
-    const draft = ledgerFiles(manifest, 'bank-0', sealed).get('draft.json')!;
-    expect([3n, 4n, 6n].map((key) => verdict(draft, key))).toEqual(['broken', 'kept', 'kept']);
-    const forged = draft.replace(keyOf(3n), keyOf(6n));
-    expect(() => verdict(forged, 6n)).toThrow("the base's rows that were sealed");
-    expect(verdict(forged.replace('commonClaimsRoot', 'other'), 6n)).toBe('unproven');
   });
 
   /** Runs an epoch in which the honest banks dispute key 5, and a Byzantine bank puts a record on that key's row. */

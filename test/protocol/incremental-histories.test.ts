@@ -5,6 +5,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { isBaseRowId } from '../../src/data/conflict/base-version.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { keyDigest } from '../../src/data/schema/record.js';
@@ -135,7 +136,7 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
     };
   }
 
-  function noteSituations({ outcome, table, baseRows }: SealedOutput, removedKeys: Set<number>): void {
+  function noteSituations({ outcome, table }: SealedOutput, removedKeys: Set<number>): void {
     const { base, list } = outcome!;
     if (!list.inheritsRows) return;
     for (const key of KEYS) {
@@ -146,7 +147,7 @@ describe.each(profiles)('random histories under the $profile profile', ({ profil
     if (base.summary.leaves > base.summary.rows + 1) reached.add('tombstone');
     if (list.rows.some(({ values }) => values.includes(undefined))) reached.add('partial row');
     if (list.undecidedRows.length > 0) reached.add('undecided row');
-    if (table!.rows.length > baseRows!.length) reached.add('contested new key');
+    if (table!.rows.some(({ id }) => !isBaseRowId(id))) reached.add('contested new key');
   }
 
   function checkHistory(history: readonly Step[]): void {

@@ -7,18 +7,12 @@ import { ownIndex } from '../../node/epochs/own-keys.js';
 import { createLedger } from '../../node/jobs/open-ledger.js';
 import { genesisConfiguration } from '../../node/jobs/registry.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
-import { EXPORT_FORMATS, exportBreaks, promiseText, sideTexts } from '../../node/ledger/export.js';
+import { EXPORT_FORMATS, exportBreaks, sideTexts } from '../../node/ledger/export.js';
 import { readJsonAs } from '../../node/ledger/files.js';
 import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
-import {
-  type Effect,
-  type JournalAction,
-  ledgerError,
-  peopleShape,
-  signedShape,
-} from '../../node/ledger/statements.js';
+import { type Effect, type JournalAction, ledgerError, peopleShape } from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
@@ -39,7 +33,6 @@ interface BreaksFlags
     Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'state', string>>> {
   readonly approve?: boolean;
   readonly minAge?: number;
-  readonly by: number;
 }
 type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
 /** The name of a subcommand and, if it takes an argument, that argument with its description. */
@@ -85,13 +78,12 @@ export function define(command: Command): void {
     onLedger(...args)
       .requiredOption('--key <file>', 'your private key, from `concordat breaks person`')
       .option('--comment <text>', 'stored with your signature; never redacted');
-  const asBank: typeof plain = (...args) => addUnlockOptions(onLedger(...args));
 
   filtered(['list'], list, 'List the breaks that are not cleared.');
   onLedger(
     ['show', '<id>', 'the id of a break, from `concordat breaks list`'],
     show,
-    'Show a break with its values, promises and history.',
+    'Show a break with its values and history.',
   );
   asPerson(['assign', ...BREAK_IDS], assign, 'Assign breaks to a person.').requiredOption(
     '--to <name>',
@@ -136,22 +128,18 @@ export function define(command: Command): void {
     exportFile,
     'Write the ledger as .csv, .xlsx or .json.',
   );
-  asBank(['promise', ...BREAK_IDS], promise, 'Sign a promise to correct this bank’s records.').requiredOption(
-    '--by <epoch>',
-    'the epoch by which they will be fixed',
-    wholeNumber(1),
-  );
-  onLedger(['adopt', '<file...>', 'files received from other banks'], adopt, 'Import other banks’ promises.');
   onLedger(['verify'], verify, 'Verify all seals and signed statements offline.');
   plain(
     ['person', '<file>', 'where to write the private key'],
     person,
     'Generate a person’s key, and print its public key.',
   );
-  asBank(
-    ['policy', '<file>', 'a JSON list of people, with their public keys and permissions'],
-    policy,
-    'Sign the list of who may propose and approve.',
+  addUnlockOptions(
+    onLedger(
+      ['policy', '<file>', 'a JSON list of people, with their public keys and permissions'],
+      policy,
+      'Sign the list of who may propose and approve.',
+    ),
   );
 }
 
@@ -204,21 +192,15 @@ const list: Action = async (flags) => {
   const { ledger } = await open(flags);
   const { epoch, unnamed, unit, wording } = ledger;
   const breaks = selectBreaks(ledger, flags).filter((line) => flags.status || isCurrent(line));
-  const names = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'] as const;
+  const names: (keyof BreakRow)[] = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'];
+  if (ledger.effects) names.push('effect');
   if (!flags.json && breaks.length > 0) {
-    const columns = [...names, wording.remedy.toLowerCase()].map((title) => ({
+    const columns = names.map((title) => ({
       title,
       align: 'left' as const,
       shrinks: title === 'key',
     }));
-    const rows = breaks.map((line) =>
-      [
-        ...names.map((name) => line[name] ?? ''),
-        line.effect ?? line.promises.map(({ verdict }) => verdict),
-      ].map((cell) => ({
-        text: String(cell),
-      })),
-    );
+    const rows = breaks.map((line) => names.map((name) => ({ text: String(line[name] ?? '') })));
     const table = drawTable(columns, rows, process.stdout.columns ?? 160, stdoutPaint());
     process.stdout.write(`${table.join('\n')}\n`);
   }
@@ -241,7 +223,6 @@ const show: Action = async (flags, [id]) => {
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
     ...(totals ? [`Amounts  ${totals}`] : []),
-    ...line.promises.map((each) => `Promise  ${promiseText(each)}`),
     ...acts.map((act) => `Signed   ${actionText(act, ledger.unit)}`),
   ]);
 };
@@ -319,35 +300,14 @@ const exportFile: Action = async (flags, [file]) => {
   printLines(flags, { file, breaks: lines.length }, [`${file}: ${lines.length} written`]);
 };
 
-const promise: Action = async (flags, ids) => {
-  const { ledger, asBank } = await open(flags);
-  for (const id of ids) ledger.row(id);
-  const files = await asBank((sign) => ids.map((id) => ledger.promise(id, flags.by, sign)));
-  printLines(flags, { files }, [
-    ...files,
-    'Send these files to the other banks, which run `concordat breaks adopt`.',
-  ]);
-};
-
-const adopt: Action = async (flags, files) => {
-  const { ledger } = await open(flags);
-  for (const file of files) ledger.adopt(readJsonAs(signedShape, file));
-  printLines(
-    flags,
-    { files },
-    files.map((file) => `${file} verifies and was stored`),
-  );
-};
-
 const verify: Action = async (flags) => {
   const { ledger } = await open(flags);
   if (ledger.epoch < 0) usageError(`${ledger.options.results} has no ${ledger.unit}`);
   const found = ledger.verify();
   printLines(flags, { valid: true, ...found }, [
-    `${found.seals} seals, ${found.statements} statements and ${found.promises.length} promises verify; ${found.missing} ${ledger.unit}s are missing.`,
+    `${found.seals} seals and ${found.statements} statements verify; ${found.missing} ${ledger.unit}s are missing.`,
     ...(found.dryRun ? ['This is a dry run, so it proves nothing to others.'] : []),
     `Head of the journal: ${found.head ?? 'none'}`,
-    ...found.promises.map((each) => `Promise of ${promiseText(each)}`),
   ]);
 };
 

@@ -89,8 +89,6 @@ export function observe(
     secret: {
       identity,
       facts: sha256Hex(JSON.stringify([counterparty, own, theirs.map(rowText)])),
-      key: identity,
-      own: null,
       rows: encodeRows({ counterparty, ours, theirs, ...(match && { match }) }),
       day: since,
     },

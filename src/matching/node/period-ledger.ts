@@ -54,8 +54,6 @@ function readPeriod(folder: string) {
   return { ...parseJsonAs(periodBreaksShape, text, file), root: sha256Hex(text) };
 }
 
-const refusePromise = (): never => ledgerError('bilateral matching has no promises');
-
 /**
  * The ledger of bilateral matching. The bank's folders of results take the place of epochs, and a resolution can have an
  * effect. Matches are too many to list in each folder, so the ledger looks them up in the book, which it never changes.
@@ -64,16 +62,12 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   readonly unit = 'period';
   readonly wording: Ledger['wording'] = {
     subject: 'Row',
-    remedy: 'Effect',
     propose: 'Explain only',
-    unusedFilters: ['promised'],
     ageUnit: 'days',
     whyUnlisted: 'there are too many (see breaks.csv)',
     unlisted: (count) => (count === 0 ? '' : `, and ${count} more only in breaks.csv`),
   };
   override readonly effects = this;
-  readonly promise: Ledger['promise'] = refusePromise;
-  readonly adopt: Ledger['adopt'] = refusePromise;
   readonly #periods = new Map<number, ReadPeriod>();
   /** The digests of the proposals that any folder lists as done, so that a restored book does not get them again. */
   readonly #done = new Set<string>();
@@ -112,10 +106,6 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     const manifests = this.#manifests;
     const { consortiumId } = this.#periods.get(period)?.manifest ?? manifests[0]!;
     return manifests.slice(manifests.findIndex((each) => equalBytes(each.consortiumId, consortiumId)));
-  }
-
-  promises() {
-    return [];
   }
 
   protected readResults(): Promise<void> {
@@ -227,7 +217,6 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     const observation = observe({ rules, bank: this.options.bank }, listed, sha256Hex(id));
     this.#standing.set(id, {
       observation,
-      keys: [],
       first: epoch,
       last: epoch,
       since: 0,

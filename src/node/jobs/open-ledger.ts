@@ -1,10 +1,8 @@
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { jsonText } from '../../report/text/formats.js';
 import type { BreakLedger, LedgerOptions } from '../ledger/contract.js';
-import { parseJsonAs } from '../ledger/files.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerFiles } from '../ledger/observations.js';
-import { signedShape } from '../ledger/statements.js';
 import { kindOf } from './registry.js';
 
 /** Creates the ledger of the consortium's kind, without reading its files. */
@@ -27,18 +25,12 @@ export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
     },
     filesOf(sealed) {
       const manifest = options.manifestAt(sealed.epoch);
-      return ledgerFiles(manifest, options.bank, sealed).set(
-        'seal.json',
-        jsonText(sealDocument(manifest, sealed.seal)),
-      );
+      return ledgerFiles(manifest, sealed).set('seal.json', jsonText(sealDocument(manifest, sealed.seal)));
     },
     refresh: async () => void (await ledger.refresh()),
     breaks: () => ledger.breaks(),
     setPolicy: (people, sign) => ledger.act({ type: 'policy', people }, sign),
     act: (act, sign) => ledger.act({ ...act }, sign),
-    promise: (id, due, sign) => ledger.promise(id, due, sign),
-    adopt: (text) => ledger.adopt(parseJsonAs(signedShape, text, 'the promise')),
-    promises: () => ledger.promises(),
     verify: () => ledger.verify(),
   };
 }

@@ -20,7 +20,7 @@ export interface LedgerOptions {
   readonly bank: string;
   /** The results folder. It holds one folder for each epoch, named by six digits, such as `000000`. */
   readonly results: string;
-  /** The folder for signed statements and promises. */
+  /** The folder for signed statements. */
   readonly ledger: string;
   /** In bilateral matching: the node's state folder, whose book has the matches that can be withdrawn. */
   readonly directory?: string;
@@ -71,27 +71,6 @@ export interface LedgerAction {
   readonly with?: readonly string[];
   /** A comment of up to 2,000 characters. */
   readonly comment?: string;
-}
-
-/**
- * A bank's promise to fix a record, with the verdict that follows from the seals.
- * @category Break ledger
- * @experimental
- */
-export interface LedgerPromise {
-  /** The bank that made the promise. */
-  readonly bank: string;
-  /** The last sealed epoch when the promise was made. */
-  readonly made: number;
-  /** The epoch by which the record must be fixed. */
-  readonly due: number;
-  /**
-   * The verdict. `unproven` means that the promise is due, but the available seals show it neither kept nor
-   * broken.
-   */
-  readonly verdict: 'pending' | 'kept' | 'broken' | 'unproven';
-  /** The reason for the verdict, in words. */
-  readonly why: string;
 }
 
 /**
@@ -165,8 +144,6 @@ export interface LedgerBreak {
   readonly proposer: string | null;
   /** The person who approved the resolution. */
   readonly approver: string | null;
-  /** The promises of any bank about this break's key. */
-  readonly promises: readonly LedgerPromise[];
 }
 
 /**
@@ -191,13 +168,11 @@ export interface LedgerAudit {
    * noted earlier.
    */
   readonly head: string | null;
-  /** All promises. A broken promise does not make verification fail. */
-  readonly promises: readonly LedgerPromise[];
 }
 
 /**
  * One bank's breaks across epochs, with the signed statements about them. If two programs append at once, one
- * fails. In bilateral matching, periods take the place of epochs, and there are no promises.
+ * fails. In bilateral matching, periods take the place of epochs.
  * @category Break ledger
  * @experimental
  */
@@ -227,20 +202,6 @@ export interface BreakLedger {
    * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
    */
   act(action: LedgerAction, sign: SignFunction): void;
-  /**
-   * Signs a promise, with the bank's identity key, to fix its record in this break by epoch `due`.
-   * @returns the path of the promise's file, to be sent to the other banks
-   * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
-   */
-  promise(id: string, due: number, sign: SignFunction): string;
-  /**
-   * Verifies and stores any bank's promise, given as the text of its file.
-   * @returns the path of the copy
-   * @throws `LEDGER_REFUSED`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`
-   */
-  adopt(text: string): string;
-  /** Returns all promises, ordered by the epoch in which they are due. */
-  promises(): LedgerPromise[];
   /**
    * Verifies all seals and the links between them. The list of breaks is not verified:
    * it comes from the host.

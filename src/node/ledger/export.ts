@@ -34,10 +34,6 @@ export const sideTexts = ({ sides }: BreakRow): string[] =>
       : `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
   );
 
-/** Describes a promise and its verdict in one line. */
-export const promiseText = ({ bank, due, verdict, why }: BreakRow['promises'][number]): string =>
-  `${bank} by epoch ${due}: ${verdict} (${why})`;
-
 /**
  * Encodes breaks as a file. No cell can run as a spreadsheet formula.
  * @throws `USAGE_INVALID` if there are more breaks than an XLSX sheet has rows
@@ -48,12 +44,8 @@ export async function exportBreaks(
 ): Promise<Uint8Array> {
   if (format === 'json') return Buffer.from(jsonText({ version: 1, breaks }));
   const rows = [
-    [...SCALAR_COLUMNS, 'sides', 'promises'],
-    ...breaks.map((row) => [
-      ...SCALAR_COLUMNS.map((name) => row[name] ?? ''),
-      sideTexts(row).join(' | '),
-      row.promises.map(promiseText).join(' | '),
-    ]),
+    [...SCALAR_COLUMNS, 'sides'],
+    ...breaks.map((row) => [...SCALAR_COLUMNS.map((name) => row[name] ?? ''), sideTexts(row).join(' | ')]),
   ];
   return format === 'xlsx'
     ? workbook(rows)

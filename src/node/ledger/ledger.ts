@@ -1,6 +1,6 @@
 /**
  * The break ledger tracks a bank's breaks across epochs and records the work on them: assignments,
- * resolutions that need a proposer and an approver, and promises to fix a record. It is derived
+ * and resolutions that need a proposer and an approver. It is derived
  * entirely from files: the result folders of sealed epochs, and a hash-chained journal of signed statements.
  * A subclass reads the results of one job, as `epoch-ledger.ts` does.
  */
@@ -18,7 +18,7 @@ import { existsSync } from '../../system/files.js';
 import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
-import type { LedgerAudit, LedgerBreak, LedgerOptions, LedgerPromise, SignFunction } from './contract.js';
+import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
 import { parseJsonAs, pathsIn, readJsonAs } from './files.js';
 import { type BreakWork, LedgerJournal } from './journal.js';
 import {
@@ -34,7 +34,6 @@ import {
   type Effect,
   type JournalAction,
   ledgerError,
-  type PromiseStatement,
   type SignedStatementText,
   signedShape,
   signStatement,
@@ -88,12 +87,8 @@ export function createJsonFile(path: string, content: object): void {
 interface LedgerWording {
   /** The title of the column that names a break. */
   readonly subject: string;
-  /** The title of the column that shows how a break will be fixed. */
-  readonly remedy: string;
   /** The label of a proposal that has no effect. */
   readonly propose: string;
-  /** The filters that no break of this job can pass. */
-  readonly unusedFilters: readonly string[];
   readonly ageUnit: 'epochs' | 'days';
   readonly whyUnlisted: string;
   /** Returns the clause about unlisted breaks that follows the number of listed ones. */
@@ -137,25 +132,6 @@ export abstract class Ledger {
   /** Verifies the seals that are here. Returns their number, and the number of results so far. */
   protected abstract verifySeals(): { seals: number; expected: number };
 
-  /**
-   * Returns the promises about any of these record keys, each given as a digest or an OPRF output. Without
-   * arguments, returns all promises.
-   */
-  abstract promises(...keys: readonly string[]): LedgerPromise[];
-
-  /**
-   * Signs the bank's promise that its record was wrong and will be fixed by epoch `due`.
-   * @returns the promise's file, to be sent to the other banks
-   */
-  abstract promise(id: string, due: number, sign: SignFunction): string;
-
-  /**
-   * Verifies and stores any bank's promise.
-   * @returns the file of the copy
-   * @throws `LEDGER_REFUSED`
-   */
-  abstract adopt(signed: SignedStatementText): string;
-
   /** The manifest of the next epoch. */
   get manifest(): Manifest {
     return this.options.manifestAt(this.epoch + 1);
@@ -174,7 +150,7 @@ export abstract class Ledger {
     await this.readNew(entries, (file) => {
       const signed = readJsonAs(signedShape, file);
       const action = parseJsonAs(actionShape, signed.text, file);
-      this.journal.add(this.manifestOf(action), action, signed);
+      this.journal.add(this.#manifestOf(action), action, signed);
     });
     return this;
   }
@@ -235,7 +211,7 @@ export abstract class Ledger {
   }
 
   /** Returns the manifest under which a statement was signed. */
-  protected manifestOf({ consortium, epoch, root }: JournalAction | PromiseStatement): Manifest {
+  #manifestOf({ consortium, epoch, root }: JournalAction): Manifest {
     if (epoch > this.epoch || (this.rootOf(epoch) ?? root) !== root)
       ledgerError(`the statement names a seal of ${this.unit} ${epoch} that is not here`);
     return (
@@ -264,7 +240,6 @@ export abstract class Ledger {
     const {
       observation: { secret, ...shown },
       since,
-      keys,
       ...times
     } = this.find(id);
     const work = this.journal.work.get(id);
@@ -293,7 +268,6 @@ export abstract class Ledger {
       approver: proposal?.approver ?? null,
       proposal: proposal?.digest ?? null,
       facts,
-      promises: this.promises(...keys),
     };
   }
 
@@ -371,7 +345,7 @@ export abstract class Ledger {
       }
     }
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
-    this.journal.add(this.manifestOf(action), action, signed, () => createJsonFile(file, signed));
+    this.journal.add(this.#manifestOf(action), action, signed, () => createJsonFile(file, signed));
     this.read.add(file);
   }
 
@@ -388,7 +362,6 @@ export abstract class Ledger {
       missing: Math.max(0, expected - seals),
       statements: this.journal.length,
       head: this.journal.head,
-      promises: this.promises(),
     };
   }
 }

@@ -5,17 +5,13 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { encode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import { rowDigests } from '../../data/sketch/numbered-claims.js';
 import type { DraftHeader } from '../../protocol/draft/draft.js';
-import { draftCodec } from '../../protocol/draft/draft.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { URGENCY } from '../../report/model/break-order.js';
 import { nameBreak } from '../../report/model/named-break.js';
 import { Redactor } from '../../report/model/redaction.js';
-import { jsonText } from '../../report/text/formats.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { parseJsonAs, readJsonAs } from './files.js';
@@ -23,9 +19,6 @@ import type { LineHistory, LineVersion } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
 export const OBSERVATIONS_FILE = 'observations.json';
-
-/** The file with an epoch's agreed draft, by which promises are judged. */
-export const DRAFT_FILE = 'draft.json';
 
 /** Returns the folder of the `LineHistory` in which a node keeps its observations. */
 export const observationsFolder = (results: string): string => join(results, 'observations');
@@ -62,9 +55,6 @@ export const observationShape = v.object({
     identity: hex32,
     /** The digest of the disagreement, which changes when the break does. */
     facts: hex32,
-    key: hex32,
-    /** The digest of this bank's record, if it has one. */
-    own: v.nullable(hex32),
     /** In matching: the rows of both banks, unredacted, and the day on which the oldest was first seen. */
     rows: v.optional(v.string()),
     day: v.optional(v.number()),
@@ -143,35 +133,14 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
  * and never served over HTTP.
  * @internal
  */
-export function ledgerFiles(
-  manifest: Manifest,
-  bank: string,
-  { outcome, draft, seal, baseRows = [], commonClaimsRoot }: SealedOutput,
-): Map<string, string> {
+export function ledgerFiles(manifest: Manifest, { outcome, seal }: SealedOutput): Map<string, string> {
   const files = new Map<string, string>();
-  if (draft) {
-    // The table names a key of the base by its row, and the ledger outlives the bases.
-    const rows = baseRows
-      .map((row) => rowDigests(manifest.schema, row))
-      .map(({ number, key, record }) => ({ number, key: toHex(key), record: toHex(record) }));
-    // This digest is unsalted, and only a base with rows blinds it.
-    const proof = rows.length > 0 && commonClaimsRoot && { commonClaimsRoot: toHex(commonClaimsRoot) };
-    files.set(
-      DRAFT_FILE,
-      jsonText({
-        version: 1,
-        canonical: toHex(encode(draftCodec(manifest.size), draft)),
-        baseRows: rows,
-        ...proof,
-      }),
-    );
-  }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
-  return files.set(OBSERVATIONS_FILE, `${JSON.stringify(observe(manifest, bank, outcome))}\n`);
+  return files.set(OBSERVATIONS_FILE, `${JSON.stringify(observe(manifest, outcome))}\n`);
 }
 
 /** @internal Returns a bank's observations of the breaks of an epoch. */
-export function observe({ schema }: Manifest, bank: string, outcome: Pick<Outcome, 'breaks'>): Observations {
+export function observe({ schema }: Manifest, outcome: Pick<Outcome, 'breaks'>): Observations {
   const redactor = new Redactor(schema);
   const breaks = outcome.breaks.flatMap((found): BreakObservation[] => {
     const plain = nameBreak(schema, found, () => undefined);
@@ -190,14 +159,11 @@ export function observe({ schema }: Manifest, bank: string, outcome: Pick<Outcom
       JSON.stringify({ banks, holds, hasRecord, value, record }),
     );
     const facts = [found.state, plain.agreed, sides.sort()];
-    const own = found.sides.find(({ banks }) => banks.includes(bank))?.entry;
     return [
       {
         secret: {
           identity: sha256Hex(JSON.stringify([plain.keyText, field])),
           facts: sha256Hex(JSON.stringify(facts)),
-          key: toHex(found.entry.keyDigest),
-          own: own ? toHex(own.digest) : null,
         },
         key: shown.keyText!,
         field,
@@ -213,11 +179,6 @@ export function observe({ schema }: Manifest, bank: string, outcome: Pick<Outcom
 export interface TrackedBreak {
   /** The latest observation. */
   readonly observation: BreakObservation;
-  /**
-   * The digests by which promises may name the break's key. There can be several, because each OPRF key gives
-   * another output.
-   */
-  readonly keys: readonly string[];
   readonly first: number;
   readonly last: number;
   /** The epoch since which the break has been unchanged. */
@@ -244,7 +205,6 @@ export function trackBreaks(
     const isSame = old?.cleared === null && old.observation.secret.facts === observation.secret.facts;
     tracked.set(id, {
       observation,
-      keys: [...new Set(old?.keys).add(observation.secret.key)],
       first: old?.first ?? epoch,
       last: epoch,
       since: isSame ? old.since : since,

@@ -1,4 +1,4 @@
-/** The formats of the ledger's signed statements: policies, actions on breaks, and promises. */
+/** The formats of the ledger's signed statements: policies, and actions on breaks. */
 
 import * as v from 'valibot';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -38,9 +38,9 @@ const headerFields = {
   at: v.pipe(v.string(), v.isoTimestamp()),
   epoch: naturalNumber,
   root: hex32,
+  previous: v.nullable(hex32),
 };
-const linked = { ...headerFields, previous: v.nullable(hex32) };
-const personal = { ...linked, by: name, break: breakId, facts: name, comment };
+const personal = { ...headerFields, by: name, break: breakId, facts: name, comment };
 
 /** The effects that a resolution can have in bilateral matching. Without one, it only explains a break. */
 export const EFFECTS = ['match', 'rejection', 'withdrawal', 'write-off', 'restart'] as const;
@@ -57,7 +57,7 @@ const furtherBreaks = v.pipe(
 
 /** An entry of a bank's journal. The bank signs policies, and people sign the other entries. */
 export const actionShape = v.variant('type', [
-  v.strictObject({ type: v.literal('policy'), ...linked, people: peopleShape }),
+  v.strictObject({ type: v.literal('policy'), ...headerFields, people: peopleShape }),
   v.strictObject({ type: v.literal('assign'), ...personal, owner: name }),
   v.strictObject({
     type: v.literal('propose'),
@@ -70,19 +70,6 @@ export const actionShape = v.variant('type', [
   v.strictObject({ type: v.picklist(['comment', 'reopen']), ...personal }),
 ]);
 export type JournalAction = v.InferOutput<typeof actionShape>;
-
-/**
- * A promise that the bank's record is fixed by epoch `due`. `key` is the digest of the record's key, and
- * `wrong` that of the wrong record, if the bank had one.
- */
-export const promiseShape = v.strictObject({
-  type: v.literal('promise'),
-  ...headerFields,
-  key: hex32,
-  wrong: v.nullable(hex32),
-  due: naturalNumber,
-});
-export type PromiseStatement = v.InferOutput<typeof promiseShape>;
 
 /**
  * A statement's exact JSON text, with an Ed25519 signature over {@link STATEMENT_PREFIX} followed by that

@@ -6,7 +6,7 @@
 import { reasonsOf } from '../../data/schema/schema.js';
 import { bulletList, type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
-import { promiseText, sideTexts } from '../ledger/export.js';
+import { sideTexts } from '../ledger/export.js';
 import { actionText } from '../ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../ledger/ledger.js';
 import { type Effect, STATEMENT_PREFIX } from '../ledger/statements.js';
@@ -31,20 +31,13 @@ const TONES = {
   standing: 'good',
   resolved: 'good',
   cleared: 'good',
-  pending: 'soft',
-  kept: 'good',
-  broken: 'bad',
-  unproven: 'odd',
 } as const;
 
-/**
- * Caches the rows, because the page polls every second but they change only with a new epoch, statement or
- * promise.
- */
+/** Caches the rows, because the page polls every second but they change only with a new epoch or statement. */
 const rowCache = new WeakMap<Ledger, { stamp: string; lines: BreakRow[] }>();
 
 function cachedRows(ledger: Ledger): BreakRow[] {
-  const stamp = JSON.stringify([ledger.epoch, ledger.journal.head, ledger.promises()]);
+  const stamp = JSON.stringify([ledger.epoch, ledger.journal.head]);
   if (rowCache.get(ledger)?.stamp !== stamp) rowCache.set(ledger, { stamp, lines: ledger.breaks() });
   return rowCache.get(ledger)!.lines;
 }
@@ -61,12 +54,10 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
   }
   const all = cachedRows(ledger);
   const having = (wanted: string) =>
-    all.filter((line) => {
-      if (wanted === 'promised') return line.promises.length > 0;
-      return wanted === 'current' ? isCurrent(line) : line.status === wanted;
-    });
-  const { subject, remedy, unusedFilters, ageUnit, whyUnlisted } = ledger.wording;
-  const filters = ['current', ...STATUSES, 'promised'].filter((each) => !unusedFilters.includes(each));
+    all.filter((line) => (wanted === 'current' ? isCurrent(line) : line.status === wanted));
+  const { subject, ageUnit, whyUnlisted } = ledger.wording;
+  // Only a resolution with an effect can wait as `approved`.
+  const filters = ['current', ...STATUSES].filter((each) => ledger.effects || each !== 'approved');
   const chosen = query.get('status') ?? 'current';
   const lines = having(chosen);
   const asked = Number(query.get('skip'));
@@ -81,22 +72,13 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       `${line.age} (${line.first}–${line.last})`,
       line.owner ?? '',
       line.reason ?? '',
-      line.promises.length === 0
-        ? (line.effect ?? '')
-        : line.promises.map(
-            ({ bank, due, verdict }) => html`<div>${badge(TONES[verdict], verdict)} ${bank}, by ${due}</div>`,
-          ),
+      ...(ledger.effects ? [line.effect ?? ''] : []),
     ],
   }));
   const pageButton = (to: number, word: string) =>
     html`<button data-does="choose" name="skip" value="${to}" aria-disabled="${String(to < 0 || to >= lines.length)}">${word}</button>`;
-  const broken = ledger
-    .promises()
-    .filter(({ verdict }) => verdict === 'broken')
-    .slice(-3);
-  return html`<div>${broken.map((each) => html`<p class="callout">Promise of ${promiseText(each)}.</p>`)}</div>
-<div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ageUnit})`, 'Owner', 'Reason', remedy], rows) : remark('There are none.')}</div>
+  return html`<div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ageUnit})`, 'Owner', 'Reason', ...(ledger.effects ? ['Effect'] : [])], rows) : remark('There are none.')}</div>
 <div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
 <div>${ledger.unnamed > 0 ? remark(`Not listed, as ${whyUnlisted}: ${ledger.unnamed}.`) : ''}</div>`;
 }
@@ -157,10 +139,7 @@ export function breakDialog(ledger: Ledger, id: string) {
     'Owner',
     people.map(({ name }) => name),
   )}${button('assign', 'Assign')}${button('comment', 'Comment only')}</div>${partnerChoice(partners)}<div class="actions">${resolution}</div>`;
-  const history = [
-    ...(work.get(id)?.actions ?? []).map((action) => actionText(action, ledger.unit)),
-    ...line.promises.map((each) => `Promise of ${promiseText(each)}`),
-  ];
+  const history = (work.get(id)?.actions ?? []).map((action) => actionText(action, ledger.unit));
   const { markup } = html`<h2 id="work-title" tabindex="-1">${line.key} · ${line.field}</h2>
 <p>${badge(TONES[line.status], line.status)} · ${line.class} · ${ledger.unit}s ${line.first} to ${line.last} · <code>${id}</code></p>
 <h3>Sides</h3>${bulletList(sideTexts(line))}${effectPart(ledger, line)}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history)}` : ''}

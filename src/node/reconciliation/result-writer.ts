@@ -30,15 +30,12 @@ import type { LedgerOptions } from '../ledger/contract.js';
 import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import {
-  DRAFT_FILE,
   lastChangeOf,
-  ledgerFiles,
   OBSERVATIONS_FILE,
   observationLines,
   observationsFolder,
   observe,
 } from '../ledger/observations.js';
-import { isDraftNeeded } from '../ledger/promises.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
 import {
   type ConsortiumConfiguration,
@@ -86,12 +83,11 @@ export function runFields(run: number): { run: number; scheduled: string | null 
 export const resultState = ({ outcome, seal }: SealedOutput) =>
   outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
 
-/** A sealed epoch, with the first epochs of its manifest and of its table. */
+/** A sealed epoch, with the first epoch of its table. */
 interface NodeResult {
   readonly manifest: Manifest;
   readonly bank: string;
   readonly sealed: SealedOutput;
-  readonly firstEpoch: number;
   readonly tableEpoch: number;
 }
 
@@ -135,7 +131,7 @@ export class ResultWriter {
   #latest: Pick<ListFile, 'tableEpoch' | 'result'> | null | undefined;
 
   constructor(
-    private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'ledger' | 'keepResults'>,
+    private readonly config: Pick<NodeConfig, 'results' | 'directory' | 'keepResults'>,
     private readonly vrf = ell2,
   ) {
     this.state = new StateFile(config.directory);
@@ -211,7 +207,6 @@ export class ResultWriter {
     const { epoch, seal, draft } = sealed;
     const { results, directory } = this.config;
     const state = resultState(sealed);
-    const draftFiles = () => ledgerFiles(manifest, bank, { ...sealed, outcome: null });
     const write = (files: Map<string, FileContent>, details = {}): void => {
       const run = runFields(runOf(seal.header));
       const about = {
@@ -228,7 +223,7 @@ export class ResultWriter {
       this.writeFolder(epoch, files.set('epoch.json', jsonText(about)));
     };
     if (state !== 'complete') {
-      write(draftFiles());
+      write(new Map());
       return;
     }
     if (this.#latest === undefined) this.#latest = latestListFile(results);
@@ -247,9 +242,7 @@ export class ResultWriter {
       const earlierRows = earlier && unlessRefused(() => stored.find(earlier));
       const previous = earlierRows && earlier;
       const changedIn = this.#writeObservations(pending, added.breaks, earlier?.epoch ?? null);
-      // A draft names every break under a new id, so it cannot be stored as changes.
-      const keepsDraft = changedIn === epoch || isDraftNeeded(this.config, epoch);
-      const files = new Map<string, FileContent>(keepsDraft ? draftFiles() : []);
+      const files = new Map<string, FileContent>();
       const changes = storedChanges(earlierRows, added.result);
       files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, tableStyleOf(added.result.list)));
       files.set(OBSERVATIONS_FILE, jsonText({ version: 1, changedIn }));
@@ -266,17 +259,14 @@ export class ResultWriter {
 
   /** Stores the ledger's observations as changes since an earlier epoch, and returns the epoch of their last change. */
   #writeObservations(
-    { manifest, bank, sealed, firstEpoch }: NodeResult,
+    { manifest, sealed }: NodeResult,
     breaks: readonly Break[],
     earlier: number | null,
   ): number {
     const { results } = this.config;
-    // Promises are judged by the draft of the last change, and that of an earlier manifest lacks the new banks.
     const since =
-      earlier === null || earlier < firstEpoch
-        ? null
-        : unlessRefused(() => lastChangeOf(folderWithSeal(results, earlier)));
-    const lines = observationLines(observe(manifest, bank, { breaks }));
+      earlier === null ? null : unlessRefused(() => lastChangeOf(folderWithSeal(results, earlier)));
+    const lines = observationLines(observe(manifest, { breaks }));
     return new LineHistory(observationsFolder(results)).write(sealed.epoch, since, lines).changedIn;
   }
 
@@ -350,16 +340,6 @@ export class ResultWriter {
     const { results } = this.config;
     const seals = readdirSync(epochFolder(results, epoch)).filter((name) => sealNames.test(name));
     const names = [...seals, OBSERVATIONS_FILE];
-    const changeOf = (folder: string) => unlessRefused(() => lastChangeOf(folder));
-    const [, ...remaining] = epochFolders(results);
-    const next = remaining.find((folder) => changeOf(folder) !== null);
-    // A promise may still arrive for a remaining epoch, and needs the draft in which that epoch's breaks last changed.
-    const needsDraftOf = (each: number): boolean =>
-      (next !== undefined && changeOf(next) === each) || isDraftNeeded(this.config, each);
-    if (needsDraftOf(epoch)) names.push(DRAFT_FILE);
-    const changedIn = changeOf(epochFolder(results, epoch)) ?? epoch;
-    if (changedIn < epoch && !needsDraftOf(changedIn))
-      rmSync(join(epochFolder(sealsFolder(results), changedIn), DRAFT_FILE), { force: true });
     const files = new Map<string, FileContent>();
     for (const name of names) {
       const file = join(epochFolder(results, epoch), name);

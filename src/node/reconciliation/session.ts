@@ -733,9 +733,9 @@ export class Session {
 
   #addResult(sealed: SealedOutput, info: EpochInfo | null): void {
     const { results, config } = this.dependencies;
-    const { manifest, chain } = this.consortium;
+    const { manifest } = this.consortium;
     const tableEpoch = tableEpochOf(this.consortium);
-    results.add({ manifest, bank: config.bank, sealed, firstEpoch: chain.epoch, tableEpoch }, info);
+    results.add({ manifest, bank: config.bank, sealed, tableEpoch }, info);
   }
 
   #advanceTo(next: number, run: number): void {

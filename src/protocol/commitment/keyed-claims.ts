@@ -145,8 +145,6 @@ export class KeyedClaims {
 /** The claims that a bank makes outside the conflict table, and their root. */
 export class CommonClaims {
   readonly claims: NumberedClaims;
-  /** The `claimsRoot` of the claims alone. */
-  readonly claimsRoot: Uint8Array;
   /** The rows of the base that the conflict table names. */
   readonly contested: readonly RowDigests[];
   /** The `commonSetRoot`. */
@@ -158,12 +156,11 @@ export class CommonClaims {
   ) {
     this.claims = keyed.without(excluded);
     const { base, records } = this.claims;
-    this.claimsRoot = claimsRoot(this.claims);
     this.contested = [...excluded].flatMap((id) => {
       const row = base.summary.rows > 0 ? baseRowOf(base, keyed.key, fromHex(id)) : null;
       return row ? [rowDigests(records.schema, row)] : [];
     });
-    this.root = commonSetRoot(this.claimsRoot, this.contested);
+    this.root = commonSetRoot(claimsRoot(this.claims), this.contested);
   }
 
   get size(): number {

@@ -41,10 +41,9 @@ const MAX_PAUSES = 8;
  */
 export const HOLDER_TIMEOUT_DELTAS = 12;
 
-/** The claims that all inputs make, with their `claimsRoot` and the unsalted root of the common set. */
+/** The claims that all inputs make, with the unsalted root of the common set. */
 interface CommonSet {
   readonly claims: Claims;
-  readonly claimsRoot: Uint8Array;
   readonly root: Uint8Array;
 }
 
@@ -297,14 +296,13 @@ export class CommonRecordsSync {
       records: withEntries(mine.records, this.#fetched),
       removed: Uint32Array.from([...mine.removed, ...this.#removed]).sort(),
     };
-    const rootOfClaims = claimsRoot(claims);
-    const root = commonSetRoot(rootOfClaims, this.#contested);
+    const root = commonSetRoot(claimsRoot(claims), this.#contested);
     const { header, saltProof } = this.read.draft;
     if (!equalBytes(saltedRoot(draftSalt(saltProof), root), header.commonRoot)) {
       this.#tryNextHolder();
       return;
     }
-    this.#common = { claims, claimsRoot: rootOfClaims, root };
+    this.#common = { claims, root };
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
   }
 }

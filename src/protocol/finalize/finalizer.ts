@@ -405,7 +405,6 @@ export class Finalizer {
     if (!this.#outcome && !this.#decided.catchUp.gaveUp) return;
     this.#finished = true;
     const { outbox, wal, chain } = this.context;
-    const { common } = this.#decided.catchUp;
     for (const timer of TIMERS) outbox.timer(timer, null);
     wal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
@@ -416,8 +415,6 @@ export class Finalizer {
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
       draft: this.#decided.read.draft,
-      baseRows: [...this.#decided.read.baseRows.values()],
-      ...(common && { commonClaimsRoot: common.claimsRoot }),
       inputs: this.#decided.read.draft.header.inputs,
     });
   }

@@ -2,7 +2,7 @@ import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Slot } from '../../consortium/signing/slot.js';
-import type { BaseRow, BaseSummary } from '../../data/base/base.js';
+import type { BaseSummary } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
@@ -181,10 +181,6 @@ export type Output =
        * bank was offline.
        */
       readonly draft?: DraftProposal;
-      /** @internal The base's row for each row of the table whose key the base has. It is present with `draft`. */
-      readonly baseRows?: readonly BaseRow[];
-      /** @internal The digest with which the draft proves `baseRows`. Missing if the bank lacks the common claims. */
-      readonly commonClaimsRoot?: Uint8Array;
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];

@@ -1,11 +1,11 @@
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
 import { signStatement } from '../../../src/node/ledger/statements.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { KEYS, suite, until, World } from '../../node/service/world.js';
+import { until, World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
 import { ledgerAt, worked } from './breaks-fixture.js';
@@ -25,7 +25,7 @@ describe('ten epochs, three teams, 40 breaks', () => {
     return copy;
   };
 
-  it('end with none and a broken promise, and every statement verifies', async () => {
+  it('end with none, and every statement verifies', async () => {
     expect(
       [...printed.matchAll(/(\d+) left, P-139 is (\w+)/g)].map(([, n, status]) => `${n} ${status}`).join(),
     ).toBe('40 open,34 open,28 open,22 open,16 open,10 open,4 open,1 open,1 resolved,0 cleared');
@@ -36,43 +36,21 @@ describe('ten epochs, three teams, 40 breaks', () => {
         seals: 10,
         statements,
       });
-      expect(
-        found.promises.map((each: Record<string, string>) => `${each.bank} ${each.verdict}`).sort(),
-      ).toEqual(['east broken', 'north kept', 'south kept']);
     }
   });
 
   const entry = 'ledger/journal/00000002.json';
   const edit = (copy: Folder, file: string, from: string, to: string) =>
     copy.write(file, copy.text(file).replace(from, to));
-  const swap = (copy: Folder, name: string) =>
-    copy.write(`results/000003/${name}`, copy.text(`results/000009/${name}`));
   it.each<[string, string, (copy: Folder) => unknown]>([
     ['not that of nora', 'north', (copy) => edit(copy, entry, 'keying-error', 'late-booking')],
     ['does not follow the last', 'north', (copy) => rmSync(copy.at(entry))],
     ['of another bank', 'north', (copy) => copy.write(entry, folder.text(`o/south/${entry}`))],
     ['secret.json is missing', 'north', (copy) => rmSync(copy.at('ledger/secret.json'))],
-    [
-      'signature is not that of',
-      'west',
-      (copy) => edit(copy, `ledger/promises/${readdirSync(copy.at('ledger/promises'))[0]}`, ':3}', ':9}'),
-    ],
-    ['not the draft that was sealed', 'west', (copy) => swap(copy, 'draft.json')],
   ])('do not verify when tampered with: %s', async (said, bank, tamper) => {
     const copy = copyOf(bank);
     tamper(copy);
     expect(await verified(copy.path)).toMatchObject({ code: 1, stderr: expect.stringContaining(said) });
-  });
-
-  it('keep no promise by losing the epoch in which it was due', async () => {
-    const copy = copyOf('west');
-    rmSync(copy.at('results/000003'), { recursive: true });
-    expect(
-      (await ledgerAt(copy.at('node.json')))
-        .promises()
-        .map(({ verdict }) => verdict)
-        .join(),
-    ).toBe('unproven,unproven,unproven');
   });
 
   it('are exported without a sensitive value or a formula', async () => {
@@ -140,7 +118,6 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   await refusal(`resolve ${own} --approve --key ann.pem`, 'cannot approve it');
   await refusal(`resolve ${own} --approve --key cy.pem`, 'may not approve');
   await said('a', `resolve ${own} --approve --key bob.pem`);
-  await said('c', `adopt ${JSON.parse(await said('a', `promise ${split} --by 1 --json`)).files[0]}`);
 
   const ledger = await ledgerAt(world.at('a/node.json'));
   const token = 'a1'.repeat(32);
@@ -187,7 +164,6 @@ it('nodes seal a correction, and resolutions take two people', async () => {
 
   expect(await epoch(1)).toContain('1,,v\n');
   expect(await said('a', `show ${own}`)).toContain('divergent, resolved');
-  expect(await said('c', 'list')).toMatch(/open.*broken/);
   const run = (line: string) => concordat(world.path, ...line.split(' '), '--manifest', 'd/manifest.json');
   await until(
     () =>
@@ -201,13 +177,6 @@ it('nodes seal a correction, and resolutions take two people', async () => {
   const exported = await exportTo('table');
   expect([exported.stderr, world.text('table/reconciled.csv')]).toEqual(['', world.table('d', 1)]);
   expect((await run('verify table/seal.json --result table/reconciled.csv')).code).toBe(0);
-  const idle = { type: 'promise', ...ledger.statementHeader(), key: '00'.repeat(32), wrong: null, due: 1 };
-  (await ledger.refresh()).adopt(
-    signStatement(idle, (text) => suite.identity.sign(KEYS[0]!.secrets.identity, text)),
-  );
-  expect(ledger.promises(idle.key)).toMatchObject([
-    { verdict: 'unproven', why: expect.stringContaining('nothing that it had to fix') },
-  ]);
 
   await world.halt();
   await world.start('abcd');

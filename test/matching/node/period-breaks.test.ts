@@ -201,7 +201,6 @@ it('refuses a resolution that cannot have its effect', async () => {
   const id = north.propose('match', ...BATCH);
   refused(`part of the resolution of ${id}`, 'match', 'FEE', 'INV-1');
   expect(() => north.act('checker', { type: 'approve', break: north.id('INV-1') })).toThrow(id);
-  expect(() => north.ledger.promise(id, 9, () => new Uint8Array(64))).toThrow('no promises');
 });
 
 it('a counterparty’s flood of rows neither makes the file large nor crowds out this bank’s rows', async () => {

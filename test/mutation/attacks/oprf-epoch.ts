@@ -13,7 +13,6 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { ledgerFiles, trackBreaks } from '../../../src/node/ledger/observations.js';
-import { judgePromise } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { OwnData, ownDataScope } from '../../../src/protocol/commitment/own-data.js';
 import { dealSlices } from '../../../src/protocol/dispersal/avid-dealer.js';
@@ -36,13 +35,12 @@ import {
 
 /** Keys 0 to 2 are unanimous, 3 is settled, 4 and 5 are disputed, 6 is voted out, and the existence of 7 and 8 is undecided. */
 const ROWS = ['1111', '2222', '3333', '1112', '1122', '1121', '1---', '11--', '11--'];
-type BreakPromise = Parameters<typeof judgePromise>[0];
 
 const MADE_UP = new Uint8Array(32).fill(9);
 
 export async function oprfEpochAttacks(): Promise<Attacks> {
   const consortium = await createPrivateConsortium();
-  const { suite, schema, shared, secrets, plain, datasetsOf, under, withLedger } = consortium;
+  const { suite, schema, shared, secrets, plain, datasetsOf, under } = consortium;
   const { manifest, elementOf, withOutputs, transcript, run } = under(5n);
   const other = under(6n);
   const keyOf = (k: number) => plain(k).keyDigest;
@@ -103,27 +101,8 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
     };
   }
 
-  const verdict = (seen: EpochRun, bank: string, k: number) =>
-    withLedger(
-      seen,
-      0,
-      (epochs) =>
-        judgePromise(
-          {
-            bank,
-            key: toHex(outputOf(k)),
-            wrong: null,
-            epoch: -1,
-            due: 0,
-          } satisfies Partial<BreakPromise> as BreakPromise,
-          manifest,
-          epochs,
-          0,
-          suite,
-        ).verdict,
-    );
   const observations = ({ manifest, sealed }: EpochRun) =>
-    JSON.parse(ledgerFiles(manifest, 'a', sealed[0]!).get('observations.json')!).breaks.map(
+    JSON.parse(ledgerFiles(manifest, sealed[0]!).get('observations.json')!).breaks.map(
       (seen: { secret: { identity: string } }) => [seen.secret.identity, seen],
     );
 
@@ -334,13 +313,6 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       ])
         refuses('RECEIPT_NOT_PROVEN', () => checkReceipt(manifest, altered, suite));
     },
-    'a promise kept by a new key'() {
-      assert.deepEqual(
-        [verdict(honest(), 'd', 3), verdict(honest(), 'c', 99), verdict(honest(), 'a', 6)],
-        ['broken', 'kept', 'broken'],
-      );
-      assert.equal(verdict(rekeyed(), 'd', 3), 'unproven');
-    },
     'a break cleared by a new key'() {
       const followed = new Map();
       const headerOf = (epoch: number): DraftHeader => ({
@@ -351,8 +323,8 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       trackBreaks(followed, manifest, headerOf(0), observations(honest()), 0);
       trackBreaks(followed, manifest, headerOf(1), observations(rekeyed()), 1);
       assert.deepEqual(
-        [...followed.values()].map(({ since, cleared, keys }) => [since, cleared, keys.length]),
-        Array(6).fill([0, null, 2]),
+        [...followed.values()].map(({ since, cleared }) => [since, cleared]),
+        Array(6).fill([0, null]),
       );
     },
   };

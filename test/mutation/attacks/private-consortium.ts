@@ -1,8 +1,5 @@
 // Four real banks under the `private` profile. The test knows the OPRF key, so it computes OPRF outputs without requests.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { ristretto255 } from '@noble/curves/ed25519.js';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
@@ -16,8 +13,6 @@ import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { ledgerFiles } from '../../../src/node/ledger/observations.js';
-import type { StoredEpoch } from '../../../src/node/ledger/promises.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { createConsortium } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
@@ -200,32 +195,5 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
     return { manifest, elementOf, withOutputs, transcript, run };
   }
 
-  /** Writes a bank's ledger files of an epoch into a temporary folder, and passes them to `use`. */
-  function withLedger<T>(
-    { manifest, sealed }: EpochRun,
-    bank: number,
-    use: (epochs: Map<number, StoredEpoch>) => T,
-  ): T {
-    const folder = mkdtempSync(join(tmpdir(), 'concordat-'));
-    try {
-      for (const [name, text] of ledgerFiles(manifest, 'abcd'[bank]!, sealed[bank]!))
-        writeFileSync(join(folder, name), text);
-      return use(
-        new Map([
-          [
-            0,
-            {
-              findFolder: () => folder,
-              manifest,
-              seal: sealed[bank]!.seal,
-              disclosurePenalties: [0, 0, 0, 0],
-            },
-          ],
-        ]),
-      );
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
-  }
-  return { withLedger, suite, schema, shared, secrets, signerOf, plain, datasetsOf, epoch, under };
+  return { suite, schema, shared, secrets, signerOf, plain, datasetsOf, epoch, under };
 }

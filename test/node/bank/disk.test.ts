@@ -2,11 +2,10 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { defineSchema } from '../../../src/data/schema/schema-json.js';
-import { signStatement } from '../../../src/node/ledger/statements.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
 import { bankFiles } from '../../report/files/bank-files.js';
-import { BANKS, founded, freeAddresses, KEYS, suite, until } from '../service/world.js';
+import { BANKS, founded, freeAddresses, KEYS, until } from '../service/world.js';
 import { EmbeddedWorld } from './embedded-world.js';
 
 const schema = defineSchema({
@@ -64,19 +63,15 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
   for (const [i, bank] of BANKS.entries())
     expect.soft((keptBytes(bank) - before[i]!) / 2).toBeLessThanOrEqual(10_000);
 
-  // The promise is due in an unchanged epoch, whose draft must then be written and outlive its folder.
   const ledger = await ledgerAt(world.at('d/node.json'));
   const { id } = ledger.breaks().find(({ key }) => key === '0')!;
-  const sign = (bytes: Uint8Array) => suite.identity.sign(KEYS[3]!.secrets.identity, bytes);
-  ledger.promise(id, 3, sign);
   for (const bank of 'ad') world.alter(`${bank}/node.json`, { keepResults: 1 });
   await open();
   await world.seal(3);
   const [last] = await world.seal(4);
   await until(() => [...'ad'].every((bank) => !existsSync(world.at(`${bank}/results/000003`))));
-  expect(existsSync(world.at('d/results/000004/draft.json'))).toBe(false);
   for (const each of [await ledger.refresh(), await ledgerAt(world.at('d/node.json'))]) {
-    expect(each.row(id)).toMatchObject({ first: 0, age: 5, promises: [{ verdict: 'broken' }] });
+    expect(each.row(id)).toMatchObject({ first: 0, age: 5 });
     expect(each.verify()).toMatchObject({ seals: 5, missing: 0 });
   }
 
@@ -91,17 +86,7 @@ it('an unchanged epoch with 1,000 open breaks keeps at most 10 kB, and pruning k
   }
   expect(statSync(world.at('a/state/breaks/node.sqlite')).mode & 0o077).toBe(0);
 
-  // A promise about an invented key arrives after the epoch in which the breaks last changed was pruned.
-  const ledgerOfA = () => ledgerAt(world.at('a/node.json'));
-  const invented = { ...ledger.statementHeader(), key: 'ab'.repeat(32), wrong: null, due: 5 };
-  (await ledgerOfA()).adopt(signStatement({ type: 'promise', ...invented }, sign));
-  await world.seal(5);
   await world.closeAll();
-  const unproven = (why: string) => [{ verdict: 'unproven', why: expect.stringContaining(why) }];
-  expect((await ledgerOfA()).promises()).toMatchObject(unproven('nothing that it had to fix'));
-  rmSync(world.at('a/results/seals/000000/draft.json'));
-  expect((await ledgerOfA()).promises()).toMatchObject(unproven('no draft.json of epoch 0'));
-
   rmSync(world.at('a/results/observations'), { recursive: true });
-  await expect(ledgerOfA()).rejects.toThrow('restore that folder');
+  await expect(ledgerAt(world.at('a/node.json'))).rejects.toThrow('restore that folder');
 }, 300_000);

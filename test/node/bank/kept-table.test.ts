@@ -48,7 +48,6 @@ it(
     expect(a.read('results/000001/changes.csv')).toBe('change,k,v\nchanged,1,new\n');
     // A whole read passes arrays of rows to the loader, and the read of an excerpt passes a generator.
     expect(parsing.mock.calls.filter(([rows]) => Array.isArray(rows))).toEqual([]);
-    expect(cluster.has('a', 'results/000001/draft.json')).toBe(true);
 
     cluster.kill();
     await cluster.start('abc');

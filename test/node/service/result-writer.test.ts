@@ -14,7 +14,7 @@ beforeEach(() => {
   folder = new Folder();
   const config = { results: folder.at('results'), directory: folder.path, ledger: folder.at('ledger') };
   writer = new ResultWriter({ ...config, keepResults: 1 });
-  writer.add({ manifest, bank: manifest.banks[0]!.id, sealed, firstEpoch: 0, tableEpoch: 0 }, null);
+  writer.add({ manifest, bank: manifest.banks[0]!.id, sealed, tableEpoch: 0 }, null);
   writer.flush(() => {});
 });
 afterEach(() => folder.remove());

@@ -59,7 +59,7 @@ const COMPLETE = BANKS.map(() => 'complete');
 
 /** Changes the first epoch whose results a state folder records as unwritten. */
 function setPublished(folder: string, published: number): void {
-  const writer = new ResultWriter({ directory: world.at(folder), results: '', ledger: '' });
+  const writer = new ResultWriter({ directory: world.at(folder), results: '' });
   writer.progress.published = published;
   writer.save();
   writer.state.close();
@@ -305,7 +305,6 @@ describe('results', () => {
       const results = new ResultWriter({
         results: world.at('results'),
         directory: world.path,
-        ledger: world.at('ledger'),
         keepResults,
       });
       const epochs: number[] = [];
