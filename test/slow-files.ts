@@ -93,7 +93,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/crypto/bls/refusals-bls.test.ts',
   'test/crypto/encoding/properties.test.ts',
   'test/crypto/keys/eip-2335.test.ts',
-  'test/crypto/merkle/consistency.test.ts',
   'test/crypto/merkle/multiproof.test.ts',
   'test/crypto/merkle/merkle.test.ts',
   'test/crypto/oprf/backends.test.ts',

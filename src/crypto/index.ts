@@ -73,7 +73,7 @@ export { hash } from './public/hash.js';
  */
 export * as keys from './public/keys.js';
 /**
- * Merkle trees of RFC 6962, with proofs of inclusion and of consistency.
+ * Merkle trees of RFC 6962, with proofs of inclusion.
  *
  * @example
  * ```ts
@@ -90,7 +90,7 @@ export * as keys from './public/keys.js';
  */
 export * as merkle from './public/merkle.js';
 /**
- * Pedersen commitments to signed amounts, which can be added and subtracted without being opened.
+ * Pedersen commitments to signed amounts, which can be added without being opened.
  *
  * @example
  * ```ts

@@ -25,10 +25,10 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/crypto/hashes/vrf-rfc9381.test.ts'],
   },
   {
-    name: 'Roots, inclusion and consistency proofs (RFC 6962, RFC 9162)',
+    name: 'Roots and inclusion proofs (RFC 6962, RFC 9162)',
     files: ['src/crypto/merkle/'],
     testedAgainst: 'published vectors',
-    tests: ['test/crypto/merkle/rfc6962.test.ts', 'test/crypto/merkle/consistency.test.ts'],
+    tests: ['test/crypto/merkle/rfc6962.test.ts'],
   },
   {
     name: 'Multiproofs',

@@ -242,7 +242,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'merkle.leafHash': row(merkle.leafHash, bytes(3)),
   'merkle.root': row(merkle.root, leaves),
   'merkle.MerkleTree': row((of: never) => new merkle.MerkleTree(of), leaves),
-  ...methods('merkle.MerkleTree', tree, { proof: [1], multiproof: [[0, 2]], consistency: [2] }),
+  ...methods('merkle.MerkleTree', tree, { proof: [1], multiproof: [[0, 2]] }),
   'merkle.verifyInclusion': row(merkle.verifyInclusion, {
     index: 1,
     size: 3,
@@ -256,13 +256,6 @@ const ROWS: Readonly<Record<string, Row>> = {
     leaves: [leaves[0], leaves[2]],
     proof: tree.multiproof([0, 2]),
     root: tree.root,
-  }),
-  'merkle.verifyConsistency': row(merkle.verifyConsistency, {
-    oldSize: 2,
-    newSize: 3,
-    oldRoot: merkle.root(leaves.slice(0, 2)),
-    newRoot: tree.root,
-    proof: tree.consistency(2),
   }),
 
   ...methods(

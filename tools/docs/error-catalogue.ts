@@ -782,10 +782,6 @@ const SIGNATURES: Area = {
       cause: 'The secret key is not that of `leader`, who leads this view.',
       remedy: 'Prove only in a view that your party leads, with its VRF secret key.',
     },
-    ELECTION_STATE_INVALID: {
-      cause: 'The bytes are not the state of an election.',
-      remedy: 'Pass the unchanged state that the previous step returned.',
-    },
     MERKLE_ROOT_MISMATCH: WRONG_PROOF,
     MERKLE_PROOF_WRONG_LENGTH: WRONG_PROOF,
     MERKLE_HASH_WRONG_LENGTH: 'Pass hashes of 32 bytes. Reject a proof from somebody else that has others.',
@@ -794,7 +790,6 @@ const SIGNATURES: Area = {
     MERKLE_INDICES_NOT_ASCENDING:
       'Sort the indices, remove repeated ones, and put the leaves in the same order.',
     MERKLE_LEAVES_WRONG_COUNT: 'Pass `expected` leaves. A multiproof takes one for each index.',
-    MERKLE_SIZES_OUT_OF_ORDER: 'Pass the older, smaller tree first. It must not be empty unless both are.',
     GROUP_POINT_INVALID: 'Reject the commitment or point, and get an unchanged copy from its sender.',
     GROUP_SCALAR_TOO_SHORT: {
       cause: 'Too few random bytes were given to derive an unbiased scalar.',

@@ -1,18 +1,16 @@
-// Merkle trees of RFC 6962 and RFC 9162, with their inclusion and consistency proofs. Multiproofs are our own
+// Merkle trees of RFC 6962 and RFC 9162, with their inclusion proofs. Multiproofs are our own
 // construction over the same tree. This file holds the tree and verify.ts the verifiers. Both validate all input; the
 // other files of the folder compute paths and roots from validated input.
 import { MerkleTree as Layers } from 'merkletreejs/MerkleTree';
 import { sha256 } from '../hashes/sha256.js';
-import { consistencyPath } from './consistency.js';
 import { HASH_LENGTH, layerAbove, nodeHash } from './layers.js';
 import { multiproofNodes, type NodePosition } from './multiproof.js';
-import { expectIndex, expectIndices, expectSizes, joined, merkleError } from './verify.js';
+import { expectIndex, expectIndices, joined, merkleError } from './verify.js';
 
-export type { Consistency } from './consistency.js';
 export type { Inclusion } from './inclusion.js';
 export { HASH_LENGTH, leafHash } from './layers.js';
 export type { MultiInclusion } from './multiproof.js';
-export { root, verifyConsistency, verifyInclusion, verifyMultiproof } from './verify.js';
+export { root, verifyInclusion, verifyMultiproof } from './verify.js';
 
 /**
  * Builds the layers of a tree, leaves first. merkletreejs pairs neighbours and promotes an unpaired last
@@ -116,17 +114,6 @@ export class MerkleTree {
   multiproof(indices: readonly number[]): Uint8Array[] {
     expectIndices(indices, this.size);
     return multiproofNodes(indices, this.size).map((position) => this.#node(position));
-  }
-
-  /**
-   * Returns a proof that this tree extends the tree of its first `oldSize` leaves (RFC 9162 §2.1.4.1). It has
-   * at most 54 hashes, and none if the sizes are equal.
-   * @param oldSize from 1 to the size, or 0 if this tree is empty
-   * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`.
-   */
-  consistency(oldSize: number): Uint8Array[] {
-    expectSizes(oldSize, this.size);
-    return consistencyPath(oldSize, this.size).map((position) => this.#node(position));
   }
 
   /** Returns a copy of the node at a position that a proof needs. */

@@ -4,15 +4,11 @@
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, joinBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { type Consistency, consistencyPath, consistencyRoots } from './consistency.js';
 import { type Inclusion, inclusionLength, inclusionRoot } from './inclusion.js';
 import { HASH_LENGTH, nodeHash, rootOfLeaves } from './layers.js';
 import { type MultiInclusion, multiproofLength, multiproofRoot } from './multiproof.js';
 
-/**
- * The errors of building a tree or verifying a proof. `which` is a position in a list; for roots, 0 is the
- * old one and 1 the new.
- */
+/** The errors of building a tree or verifying a proof. `which` is a position in a list. */
 export type MerkleError =
   /** A hash is not 32 bytes. */
   | {
@@ -27,8 +23,6 @@ export type MerkleError =
   | { readonly code: 'MERKLE_INDICES_EMPTY' }
   /** The index at `which` is not above the one before. */
   | { readonly code: 'MERKLE_INDICES_NOT_ASCENDING'; readonly which: number }
-  /** The sizes do not satisfy 0 < old ≤ new, and are not both 0. */
-  | { readonly code: 'MERKLE_SIZES_OUT_OF_ORDER'; readonly oldSize: number; readonly newSize: number }
   /** The number of leaves is not the expected one. */
   | { readonly code: 'MERKLE_LEAVES_WRONG_COUNT'; readonly expected: number; readonly got: number }
   /** The proof has the wrong number of hashes for this claim. */
@@ -87,12 +81,6 @@ export function expectIndices(indices: readonly number[], size: number): void {
   }
 }
 
-export function expectSizes(oldSize: number, newSize: number): void {
-  const ordered = Number.isSafeInteger(newSize) && Number.isSafeInteger(oldSize) && oldSize <= newSize;
-  if (!ordered || oldSize < 0 || (oldSize === 0 && newSize > 0))
-    merkleError({ code: 'MERKLE_SIZES_OUT_OF_ORDER', oldSize, newSize });
-}
-
 /**
  * Verifies an audit path (RFC 9162 §2.1.3.2), and throws if it is invalid. The proof must have exactly the
  * length that `index` and `size` require; otherwise an inner node could pass as a leaf, or a leaf at another
@@ -135,26 +123,4 @@ export function verifyMultiproof(claim: MultiInclusion): void {
   expectProof(proof, multiproofLength(indices, size));
   const hash = multiproofRoot({ indices, size, leaves, proof }, nodeHash);
   if (!equalBytes(hash, root)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size });
-}
-
-/**
- * Verifies that the new tree only appends leaves to the old one (RFC 9162 §2.1.4.2), and throws otherwise.
- * The proof must have exactly the length that the sizes require. For equal sizes it is empty and the roots
- * must be equal. A claim from the empty tree to a larger one is rejected, because it would be vacuous.
- *
- * A root does not determine the number of leaves, so both sizes must be signed together with their roots.
- *
- * @throws {@link MerkleError} `MERKLE_SIZES_OUT_OF_ORDER`, `MERKLE_PROOF_WRONG_LENGTH`,
- * `MERKLE_HASH_WRONG_LENGTH` or `MERKLE_ROOT_MISMATCH`.
- */
-export function verifyConsistency(claim: Consistency): void {
-  const { oldSize, newSize, oldRoot, newRoot, proof } = expectObject(claim, 'claim');
-  expectSizes(oldSize, newSize);
-  expectHash(oldRoot, 'root', 0);
-  expectHash(newRoot, 'root', 1);
-  const path = consistencyPath(oldSize, newSize);
-  expectProof(proof, path.length);
-  const [oldHash, newHash] = consistencyRoots(path, { oldRoot, proof }, nodeHash);
-  if (!equalBytes(oldHash, oldRoot)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size: oldSize });
-  if (!equalBytes(newHash, newRoot)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', size: newSize });
 }

@@ -1,8 +1,7 @@
 import { hkdfModR } from 'micro-key-producer/bls.js';
-import { ProvenKey } from '../bls/bls.js';
 import * as core from '../bls/core.js';
 import { eraseBytes, expectAnyBytes } from '../encoding/bytes.js';
-import { refusalOf, unlessRefused } from '../encoding/error.js';
+import { unlessRefused } from '../encoding/error.js';
 import { expectRandom } from '../keys/entropy.js';
 import { hash } from './hash.js';
 import { randomBytes } from './random.js';
@@ -47,15 +46,6 @@ export function generateKeyPair(seed?: Uint8Array): KeyPair {
 export function keyPairOf(secretKey: Uint8Array): KeyPair {
   expectSecretKey(secretKey);
   return { secretKey, publicKey: core.publicKeyOf(secretKey), possession: core.provePossession(secretKey) };
-}
-
-/**
- * Checks a public key and its proof of possession (PopVerify, §3.3.3), for example when a member registers.
- * Returns false for malformed input. The proof does not say who the owner is: anyone can copy it with the key.
- * @stable
- */
-export function verifyPossession(publicKey: Uint8Array, possession: Uint8Array): boolean {
-  return refusalOf(() => ProvenKey.prove(publicKey, possession)) === null;
 }
 
 /**

@@ -1,8 +1,8 @@
 // Leader election for callers' protocols, on the schedule that Concordat's own epochs follow.
 import { expectList } from '../encoding/argument.js';
 import { copyBytes, equalBytes, toHex, uint64 } from '../encoding/bytes.js';
-import { decode, encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
-import { ConcordatError, unlessRefused } from '../encoding/error.js';
+import { encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
+import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { firstSchedule, nextSchedule } from '../hashes/leader-schedule.js';
 import { ell2 } from '../hashes/vrf.js';
@@ -62,7 +62,7 @@ export interface Election {
    * can choose the view can choose among many outputs.
    */
   skip(views?: number): Election;
-  /** Encodes this state for {@link restoreElection}. It contains no secret. */
+  /** Encodes this state canonically, so that the parties can sign or compare it. It contains no secret. */
   toBytes(): Uint8Array;
 }
 
@@ -96,26 +96,6 @@ export function startElection(options: ElectionOptions): Election {
   const publicKeys = expectKeys(options.publicKeys).map(copyBytes);
   return electionAt({ round: 0, view: 0, seed, order: firstSchedule(seed, publicKeys), publicKeys });
 }
-
-/**
- * Restores a state from {@link Election.toBytes}. The bytes must come from your own storage or be certified: this
- * checks their form, but cannot check that an election really reached that state.
- * @throws `ELECTION_STATE_INVALID`, or as {@link startElection} for the keys.
- * @stable
- */
-export function restoreElection(bytes: Uint8Array): Election {
-  const state = unlessRefused(() => decode(stateCodec, bytes));
-  if (!state || !isPermutation(state.order, state.publicKeys.length))
-    throw new ConcordatError(
-      { code: 'ELECTION_STATE_INVALID' },
-      'these bytes are not the state of an election',
-    );
-  expectKeys(state.publicKeys);
-  return electionAt(state);
-}
-
-const isPermutation = (order: readonly number[], size: number): boolean =>
-  order.length === size && order.every((party) => party < size) && findRepeat(order) === null;
 
 function expectKeys(publicKeys: readonly Uint8Array[]): readonly Uint8Array[] {
   expectInteger(expectList(publicKeys, 'publicKeys').length, 'publicKeys.length', 1, MAX_PARTIES);

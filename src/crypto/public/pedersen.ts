@@ -2,7 +2,6 @@ import { expectObject, wrongType } from '../encoding/argument.js';
 import { eraseBytes } from '../encoding/bytes.js';
 import { decode, encode } from '../encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../encoding/error.js';
-import { decodePoint, encodePoint } from '../groups/babyjubjub.js';
 import { ORDER, scalar, WIDE_LENGTH } from '../groups/scalars.js';
 import * as vectors from '../sharing/pedersen.js';
 import { randomBytes } from './random.js';
@@ -85,15 +84,6 @@ export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
 }
 
 /**
- * Returns the commitment to the first amount minus the second, which {@link subtractOpenings} opens.
- * @throws `GROUP_POINT_INVALID` if an argument is not a commitment.
- * @stable
- */
-export function subtract(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return encodePoint(decodePoint(a).subtract(decodePoint(b)));
-}
-
-/**
  * Returns the opening of the sum of two commitments.
  * @throws `PEDERSEN_AMOUNT_OUT_OF_RANGE` if an amount or the sum is out of range.
  * @stable
@@ -102,15 +92,4 @@ export function addOpenings(a: Opening, b: Opening): Opening {
   const first = readOpening(a, 'a');
   const second = readOpening(b, 'b');
   return openingOf(first.amount + second.amount, first.blinding + second.blinding);
-}
-
-/**
- * Returns the opening of the difference of two commitments.
- * @throws `PEDERSEN_AMOUNT_OUT_OF_RANGE` if an amount or the difference is out of range.
- * @stable
- */
-export function subtractOpenings(a: Opening, b: Opening): Opening {
-  const first = readOpening(a, 'a');
-  const second = readOpening(b, 'b');
-  return openingOf(first.amount - second.amount, first.blinding - second.blinding);
 }

@@ -4,7 +4,7 @@ import { ell2 } from '../hashes/vrf.js';
 import { expectRandom } from '../keys/entropy.js';
 import { randomBytes } from './random.js';
 
-export { type Election, type ElectionOptions, restoreElection, startElection } from './election.js';
+export { type Election, type ElectionOptions, startElection } from './election.js';
 
 /**
  * A VRF key pair. Use it for nothing else: an Ed25519 signature under the same secret key can reveal that key.

@@ -32,7 +32,6 @@ const ROWS = {
     {
       generateKeyPair: [bytes],
       keyPairOf: [pair.secretKey],
-      verifyPossession: [pair.publicKey, pair.possession],
       sign: [pair.secretKey, domain, bytes],
       verify: [pair.publicKey, domain, bytes, pair.possession],
       createCommittee: [{ domain, members: [pair], threshold: 1 }],
@@ -52,23 +51,18 @@ const ROWS = {
     prove: [bytes, bytes],
     verify: [publicKey, bytes, vrf.prove(bytes, bytes).proof],
     startElection: [electionOptions],
-    restoreElection: [election.toBytes()],
   }),
   ...methods('election', election, { prove: [bytes], next: [election.prove(bytes)], skip: [1], toBytes: [] }),
   ...methods('merkle', merkle, {
     buildTree: [[bytes]],
     verify: [tree.head, 0, bytes, tree.prove(0)],
-    verifyMany: [tree.head, [0], [bytes], tree.proveMany([0])],
-    verifyConsistency: [merkle.buildTree([bytes]).head, tree.head, tree.proveConsistency(1)],
   }),
-  ...methods('tree', tree, { prove: [0], proveMany: [[0]], proveConsistency: [1] }),
+  ...methods('tree', tree, { prove: [0] }),
   ...methods('pedersen', pedersen, {
     commit: [1n],
     verify: [commitment, opening],
     add: [commitment, commitment],
-    subtract: [commitment, commitment],
     addOpenings: [opening, opening],
-    subtractOpenings: [opening, opening],
   }),
   ...methods('shamir', shamir, {
     split: [bytes, { shares: 3, threshold: 2 }],

@@ -38,12 +38,6 @@ describe('BLS keys', () => {
     expect(fresh.secretKey).not.toEqual(bls.generateKeyPair().secretKey);
     expect(bls.keyPairOf(fresh.secretKey)).toEqual(fresh);
   });
-
-  it('have a proof of possession that fits no other key', () => {
-    expect(bls.verifyPossession(alice.publicKey, alice.possession)).toBe(true);
-    expect(bls.verifyPossession(alice.publicKey, bob.possession)).toBe(false);
-    expect(bls.verifyPossession(INFINITE_KEY, INFINITE_SIGNATURE)).toBe(false);
-  });
 });
 
 describe('a BLS signature', () => {

@@ -40,22 +40,6 @@ describe('merkle', () => {
       expect(merkle.verify(head, 0, items[0]!, wrong)).toBe(false);
   });
 
-  it('proves several items, and none that it did not check', () => {
-    const proof = tree.proveMany([1, 3]);
-    expect(merkle.verifyMany(head, [1, 3], [items[1]!, items[3]!], proof)).toBe(true);
-    expect(merkle.verifyMany(head, [1, 3], [items[3]!, items[1]!], proof)).toBe(false);
-    expect(merkle.verifyMany(head, [1, 3], [items[1]!, items[3]!, utf8('z')], proof)).toBe(false);
-    expect(merkle.verifyMany(head, [], [], [head.root])).toBe(false);
-  });
-
-  it('proves that a tree was only appended to', () => {
-    const old = merkle.buildTree(items.slice(0, 3)).head;
-    const proof = tree.proveConsistency(3);
-    expect(merkle.verifyConsistency(old, head, proof)).toBe(true);
-    expect(merkle.verifyConsistency(head, old, proof)).toBe(false);
-    expect(merkle.verifyConsistency(merkle.buildTree(items.slice(1, 4)).head, head, proof)).toBe(false);
-  });
-
   it('throws for text as an item, and for a bare root or a tree in place of a head', () => {
     expect(codeOf(() => merkle.buildTree(['a'] as never))).toBe('BYTES_NOT_BYTES');
     for (const wrong of [head.root, tree] as never[])

@@ -15,26 +15,18 @@ describe('pedersen', () => {
     expect(pedersen.verify(pedersen.commit(amount).commitment, first.opening)).toBe(false);
   });
 
-  it('adds and subtracts commitments and openings', () => {
+  it('adds commitments and openings', () => {
     let total = { commitment, opening };
     for (let amount = 1n; amount <= 10n; amount++) {
       const credit = pedersen.commit(amount);
-      const debit = pedersen.commit(3n * amount);
+      const debit = pedersen.commit(-3n * amount);
       total = {
-        commitment: pedersen.subtract(pedersen.add(total.commitment, credit.commitment), debit.commitment),
-        opening: pedersen.subtractOpenings(
-          pedersen.addOpenings(total.opening, credit.opening),
-          debit.opening,
-        ),
+        commitment: pedersen.add(pedersen.add(total.commitment, credit.commitment), debit.commitment),
+        opening: pedersen.addOpenings(pedersen.addOpenings(total.opening, credit.opening), debit.opening),
       };
     }
     expect(total.opening.amount).toBe(-115n);
     expect(pedersen.verify(total.commitment, total.opening)).toBe(true);
-  });
-
-  it('opens the difference of a commitment and itself to zero', () => {
-    const zero = pedersen.subtractOpenings(opening, opening);
-    expect(pedersen.verify(pedersen.subtract(commitment, commitment), zero)).toBe(true);
   });
 
   it.each([5n, -4n, ORDER - 5n, -ORDER - 5n, -5 as never])('does not open −5 to %s', (amount) => {
@@ -60,14 +52,12 @@ describe('pedersen', () => {
       () => pedersen.commit(MAX_AMOUNT + 1n),
       () => pedersen.commit(-MAX_AMOUNT - 1n),
       () => pedersen.addOpenings(largest, largest),
-      () => pedersen.subtractOpenings(opening, largest),
     ];
     for (const call of outOfRange) expect(codeOf(call)).toBe('PEDERSEN_AMOUNT_OUT_OF_RANGE');
     expect(codeOf(() => pedersen.commit(5 as never))).toBe('ARGUMENT_WRONG_TYPE');
   });
 
   it('does not compute with a point outside the group', () => {
-    for (const combine of [pedersen.add, pedersen.subtract])
-      expect(codeOf(() => combine(commitment, TORSION.toBytes()))).toBe('GROUP_POINT_INVALID');
+    expect(codeOf(() => pedersen.add(commitment, TORSION.toBytes()))).toBe('GROUP_POINT_INVALID');
   });
 });

@@ -107,14 +107,9 @@ describe('an election', () => {
     expect(codeOf(() => vrf.startElection({ ...options, publicKeys: keys }))).toBe(code);
   });
 
-  it('continues from stored bytes, and refuses malformed ones', () => {
-    const election = nextRound(first).skip();
-    const stored = Buffer.from(election.toBytes());
-    const restored = vrf.restoreElection(stored);
-    const withLeaderTwice = Uint8Array.from(stored).with(52, election.order[0]!);
-    expect(codeOf(() => vrf.restoreElection(withLeaderTwice))).toBe('ELECTION_STATE_INVALID');
-    expect(codeOf(() => vrf.restoreElection(stored.subarray(1)))).toBe('ELECTION_STATE_INVALID');
-    stored.fill(0);
-    expect(nextRound(restored).toBytes()).toEqual(nextRound(election).toBytes());
+  it('encodes equal states alike, and different ones differently', () => {
+    expect(nextRound(first).toBytes()).toEqual(nextRound(first).toBytes());
+    for (const other of [first.skip(), nextRound(first)])
+      expect(other.toBytes()).not.toEqual(first.toBytes());
   });
 });
