@@ -110,15 +110,8 @@ export interface ReplicaHandle {
    * @throws `AUDIT_NOT_ANCHORED` before the first checkpoint, `AUDIT_BROKEN` if the store was altered
    */
   exportAudit(from?: number): AuditDocument;
-  /**
-   * Deletes up to 10,000 audit records before an entry, after you have archived them.
-   * @returns the number of deleted records
-   */
-  dropAudit(before: number): number;
   /** Returns the metrics since the replica was opened, in the Prometheus text format. */
   metrics(): string;
-  /** Hands leadership to another bank. It has an effect only if this bank leads and the engine is `raft`. */
-  transferLeadership(bank: string): void;
   /**
    * Consents to a new manifest. Once a quorum has consented, the log continues under it with the same state,
    * and submissions that are in flight get their answers. A bank that is not in the new manifest should keep its
@@ -211,13 +204,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<ReplicaH
     outcomeOf: (key) => host.outcomeOf(key),
     checkpoint: () => host.checkpoint(),
     exportAudit: (from) => host.exportAudit(from),
-    dropAudit: (before) => host.state.dropAudit(before),
     metrics: () => host.metrics(),
-    transferLeadership(bank) {
-      const index = member.manifest.indexOf(bank);
-      if (index < 0) optionError('bank', `is "${bank}", which is not in the manifest`);
-      host.transfer(index);
-    },
     async reconfigure(successor, changes = {}) {
       expectKnownOptions(changes, { secrets: true });
       if (successor.indexOf(member.bank) < 0) return host.reconfigure(successor);

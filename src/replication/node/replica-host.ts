@@ -159,7 +159,7 @@ export class ReplicaHost {
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */
-  get state(): Pick<Executor, 'get' | 'scan' | 'audit' | 'auditHead' | 'dropAudit'> {
+  get state(): Pick<Executor, 'get' | 'scan' | 'audit' | 'auditHead'> {
     return this.#hosted.executor;
   }
 
@@ -194,14 +194,6 @@ export class ReplicaHost {
       (input) => input.type === 'submit' && input.idempotencyKey === key,
     );
     return known.status === 'unknown' && isQueued ? { status: 'pending' } : known;
-  }
-
-  /**
-   * Transfers leadership to another replica, for example before maintenance. It has an effect only if this
-   * replica leads and its engine supports transfers.
-   */
-  transfer(to: number): void {
-    this.#enqueue({ type: 'transfer', to });
   }
 
   /**

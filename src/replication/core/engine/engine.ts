@@ -200,12 +200,7 @@ export type EngineInput =
    * Answers `behind`: no peer serves that state any more, and the transfer was abandoned. An engine that
    * reports later checkpoints on its own need not react.
    */
-  | { readonly type: 'unavailable' }
-  /**
-   * Transfers leadership to replica `to`, for example before maintenance. Ignored unless this replica leads
-   * and its protocol allows that.
-   */
-  | { readonly type: 'transfer'; readonly to: number };
+  | { readonly type: 'unavailable' };
 
 /** An event that an engine reports to the operations log. */
 export type EngineOutput =

@@ -280,8 +280,6 @@ class LinearEngine implements Engine {
         if (context.abstainsThrough === null && this.#height.first > input.index)
           this.#abstainThrough(this.#height.number);
         return;
-      // Leaders rotate by index, so a leader cannot choose its successor.
-      case 'transfer':
     }
   }
 

@@ -58,9 +58,7 @@ export type ReplicaInput =
   /** A timer has expired. */
   | { readonly type: 'timer'; readonly id: string }
   /** The result of `Executor.perform` for the oldest unanswered `task` output. */
-  | { readonly type: 'answer'; readonly answer: TaskAnswer }
-  /** Transfers leadership to another replica, if this one leads and its engine allows that. */
-  | { readonly type: 'transfer'; readonly to: number };
+  | { readonly type: 'answer'; readonly answer: TaskAnswer };
 
 /**
  * An event that a {@link Replica} reports. The host must answer each `task`; the rest
@@ -296,7 +294,6 @@ export class Replica {
         this.#onAnswer(input.answer);
         return;
       case 'nonce-ordered':
-      case 'transfer':
         this.#stepEngine(input);
     }
   }

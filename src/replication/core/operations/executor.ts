@@ -136,7 +136,7 @@ export class Executor implements StateReader {
   #tree!: StateTree;
   #installer: SnapshotInstaller | null = null;
   readonly #stateInspector: StateInspector;
-  #auditInspector: AuditInspector;
+  readonly #auditInspector: AuditInspector;
 
   /** @throws `STORE_FOREIGN` or `STORE_CORRUPT` */
   constructor(private readonly options: ExecutorOptions) {
@@ -218,18 +218,6 @@ export class Executor implements StateReader {
   /** The current head of the audit log's hash chain. */
   get auditHead(): Uint8Array {
     return this.#unwritten.auditHead;
-  }
-
-  /**
-   * Deletes up to 10,000 audit records before entry `before`, for a host that has archived them. Records after the
-   * last checkpoint stay.
-   * @returns the number of deleted records
-   */
-  dropAudit(before: number): number {
-    const names = this.#store.names('audit/', auditName(before), 10_000);
-    this.#store.transact(new Map(names.map((name) => [name, null])));
-    this.#auditInspector = new AuditInspector(this.#store);
-    return names.length;
   }
 
   /**

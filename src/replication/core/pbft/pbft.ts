@@ -205,8 +205,6 @@ class PbftEngine implements Engine {
         // Every checkpoint that was stable before the loss precedes the nonce, and votes reach one window further.
         this.#lastForgotten ??= input.index - 1 + this.context.settings.window;
         return;
-      // A primary cannot choose its successor.
-      case 'transfer':
     }
   }
 

@@ -24,11 +24,6 @@ export const MAX_RESENDS = 16;
 export class RaftLeader {
   readonly #followers = new Map<number, FollowerProgress>();
   readonly #allowances = new Allowances({ resends: MAX_RESENDS });
-  /**
-   * The target of a leadership transfer. Nothing is proposed until it takes over or an election timeout
-   * passes.
-   */
-  transferee: number | null = null;
 
   constructor(
     private readonly options: LeaderOptions,
@@ -105,7 +100,6 @@ export class RaftLeader {
     else if (this.delivery.committed > progress.sentCommit && progress.sentCommit < progress.next - 1)
       this.#send(from, true);
     while (this.#send(from, false));
-    if (from === this.transferee && progress.match === this.wal.log.last.index) this.#sendTimeoutNow(from);
   }
 
   /** Handles a follower's report that it has no matching entry at `index`. */
@@ -142,17 +136,6 @@ export class RaftLeader {
   sendCheckpoint(to: number): void {
     const { checkpoint, term } = this.wal;
     if (checkpoint) this.send(to, { type: 'snapshot', term, ...checkpoint });
-  }
-
-  /** Starts a leadership transfer. The target is told to campaign once its log is up to date. */
-  transfer(to: number): void {
-    this.transferee = to;
-    if (this.progress(to).match === this.wal.log.last.index) this.#sendTimeoutNow(to);
-    else this.#send(to, true);
-  }
-
-  #sendTimeoutNow(to: number): void {
-    this.send(to, { type: 'timeout-now', term: this.wal.term });
   }
 
   /**

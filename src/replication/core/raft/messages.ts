@@ -47,11 +47,8 @@ export const messageCodec = union<{
    */
   'pre-vote': { readonly term: number; readonly last: RaftPosition };
   'pre-vote-answer': { readonly term: number; readonly granted: boolean };
-  /**
-   * RequestVote. `transferred` marks a leadership transfer, in which replicas vote even if they have recently
-   * heard from the current leader.
-   */
-  vote: { readonly term: number; readonly last: RaftPosition; readonly transferred: boolean };
+  /** RequestVote. */
+  vote: { readonly term: number; readonly last: RaftPosition };
   'vote-answer': { readonly term: number; readonly granted: boolean };
   /** AppendEntries: the entries after `previous`, possibly none, and the commit index. */
   append: {
@@ -77,14 +74,12 @@ export const messageCodec = union<{
   snapshot: { readonly term: number; readonly last: RaftPosition; readonly root: Uint8Array };
   /** The follower has its log but lost its state, and asks for a checkpoint to resume from. */
   'state-wanted': { readonly term: number };
-  /** TimeoutNow: the receiver should start an election at once. */
-  'timeout-now': { readonly term: number };
   /** Answers `state-wanted` with the latest checkpoint of a replica that does not lead. */
   'state-offered': { readonly term: number; readonly last: RaftPosition; readonly root: Uint8Array };
 }>({
   'pre-vote': struct({ term: u53, last: positionCodec }),
   'pre-vote-answer': struct({ term: u53, granted: bool }),
-  vote: struct({ term: u53, last: positionCodec, transferred: bool }),
+  vote: struct({ term: u53, last: positionCodec }),
   'vote-answer': struct({ term: u53, granted: bool }),
   append: struct({ term: u53, previous: positionCodec, commit: u53, entries: entriesCodec }),
   appended: struct({ ...answerFields, index: u53 }),
@@ -93,6 +88,5 @@ export const messageCodec = union<{
   'heartbeat-answer': struct(answerFields),
   snapshot: struct({ term: u53, last: positionCodec, root: fixed(32, 'root') }),
   'state-wanted': struct({ term: u53 }),
-  'timeout-now': struct({ term: u53 }),
   'state-offered': struct({ term: u53, last: positionCodec, root: fixed(32, 'root') }),
 });

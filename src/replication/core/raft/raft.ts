@@ -1,6 +1,6 @@
 /**
  * Raft: Ongaro, "Consensus: Bridging Theory and Practice" (PhD thesis, 2014), with the behavior of etcd's
- * implementation: pre-vote, quorum checks, probing, an in-flight window, snapshots and leadership transfer.
+ * implementation: pre-vote, quorum checks, probing, an in-flight window and snapshots.
  * This engine departs from them as follows:
  *
  * - A snapshot message names only a checkpoint. The operations log fetches its state from any replica.
@@ -153,7 +153,7 @@ export class RaftEngine implements Engine {
       reported: this.#reported,
       stable: checkpoint?.last.index ?? this.#wal.base,
       last: log.last.index,
-      accepts: room && this.#leadership?.transferee === null,
+      accepts: room && this.#leadership !== null,
       abstains,
     };
   }
@@ -214,9 +214,6 @@ export class RaftEngine implements Engine {
       case 'unavailable':
         this.#delivery.abortFetch();
         return;
-      case 'transfer':
-        this.#transfer(input.to);
-        return;
       case 'nonce-ordered':
         this.#wal.setAbstains(false);
         return;
@@ -242,18 +239,6 @@ export class RaftEngine implements Engine {
     this.#leadership!.commit();
   }
 
-  /** Starts a leadership transfer. Naming this replica itself cancels a running one. */
-  #transfer(to: number): void {
-    const { index, replicas } = this.options;
-    const leadership = this.#leadership;
-    if (!leadership || !Number.isSafeInteger(to) || to < 0 || to >= replicas || to === leadership.transferee)
-      return;
-    leadership.transferee = null;
-    if (to === index) return;
-    leadership.transfer(to);
-    this.#outbox.timer(ELECTION_TIMER, this.settings.election);
-  }
-
   #heartbeat(leadership: RaftLeader): void {
     leadership.heartbeat();
     this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
@@ -267,13 +252,12 @@ export class RaftEngine implements Engine {
     const { election, checkQuorum } = this.settings;
     if (this.#leadership) {
       const hasQuorum = this.#leadership.hasQuorum();
-      this.#leadership.transferee = null;
       this.#outbox.timer(ELECTION_TIMER, election);
       if (checkQuorum && !hasQuorum) this.#becomeFollower(this.#wal.term, null);
     } else if (this.#inLease) {
       this.#inLease = false;
       this.#outbox.timer(ELECTION_TIMER, Math.floor(this.options.random() * election));
-    } else this.#campaign(this.settings.preVote ? 'pre-candidate' : 'candidate', false);
+    } else this.#campaign(this.settings.preVote ? 'pre-candidate' : 'candidate');
   }
 
   #resetElectionTimer(): void {
@@ -292,7 +276,7 @@ export class RaftEngine implements Engine {
   }
 
   /** Starts a pre-vote for the next term, or a real election. */
-  #campaign(role: 'pre-candidate' | 'candidate', transferred: boolean): void {
+  #campaign(role: 'pre-candidate' | 'candidate'): void {
     this.#resetElectionTimer();
     const { isBehind, hasLostState } = this.#delivery;
     // This replica may have the only log that can win an election, so it must not wait for a leader.
@@ -304,7 +288,7 @@ export class RaftEngine implements Engine {
     this.#leader = null;
     this.#votes.clear();
     const { term, log } = this.#wal;
-    if (role === 'candidate') this.#sendAll({ type: 'vote', term, last: log.last, transferred });
+    if (role === 'candidate') this.#sendAll({ type: 'vote', term, last: log.last });
     else this.#sendAll({ type: 'pre-vote', term: term + 1, last: log.last });
     this.#countVote(index, true);
   }
@@ -313,7 +297,7 @@ export class RaftEngine implements Engine {
     if (!this.#votes.has(from)) this.#votes.set(from, granted);
     const half = this.options.replicas / 2;
     const votes = [...this.#votes.values()].filter((vote) => vote).length;
-    if (votes > half && this.#role === 'pre-candidate') this.#campaign('candidate', false);
+    if (votes > half && this.#role === 'pre-candidate') this.#campaign('candidate');
     else if (votes > half) this.#becomeLeader();
     else if (this.#votes.size - votes >= half) this.#becomeFollower(this.#wal.term, null);
   }
@@ -384,9 +368,6 @@ export class RaftEngine implements Engine {
         // The log holds every entry after such a checkpoint, so resuming from it drops nothing.
         if (this.#delivery.hasLostState && this.#wal.log.has(message.last))
           this.#delivery.fetch({ last: message.last, root: message.root }, [from]);
-        return;
-      case 'timeout-now':
-        if (this.#role === 'follower') this.#campaign('candidate', true);
     }
   }
 
@@ -417,10 +398,8 @@ export class RaftEngine implements Engine {
   #onHigherTerm(from: number, message: RaftMessage): boolean {
     const { type, term } = message;
     const asksForVote = type === 'pre-vote' || type === 'vote';
-    const transferred = type === 'vote' && message.transferred;
     // A partitioned replica campaigns repeatedly, so a replica with a live leader ignores vote requests.
-    if (asksForVote && !transferred && this.settings.checkQuorum && this.#leader !== null && this.#inLease)
-      return false;
+    if (asksForVote && this.settings.checkQuorum && this.#leader !== null && this.#inLease) return false;
     if (type === 'pre-vote' || (type === 'pre-vote-answer' && message.granted)) return true;
     const fromLeader = type === 'append' || type === 'heartbeat' || type === 'snapshot';
     this.#becomeFollower(term, fromLeader ? from : null);

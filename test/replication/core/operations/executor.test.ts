@@ -402,14 +402,6 @@ describe('the audit log', () => {
       expect(verify([a, b.with(at, b[at]! ^ 1), c], head), `byte ${at}`).toBe('AUDIT_BROKEN');
     expect(codeOf(() => verifyAudit(records, emptyAudit(new Uint8Array(32)), head))).toBe('AUDIT_BROKEN');
   });
-
-  it('goes on after its oldest records were put elsewhere', () => {
-    const { executor, records } = logged();
-    expect(executor.dropAudit(3)).toBe(1);
-    const rest = executor.audit(0, 10);
-    expect(rest).toEqual(records.slice(1));
-    expect(verifyAudit(rest, decodeAudit(rest[0]!).previous, executor.auditHead)).toHaveLength(2);
-  });
 });
 
 describe('a store that fails under an operation', () => {

@@ -154,11 +154,6 @@ export class RaftCluster {
     return this;
   }
 
-  transfer(from: number, to: number): this {
-    this.step(from, { type: 'transfer', to: to - 1 });
-    return this;
-  }
-
   /** A replica makes a checkpoint at an entry that it has given out, and forgets what is before it. */
   compact(id: number, index: number): this {
     this.step(id, { type: 'checkpoint', index, root: ROOT });

@@ -134,7 +134,6 @@ describe('a follower', () => {
         type: 'vote',
         term: Math.max(2, term),
         last: { index, term },
-        transferred: false,
       } as const;
       expect(answersOf(cluster, 1, 2, request)).toEqual([
         { type: 'vote-answer', term: request.term, granted },
@@ -145,7 +144,7 @@ describe('a follower', () => {
   it('keeps a vote and a term that are on its disk', () => {
     const cluster = RaftCluster.of(3).campaign(1).settle();
     cluster.start(2, cluster.at(2).compact());
-    const request = { type: 'vote', term: 1, last: { index: 9, term: 1 }, transferred: false } as const;
+    const request = { type: 'vote', term: 1, last: { index: 9, term: 1 } } as const;
     expect(answersOf(cluster, 2, 3, request)).toEqual([{ type: 'vote-answer', term: 1, granted: false }]);
   });
 });
@@ -307,49 +306,5 @@ describe('a leader', () => {
     const cluster = RaftCluster.of(3, 10).isolate(3).campaign(1).settle().compact(1, 11).heal();
     cluster.propose(1);
     expect(cluster.mail.map(({ to }) => to)).toEqual([2]);
-  });
-});
-
-describe('leadership', () => {
-  const led = (settings = {}): RaftCluster => RaftCluster.of(3, 0, settings).campaign(1).settle();
-
-  it.each([{}, { checkQuorum: true }, { checkQuorum: true, preVote: true }])(
-    'goes to a replica that has all, and back (%o)',
-    (settings) => {
-      const cluster = led(settings).transfer(1, 2).settle();
-      expect(cluster.statuses.map(([role]) => role)).toEqual(['follower', 'leader', 'follower']);
-      cluster.propose(2).settle().transfer(2, 1).settle();
-      expect(cluster.statuses.map(([role]) => role)).toEqual(['leader', 'follower', 'follower']);
-    },
-  );
-
-  it('goes to one that lacks entries, or even a snapshot, once it has them', () => {
-    const slow = led().isolate(3).propose(1).settle().heal().transfer(1, 3).settle();
-    expect(slow.statuses[2]![0]).toBe('leader');
-    const behind = led().isolate(3).propose(1).settle().compact(1, 2).heal().transfer(1, 3).settle();
-    expect(behind.statuses[2]).toEqual(['leader', 2, 3, 3]);
-  });
-
-  it('stays where it is when the other does not answer, and nothing is proposed meanwhile', () => {
-    const cluster = led().isolate(3).transfer(1, 3).settle();
-    expect(cluster.at(1).status).toMatchObject({ role: 'leader', accepts: false });
-    cluster.propose(1).heartbeat(1).settle();
-    expect(cluster.statuses[0]).toEqual(['leader', 1, 1, 1]);
-    cluster.timeout(1).propose(1).settle();
-    expect(cluster.statuses[0]).toEqual(['leader', 1, 2, 2]);
-  });
-
-  it('can be kept, or go to another, while the first one does not answer', () => {
-    const pending = (): RaftCluster => led().isolate(3).transfer(1, 3).settle();
-    expect(pending().transfer(1, 1).at(1).status.accepts).toBe(true);
-    expect(pending().transfer(1, 2).settle().statuses[1]![0]).toBe('leader');
-    expect(
-      pending()
-        .campaign(2)
-        .settle()
-        .statuses.slice(0, 2)
-        .map(([role]) => role),
-    ).toEqual(['follower', 'leader']);
-    expect(pending().transfer(1, 9).at(1).status.accepts).toBe(false);
   });
 });
