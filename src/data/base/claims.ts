@@ -4,6 +4,7 @@
  */
 
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
+import { partitionPoint } from '../partition-point.js';
 import { type Dataset, expectPlain } from '../records/dataset.js';
 import { compareDigests, searchKey } from '../records/key-order.js';
 import { keyDigestAt, mergeRecords } from '../records/merge.js';
@@ -254,14 +255,7 @@ function finish<T>(steps: Generator<void, T>): T {
 
 /** Returns whether an ascending list has a number. */
 export function hasNumber(numbers: Uint32Array | Float64Array, number: number): boolean {
-  let low = 0;
-  let high = numbers.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! < number) low = middle + 1;
-    else high = middle;
-  }
-  return numbers[low] === number;
+  return numbers[partitionPoint(numbers, (each) => each < number)] === number;
 }
 
 const plainKeyDigest = (schema: Schema, bytes: Uint8Array): Uint8Array =>

@@ -2,6 +2,7 @@ import { compareBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, list, struct, text, u16 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { partitionPoint } from '../partition-point.js';
 import { type Field, MAX_LABEL_BYTES } from './field.js';
 import { formatValue, parseValue, type Value, valueError } from './value.js';
 
@@ -91,15 +92,7 @@ export function rangeOf(
       partition,
       partition.bounds.map((bound) => parseValue(fields[f]!, bound)),
     );
-  const bounds = parsedBounds.get(partition)!;
-  let low = 0;
-  let high = bounds.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBelow(values[f]!, bounds[middle]!)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(parsedBounds.get(partition)!, (bound) => !isBelow(values[f]!, bound));
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The form in which two parties compare their rows: only the shared fields, in one orientation and in one order. */
 
+import { partitionPoint } from '../../data/partition-point.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { type MatchingRules, mirrorRow } from '../../data/schema/matching/rules.js';
 import type { Value } from '../../data/schema/value.js';
@@ -150,11 +151,5 @@ export class RowLocator {
 
 /** Returns the first index in a sorted list whose row is not below `row`. */
 export function startOf(rows: readonly SharedRow[], row: SharedRow): number {
-  let low = 0;
-  for (let high = rows.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (compareRows(rows[middle]!, row) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(rows, (each) => compareRows(each, row) < 0);
 }

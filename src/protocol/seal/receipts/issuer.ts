@@ -6,6 +6,7 @@ import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { LeafProof } from '../../../data/base/opening.js';
 import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
 import { ResultTree } from '../../../data/outcome/result-tree.js';
+import { partitionPoint } from '../../../data/partition-point.js';
 import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Seal } from '../seal.js';
@@ -52,16 +53,9 @@ type Proof = Pick<ReceiptDocument, 'claim' | 'salt' | 'gap' | 'leaves'>;
  * neighbours.
  */
 function search<T>(list: readonly T[], nameOf: (item: T) => Uint8Array, name: Uint8Array): number | number[] {
-  let low = 0;
-  let high = list.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const order = compareBytes(nameOf(list[middle]!), name);
-    if (order === 0) return middle;
-    if (order < 0) low = middle + 1;
-    else high = middle;
-  }
-  return [low - 1, low].filter((index) => index >= 0 && index < list.length);
+  const at = partitionPoint(list, (item) => compareBytes(nameOf(item), name) < 0);
+  if (at < list.length && compareBytes(nameOf(list[at]!), name) === 0) return at;
+  return [at - 1, at].filter((index) => index >= 0 && index < list.length);
 }
 
 /**

@@ -2,6 +2,7 @@ import type { QuorumCertificate } from '../../../consortium/consensus/certificat
 import { equalBytes, uint64, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, list, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
+import { partitionPoint } from '../../../data/partition-point.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
 /** The most payloads in a block. */
@@ -106,13 +107,6 @@ export class Chain {
 
   /** Returns the array position of the first block that ends at `index` or later. */
   #find(index: number): number {
-    let low = 0;
-    let high = this.#blocks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (lastIndexOf(this.#blocks[middle]!.block) < index) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#blocks, ({ block }) => lastIndexOf(block) < index);
   }
 }

@@ -1,6 +1,7 @@
 import { copyBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
+import { partitionPoint } from '../../../data/partition-point.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
 export type OperationStore = Pick<ReplicaStore, 'get' | 'names' | 'transact'>;
@@ -74,8 +75,9 @@ export class MemoryStore implements ReplicaStore {
   names(from: string, to: string, limit: number): readonly string[] {
     const folder = this.#folder(from);
     folder.sorted ??= [...folder.values.keys()].sort();
-    const start = lowerBound(folder.sorted, from);
-    return folder.sorted.slice(start, Math.min(start + limit, lowerBound(folder.sorted, to)));
+    const start = partitionPoint(folder.sorted, (name) => name < from);
+    const end = partitionPoint(folder.sorted, (name) => name < to);
+    return folder.sorted.slice(start, Math.min(start + limit, end));
   }
 
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void {
@@ -114,18 +116,6 @@ class MemoryLog implements DurableEntries {
   replace(entries: readonly Uint8Array[]): void {
     this.entries = [...entries];
   }
-}
-
-/** Returns the index of the first name that does not sort before `name`. */
-function lowerBound(names: readonly string[], name: string): number {
-  let low = 0;
-  let high = names.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (names[middle]! < name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /**

@@ -9,6 +9,7 @@
 
 import { equalBytes, equalOrAbsent } from '../../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { partitionPoint } from '../../../data/partition-point.js';
 import { type NodeAddress, nodeName, type StoredHeader } from './layout.js';
 import {
   childrenOf,
@@ -259,13 +260,5 @@ function evict(link: NodeLink): void {
 const cacheWeightOf = (node: TreeNode): number => (node.type === 'leaf' ? node.weight : LEAF_WEIGHT / 2);
 
 /** Returns the index of the first item whose key does not sort before `key`. */
-function lowerBound(items: readonly StateItem[], key: string): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (items[middle]!.key < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const lowerBound = (items: readonly StateItem[], key: string): number =>
+  partitionPoint(items, (item) => item.key < key);
