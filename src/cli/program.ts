@@ -103,7 +103,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/rotate.js'),
   },
   log: {
-    summary: 'Verify or compact a bank’s write-ahead log and history.',
+    summary: 'Verify a bank’s write-ahead log and history.',
     load: () => import('./commands/log.js'),
   },
 };

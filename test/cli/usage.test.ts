@@ -29,7 +29,7 @@ describe('help', () => {
     [['node', 'check']],
     [['node', 'init']],
     [['reveal']],
-    [['log', 'compact']],
+    [['log', 'verify']],
     [['playground']],
     [['breaks']],
     [['breaks', 'resolve']],

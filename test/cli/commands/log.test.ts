@@ -9,7 +9,7 @@ import { concordat } from '../built.js';
 const cwd = mkdtempSync(`${tmpdir()}/concordat-log-`);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-it('a store is verified while it is open, and compacted only when it is closed and sound', async () => {
+it('a store is verified while it is open, and a damaged one is reported and left unchanged', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const { manifest } = fixture;
   writeFileSync(`${cwd}/manifest.json`, JSON.stringify(manifestDocument(manifest)));
@@ -21,18 +21,10 @@ it('a store is verified while it is open, and compacted only when it is closed a
   const log = (verb: string, ...more: string[]) =>
     concordat(cwd, 'log', verb, '.', '--manifest=manifest.json', '--bank=bank-0', ...more);
   expect(await log('verify')).toMatchObject({ code: 0, stdout: expect.stringContaining('seals: 3') });
-  expect((await log('compact', '--keep=2')).stderr).toContain('has this store open');
   await store.close();
-  expect((await log('compact', '--keep=1')).code).toBe(2);
   expect((await log('verify', '--bank=bank-1')).code).toBe(2);
   const sound = readFileSync(`${cwd}/history`);
   const rotten = Buffer.from(sound.with(200, sound[200]! ^ 1));
   writeFileSync(`${cwd}/history`, rotten);
-  expect([(await log('compact', '--keep=2')).code, readFileSync(`${cwd}/history`)]).toEqual([1, rotten]);
-  writeFileSync(`${cwd}/history`, sound);
-  expect(JSON.parse((await log('compact', '--keep=2', '--json')).stdout)).toMatchObject({
-    first: 1,
-    sealed: 2,
-    faults: [],
-  });
+  expect([(await log('verify')).code, readFileSync(`${cwd}/history`)]).toEqual([1, rotten]);
 });
