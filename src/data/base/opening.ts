@@ -8,11 +8,8 @@
  */
 
 import { compareBytes, concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
-import { encode, u32 } from '../../crypto/encoding/encoding.js';
-import { refusalOf } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
-import { verifyInclusion } from '../../crypto/merkle/verify.js';
+import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 
 /** The states of a leaf. Its row commitment binds the state. */
 export const LEAF_STATE = { live: 0, suspended: 1, tombstone: 2, sentinel: 3 } as const;
@@ -64,18 +61,5 @@ export function opensGap(opening: Omit<GapOpening, 'number' | 'path'>, absent: U
     equalBytes(commitment, entry.subarray(4 + HASH_LENGTH)) &&
     compareBytes(keyDigest, absent) < 0 &&
     compareBytes(absent, nextKeyDigest) < 0
-  );
-}
-
-/** Returns whether an entry is the leaf with this number in a base, whose summary comes from a trusted source. */
-export function isLeafOf(
-  { root, leaves }: { readonly root: Uint8Array; readonly leaves: number },
-  { number, entry, path }: LeafProof,
-): boolean {
-  const claim = { index: number, size: leaves, leaf: leafHash(entry), proof: path, root };
-  return (
-    entry.length === BASE_ENTRY_LENGTH &&
-    !refusalOf(() => verifyInclusion(claim)) &&
-    equalBytes(entry.subarray(0, 4), encode(u32, number))
   );
 }

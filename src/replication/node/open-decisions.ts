@@ -25,8 +25,6 @@ export interface OpenDecisionsOptions extends MemberOptions {
   readonly rounds?: number;
   /** The milliseconds from this bank's vote until an open decision shows `timeout`; 30,000 by default. */
   readonly timeoutMs?: number;
-  /** Called with the id of a decision whose outcome, invited attempt or faulty banks have changed. */
-  readonly onChange?: (id: string) => void;
   /** Called once, with the cause, if the decisions stop because their log cannot be written. */
   readonly onFailure?: (error: unknown) => void;
 }
@@ -96,10 +94,9 @@ export async function openDecisions(options: OpenDecisionsOptions): Promise<Deci
     rule: true,
     rounds: true,
     timeoutMs: true,
-    onChange: true,
     onFailure: true,
   });
-  const { directory, log = 'existing', onChange } = options;
+  const { directory, log = 'existing' } = options;
   if (typeof directory !== 'string' || directory === '')
     optionError('directory', 'is not the path of a folder');
   choiceOption('log', log, ['new', 'existing', 'lost']);
@@ -109,8 +106,5 @@ export async function openDecisions(options: OpenDecisionsOptions): Promise<Deci
     suite,
     index: memberIndex(options, suite),
     transport: linksOf(options, 'decisions'),
-    onOutput(output) {
-      if (output.type !== 'refused') onChange?.(output.id);
-    },
   });
 }

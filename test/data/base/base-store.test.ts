@@ -3,10 +3,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareBytes, equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { rootOfLeaves } from '../../../src/crypto/merkle/layers.js';
+import { leafHash, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
 import type { Base, BaseRow } from '../../../src/data/base/base.js';
 import { memoryBases, PagedBaseStore, siblingBases } from '../../../src/data/base/base-store.js';
 import { AT, digestAt, entryOfLeaf, hashEncodedLeaves } from '../../../src/data/base/leaf.js';
-import { isLeafOf, opensGap, opensRow } from '../../../src/data/base/opening.js';
+import { opensGap, opensRow } from '../../../src/data/base/opening.js';
 import { MemoryPageStore } from '../../../src/data/base/page-store.js';
 import { PRIVATE, plainDigest, range, recordOf, SHARED, show, Table, transfer } from './base-fixture.js';
 
@@ -193,8 +194,11 @@ describe('the openings of a base', () => {
   const gap = base.openGap(plainDigest(1))!;
 
   it('prove a row, and the absence of a removed key', () => {
-    expect(opensRow(row) && isLeafOf(base.summary, row)).toBe(true);
-    expect(opensGap(gap, plainDigest(1)) && isLeafOf(base.summary, gap)).toBe(true);
+    expect(opensRow(row)).toBe(true);
+    expect(opensGap(gap, plainDigest(1))).toBe(true);
+    const { root, leaves: size } = base.summary;
+    for (const { number, entry, path } of [row, gap])
+      verifyInclusion({ root, size, index: number, leaf: leafHash(entry), proof: path });
     expect(opensGap(start().base.openGap(plainDigest(1))!, plainDigest(1))).toBe(true);
   });
 
@@ -216,8 +220,6 @@ describe('the openings of a base', () => {
     expect(opensRow({ ...row, ...shifted })).toBe(false);
     for (const { keyDigest } of rows.values()) expect(opensGap(gap, keyDigest)).toBe(false);
     expect(opensGap({ ...gap, nextKeyDigest: new Uint8Array(32).fill(255) }, plainDigest(1))).toBe(false);
-    expect(isLeafOf(base.summary, { ...row, number: row.number ^ 1 })).toBe(false);
-    expect(isLeafOf(base.summary, { ...row, path: row.path.slice(1) })).toBe(false);
   });
 });
 
