@@ -78,7 +78,7 @@ export interface ResolutionEffects {
 }
 
 /** Creates a file of the ledger. It never replaces one. */
-export function createJsonFile(path: string, content: object): void {
+function createJsonFile(path: string, content: object): void {
   makeDirectory(dirname(path), 0o750);
   createFiles([{ path, text: jsonText(content), mode: 0o640 }]);
 }
