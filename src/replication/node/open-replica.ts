@@ -111,13 +111,6 @@ export interface ReplicaHandle {
    */
   exportAudit(from?: number): AuditDocument;
   /**
-   * Deletes up to 10,000 audit records before an entry, after you have archived them.
-   * @returns the number of deleted records
-   */
-  dropAudit(before: number): number;
-  /** Hands leadership to another bank. It has an effect only if this bank leads and the engine is `raft`. */
-  transferLeadership(bank: string): void;
-  /**
    * Consents to a new manifest. Once a quorum has consented, the log continues under it with the same state,
    * and submissions that are in flight get their answers. A bank that is not in the new manifest should keep its
    * replica open until the others have moved on.
@@ -209,12 +202,6 @@ export async function openReplica(options: OpenReplicaOptions): Promise<ReplicaH
     outcomeOf: (key) => host.outcomeOf(key),
     checkpoint: () => host.checkpoint(),
     exportAudit: (from) => host.exportAudit(from),
-    dropAudit: (before) => host.state.dropAudit(before),
-    transferLeadership(bank) {
-      const index = member.manifest.indexOf(bank);
-      if (index < 0) optionError('bank', `is "${bank}", which is not in the manifest`);
-      host.transfer(index);
-    },
     async reconfigure(successor, changes = {}) {
       expectKnownOptions(changes, { secrets: true });
       if (successor.indexOf(member.bank) < 0) return host.reconfigure(successor);
