@@ -15,14 +15,6 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
-export type { BookRow } from '../matching/core/types.js';
-export { simulateMatching } from '../matching/sim/simulate-matching.js';
-export type {
-  MatchingAdversary,
-  SimulatedMatching,
-  SimulatedParty,
-  SimulateMatchingOptions,
-} from '../matching/sim/types.js';
 export type { ProofCost } from '../protocol/local/epoch-record.js';
 export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';

@@ -12,7 +12,6 @@ import type { CALENDAR_NAMES, CalendarName } from '../../src/data/matching-rules
 import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
 import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/core/book/types.js';
 import type { MATCH_KINDS, MatchKind } from '../../src/matching/core/types.js';
-import type { MATCHING_ADVERSARIES, MatchingAdversary } from '../../src/matching/sim/types.js';
 import type {
   DECISION_ADVERSARIES,
   DecisionAdversary,
@@ -28,6 +27,5 @@ it('every list of names has all members of its public union', () => {
   expectTypeOf<(typeof STATISTICS_MODES)[number]>().toEqualTypeOf<StatisticsMode>();
   expectTypeOf<(typeof CLASSIFICATIONS)[number]>().toEqualTypeOf<Classification>();
   expectTypeOf<(typeof DECISION_ADVERSARIES)[number]>().toEqualTypeOf<DecisionAdversary>();
-  expectTypeOf<(typeof MATCHING_ADVERSARIES)[number]>().toEqualTypeOf<MatchingAdversary>();
   expectTypeOf<(typeof ENCODINGS)[number]>().toEqualTypeOf<Encoding>();
 });

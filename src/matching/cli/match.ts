@@ -2,9 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
-  type Assignment,
   asOfOption,
-  assignments,
   commandLine,
   type ShareLimit,
   shareLimit,
@@ -17,7 +15,6 @@ import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import { listedNames } from '../../data/resolve/bank-names.js';
 import { parseDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
@@ -47,7 +44,7 @@ import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.
 import { maskedAmount, maskedRole } from '../report/party-period.js';
 import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
 import { matchBooks } from '../sim/simulate-matching.js';
-import { MATCHING_ADVERSARIES, type MatchingAdversary, type SimulatedMatching } from '../sim/types.js';
+import type { SimulatedMatching } from '../sim/types.js';
 import {
   addExportOptions,
   closingBalances,
@@ -61,7 +58,6 @@ interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly review?: boolean;
   readonly schema: string;
   readonly out: string;
-  readonly adversary?: readonly Assignment[];
   readonly seed?: number;
   readonly maxBreaks?: ShareLimit;
   readonly unmaskedBreaks?: boolean;
@@ -90,15 +86,7 @@ party's name. \`concordat check --help\` explains how to describe a file.
 
 With --state, each run goes on from the one before: open rows wait for their
 partners, and a corrected row dissolves its match. The \`breaks\` commands work
-on that folder.
-
-A Byzantine party can spoil only its own pairs. The adversaries:
-  silent              sends nothing
-  change-rows         commits to its rows, and then sends others
-  flood               sends noise, repetitions and oversized messages
-  withhold-signature  takes the other party's signature, and keeps its own
-  two-results         also asks for a second result with the same parent
-  withdraw-all        withdraws every match, and some that never were`;
+on that folder.`;
 
 /** Defines `concordat match`, which runs one period of bilateral matching among the parties whose files are given. */
 export function define(command: Command): void {
@@ -118,11 +106,6 @@ export function define(command: Command): void {
     );
   addExportOptions(command);
   command
-    .option(
-      '--adversary <party=name>',
-      'make a party Byzantine, with an adversary from the list below; may be repeated',
-      assignments,
-    )
     .option('--seed <n>', 'seed of the keys and salts, to repeat a run (default: random)', wholeNumber(0))
     .option(
       '--max-breaks <N|P%>',
@@ -140,9 +123,7 @@ export function define(command: Command): void {
 
 async function run(files: readonly string[], flags: MatchFlags, progress: Progress): Promise<void> {
   if (flags.review && !flags.state) usageError('--review needs --state, where the decisions are kept');
-  if (flags.adversary && flags.state) usageError('--adversary would damage the books in --state');
   const names = partyNames(files);
-  const adversaries = adversariesOf(names, flags);
   expectUsableOutput(names, files, flags);
   const source = readSchemaFile(flags.schema);
   const { schema } = source;
@@ -164,14 +145,14 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     progress.show('matching');
     const onProgress = ({ done, pairs }: { done: number; pairs: number }) =>
       progress.show(`matching: ${done} of ${counted(pairs, 'pair')}`);
-    const options = { schema, adversaries, seed: flags.seed, onProgress };
+    const options = { schema, seed: flags.seed, onProgress };
     let period = await (state ? state.match(day, options) : matchBooks(books, day, options));
     progress.clear();
     if (state && flags.review && period.agreement)
       period = await (await import('./review.js')).review(state, day, period);
     progress.show('writing the result');
     // A failed run writes nothing, so that it cannot replace the files of a successful one.
-    const written: OutputFiles = failureOf(period) ? new Map() : outputFiles(schema, parties, period, flags);
+    const written: OutputFiles = period.agreement ? outputFiles(schema, parties, period, flags) : new Map();
     if (written.size > 0) {
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, written);
@@ -222,7 +203,7 @@ function printSummary({ parties, imports, period, written }: FinishedMatch, flag
     ...noticeLines(parties, paint),
     ...writtenLines(written.length > 0 ? flags.out : null, paint),
   ]);
-  const failure = failureOf(period) ?? imbalanceOf(period) ?? excessOfBreaks(summary, flags);
+  const failure = period.violations[0] ?? imbalanceOf(period) ?? excessOfBreaks(summary, flags);
   if (failure === null) return;
   warn(failure);
   process.exitCode = 1;
@@ -248,25 +229,6 @@ function partyNames(files: readonly string[]): string[] {
     if (/^\.{0,2}$/.test(name) || Object.hasOwn(COMMON_FILES, name.toLowerCase()))
       usageError(`${files[i]}: a party cannot be called "${name}", because its folder has its name`);
   return names;
-}
-
-function adversariesOf(
-  names: readonly string[],
-  { adversary = [] }: MatchFlags,
-): Map<string, MatchingAdversary> {
-  if (adversary.length === names.length) usageError('--adversary: at least one party must be honest');
-  return new Map(
-    adversary.map(({ bank, adversary: name }) => {
-      if (!names.includes(bank))
-        usageError(`--adversary: no party is called "${bank}"; there are ${listedNames(names)}`);
-      const known =
-        MATCHING_ADVERSARIES.find((each) => each === name) ??
-        usageError(
-          `--adversary: no adversary of matching is called "${name}"; there are ${MATCHING_ADVERSARIES.join(', ')}`,
-        );
-      return [bank, known];
-    }),
-  );
 }
 
 function expectUsableOutput(names: readonly string[], files: readonly string[], flags: MatchFlags): void {
@@ -399,10 +361,6 @@ function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: Matc
   const open = perParty.reduce((sum, { reconciled }) => sum - reconciled, total);
   if (!maxBreaks?.(open, total)) return null;
   return `${grouped(open)} of ${counted(total, 'row')} stay open, more than --max-breaks ${maxBreaks.text} allows`;
-}
-
-function failureOf({ violations, pairs }: SimulatedMatching): string | null {
-  return violations[0] ?? (pairs.confirmed === 0 ? 'no pair has a co-signed result' : null);
 }
 
 function imbalanceOf({ parties }: SimulatedMatching): string | null {

@@ -7,12 +7,7 @@
 
 import type { Value } from '../../data/schema/value.js';
 
-/**
- * One of a party's rows for {@link simulateMatching}, as the party has booked it.
- *
- * @category Simulating
- * @experimental
- */
+/** One of a party's rows, as the party has booked it. */
 export interface BookRow {
   /** The bank's identifier of the row. It is unique among the bank's rows, and never leaves the bank. */
   readonly id: string;

@@ -14,13 +14,9 @@ import { rateText } from './rates.js';
 /** The most parties that the terminal lists. */
 const MAX_LISTED = 12;
 
-const UNCONFIRMED_NOTE =
-  'All rows of an unconfirmed pair count as unpaired. Each party’s report names those pairs.';
-
 /** A party's book, and its results of this run. */
 export interface PartyResults {
   readonly name: string;
-  readonly adversary: string | null;
   readonly book: Book;
   readonly outcomes: readonly PairOutcome[];
 }
@@ -33,12 +29,11 @@ export interface MatchingCounts {
       number
     >
   >;
-  /** `total` has the newly matched and the open rows. `unpaired` includes those of pairs that are not confirmed. */
+  /** `total` has the newly matched and the open rows. */
   readonly rows: Readonly<Record<'total' | 'unpaired' | 'ambiguous' | 'outsideConsortium', number>>;
   /** The number of each party's rows that face a member, and of those that are reconciled. */
   readonly perParty: readonly {
     readonly name: string;
-    readonly adversary: string | null;
     readonly rows: number;
     readonly reconciled: number;
   }[];
@@ -46,17 +41,15 @@ export interface MatchingCounts {
 
 type Counted = MatchKind | 'proposed' | 'withdrawn';
 
-/** Counts the matches and rows of all parties. A pair counts as its honest party has it. */
+/** Counts the matches and rows of all parties. A pair counts once. */
 export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts {
-  const perParty = new Map(
-    parties.map(({ name, adversary }) => [name, { name, adversary, rows: 0, reconciled: 0 }]),
-  );
+  const perParty = new Map(parties.map(({ name }) => [name, { name, rows: 0, reconciled: 0 }]));
   const kinds = new Map<Counted, number>();
   const add = (kind: Counted, count: number) => kinds.set(kind, (kinds.get(kind) ?? 0) + count);
   const rows = { total: 0, unpaired: 0, ambiguous: 0, outsideConsortium: 0 };
   /** The counterparties with which each party's pair has been counted. */
   const counted = new Map(parties.map(({ name }) => [name, new Set<string>()]));
-  for (const { name, book, outcomes } of parties.filter(({ adversary }) => adversary === null))
+  for (const { name, book, outcomes } of parties)
     for (const [i, outcome] of outcomes.entries()) {
       const { counterparty, side, matches } = outcome;
       if (counted.get(name)!.has(counterparty)) continue;
@@ -155,8 +148,8 @@ export function summaryLines(
   const { matches, rows, pairs, violations } = summary;
   const isSound = summary.agreement && violations.length === 0;
   const verdict = isSound
-    ? paint[pairs.unconfirmed > 0 ? 'yellow' : 'green'](
-        `${pairs.confirmed > 0 ? '✔' : '✘'} Co-signed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')}`,
+    ? paint.green(
+        `✔ Co-signed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')}`,
       )
     : paint.red('✘ A pair of honest parties has no common result');
   const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, `  ${verdict}`, ''];
@@ -170,7 +163,7 @@ export function summaryLines(
     ],
     listed.map((party) =>
       [
-        party.adversary === null ? party.name : `${party.name} (${party.adversary})`,
+        party.name,
         ...[party.rows, party.reconciled, openOf(party)].map(grouped),
         rateText(party.reconciled, party.rows),
       ].map((text) => ({ text })),
@@ -201,7 +194,6 @@ export function summaryLines(
     ...(matches.withdrawn > 0
       ? label('Withdrawn', counted(matches.withdrawn, 'earlier match', 'earlier matches'), paint)
       : []),
-    ...(pairs.unconfirmed > 0 ? label('', UNCONFIRMED_NOTE, paint) : []),
     ...(statuses ? label('Statuses', statusCounts(statuses, summary), paint) : []),
     ...(rows.outsideConsortium > 0
       ? label(

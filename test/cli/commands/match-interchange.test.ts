@@ -17,63 +17,39 @@ const SCHEMA = {
     passes: [{ key: ['hour'], tolerance: { flow: { absolute: '1', relative: '0.01' } } }],
   },
 };
-const STRATEGIES = ['silent', 'change-rows', 'flood', 'withhold-signature', 'two-results', 'block-close'];
 const TIMEOUT_MS = 900_000;
 
 describeWithExternalData('match on the hourly flows between 62 grid operators', () => {
-  // The two runs take about two minutes.
-  it.runIf(IS_LONG)(
-    'gives the known counts, and the same rows for honest pairs beside 20 Byzantine parties',
-    { timeout: TIMEOUT_MS },
-    async () => {
-      const folder = new Folder();
-      onTestFinished(() => folder.remove());
-      const text = gunzipSync(readFileSync(externalPath('data/interchange/flows.csv.gz'))).toString();
-      const [header, ...lines] = text.trimEnd().split('\n');
-      const parties = [...new Set(lines.map((line) => line.split(',')[0]!))];
-      for (const party of parties)
-        folder.write(
-          `${party}.csv`,
-          [header, ...lines.filter((line) => line.startsWith(`${party},`))].join('\n'),
-        );
-      folder.write('schema.json', SCHEMA);
-      const match = async (...options: readonly string[]) => {
-        const files = parties.map((party) => `${party}.csv`);
-        const { code, stdout } = await concordat(
-          folder.path,
-          'match',
-          '--schema',
-          'schema.json',
-          '--json',
-          ...options,
-          ...files,
-        );
-        expect(code).toBe(0);
-        return JSON.parse(stdout);
-      };
-      expect(await match('--out', 'honest')).toMatchObject({
-        parties: 62,
-        pairs: { confirmed: 1891, unconfirmed: 0 },
-        matches: { exact: 24_537, withinTolerance: 2_662, withDifferences: 7_023, grouped: 0 },
-        rows: { total: 71_095, unpaired: 0, ambiguous: 0, outsideConsortium: 2_651 },
-      });
-
-      const byzantine = parties.filter((_, i) => i % 3 === 2);
-      const adversaries = byzantine.map(
-        (party, i) => `--adversary=${party}=${STRATEGIES[i % STRATEGIES.length]}`,
+  it.runIf(IS_LONG)('gives the known counts', { timeout: TIMEOUT_MS }, async () => {
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    const text = gunzipSync(readFileSync(externalPath('data/interchange/flows.csv.gz'))).toString();
+    const [header, ...lines] = text.trimEnd().split('\n');
+    const parties = [...new Set(lines.map((line) => line.split(',')[0]!))];
+    for (const party of parties)
+      folder.write(
+        `${party}.csv`,
+        [header, ...lines.filter((line) => line.startsWith(`${party},`))].join('\n'),
       );
-      await match('--out', 'attacked', ...adversaries);
-      const honestRows = (file: string): string[] =>
-        folder
-          .text(file)
-          .split('\n')
-          .map((line) => line.split(',').slice(1))
-          .filter((cells) => !cells.some((cell) => byzantine.includes(cell)))
-          .map(String)
-          .sort();
-      for (const party of parties.filter((each) => !byzantine.includes(each)))
-        for (const name of ['matched.csv', 'breaks.csv'])
-          expect(honestRows(`attacked/${party}/${name}`)).toEqual(honestRows(`honest/${party}/${name}`));
-    },
-  );
+    folder.write('schema.json', SCHEMA);
+    const match = async () => {
+      const files = parties.map((party) => `${party}.csv`);
+      const { code, stdout } = await concordat(
+        folder.path,
+        'match',
+        '--schema',
+        'schema.json',
+        '--json',
+        ...files,
+      );
+      expect(code).toBe(0);
+      return JSON.parse(stdout);
+    };
+    expect(await match()).toMatchObject({
+      parties: 62,
+      pairs: { confirmed: 1891, unconfirmed: 0 },
+      matches: { exact: 24_537, withinTolerance: 2_662, withDifferences: 7_023, grouped: 0 },
+      rows: { total: 71_095, unpaired: 0, ambiguous: 0, outsideConsortium: 2_651 },
+    });
+  });
 });

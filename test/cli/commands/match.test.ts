@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NOSTRO_RULES, readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { formatValue } from '../../../src/data/schema/value.js';
@@ -366,26 +366,6 @@ describe('trades between pairs', () => {
     expect(folder.text('out/manifest.json')).not.toContain('T:');
   });
 
-  it('stay open only with a Byzantine party', async () => {
-    expect(await summary('--adversary', 'west=change-rows', ...writeTrades())).toMatchObject({
-      agreement: true,
-      pairs: { confirmed: 3, unconfirmed: 3 },
-      matches: { exact: 144, withDifferences: 3 },
-      rows: { total: 594, unpaired: 300 },
-    });
-    expect(folder.text('out/north/breaks.csv').match(/,unconfirmed,,,west,/g)).toHaveLength(50);
-    expect(folder.text('out/north/report.html')).toContain('No result is confirmed with west');
-  });
-
-  it('leave old files as they were if no pair has a result', async () => {
-    mkdirSync(folder.at('out'));
-    const silent = ['west', 'east', 'south'].flatMap((bank) => ['--adversary', `${bank}=silent`]);
-    const { code, stdout, stderr } = await match('--json', ...silent, ...writeTrades());
-    expect([code, JSON.parse(stdout)]).toMatchObject([1, { pairs: { confirmed: 0 }, files: [] }]);
-    expect(stderr).toContain('no pair has a co-signed result');
-    expect(readdirSync(folder.at('out'))).toEqual([]);
-  });
-
   it('get a hint if the files are not named after the parties', async () => {
     writeTrades();
     const files = ['north', 'south'].map((bank) =>
@@ -418,10 +398,6 @@ it('refuses bad usage and input with one line, and writes nothing', async () => 
   expect(await refused(...files, 'third.csv')).toContain('matching.counterparty must name');
   expect(await refused(files[0]!, '...csv')).toContain('a party cannot be called ".."');
   expect(await refused(files[0]!, 'manifest.json.csv')).toContain('cannot be called "manifest.json"');
-  expect(await refused('--adversary', 'ours=equivocate', ...files)).toContain(
-    'there are silent, change-rows',
-  );
-  expect(await refused('--adversary', 'x=silent', ...files)).toContain('no party is called "x"');
   expect(await refused(files[0]!, writeCsv('bad.csv', ['ref,day,amount', 'A,2025-03-03,ten']))).toMatch(
     /^bad\.csv:2.*amount/,
   );

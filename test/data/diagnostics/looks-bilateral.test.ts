@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { whyBilateral } from '../../../src/data/diagnostics/looks-bilateral.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
 
 const fields = { id: { type: 'integer' }, amount: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'trades', version: 1, absence: 'abstain', key: ['id'], fields });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { isOpened } from '../../../src/data/conflict/key-class.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { breakPatterns } from '../../../src/data/diagnostics/patterns.js';
 import { TRANSFORMATIONS } from '../../../src/data/diagnostics/transformations.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
-import { parseSchema } from '../../../src/data/schema/schema-json.js';
 import { parseValue, type Value } from '../../../src/data/schema/value.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
 

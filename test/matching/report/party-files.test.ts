@@ -3,7 +3,8 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';
-import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
+import { type MatchBooksOptions, matchBooks } from '../../../src/matching/sim/simulate-matching.js';
+import { booksOf } from '../../../tools/bench/matching/books-of.js';
 
 const TEXT = { type: 'string', maxLength: 4000 };
 const DAY = 20_000n;
@@ -15,6 +16,7 @@ async function periodOf(
   a: readonly Row[],
   b: readonly Row[],
   sensitive: string[] = [],
+  byzantine?: MatchBooksOptions['byzantine'],
 ): Promise<PartyPeriod> {
   const types = {
     ref: TEXT,
@@ -43,14 +45,14 @@ async function periodOf(
       const values: Value[] = [ref, DAY - BigInt(age), BigInt(cents), from, to];
       return { id: String(i), counterparty, values };
     });
-  const { parties } = await simulateMatching({
+  const books = booksOf(
     schema,
-    books: new Map([
+    new Map([
       ['a', book(a, 'b')],
       ['b', book(b, 'a')],
     ]),
-    seed: 1,
-  });
+  );
+  const { parties } = await matchBooks(books, 0, { schema, seed: 1, byzantine });
   const own = parties.find(({ name }) => name === party)!;
   return { schema, book: own.book, members: ['a', 'b'], period: null, pairs: own.coSigned, today: DAY };
 }
@@ -98,6 +100,12 @@ describe('the files of a party', () => {
     );
   });
 
+  it('leave all rows open, and name the counterparty, if it has prevented a result', async () => {
+    const files = textsOf(await periodOf('a', A, B, [], new Map([[1, 'change-rows']])));
+    expect(files['breaks.csv']!.match(/,unconfirmed,/g)).toHaveLength(A.length);
+    expect(files['report.html']).toContain('No result is confirmed with b');
+  });
+
   it('have the rates, ages, tolerated sum and balance proof', async () => {
     const balance = (amount: bigint) => [{ account: 'any', currency: 'EUR', amount }];
     const page = textsOf({
@@ -131,7 +139,7 @@ describe('the files of a party', () => {
       ['a', [{ id: '1', counterparty: 'b', values: [5n, 'in'] }]],
       ['b', [{ id: '1', counterparty: 'a', values: [5n, 'out'] }]],
     ]);
-    const { book, coSigned } = (await simulateMatching({ schema, books, seed: 1 })).parties[0]!;
+    const { book, coSigned } = (await matchBooks(booksOf(schema, books), 0, { schema, seed: 1 })).parties[0]!;
     const theirBalances = [{ account: '', currency: '', amount: -5n }];
     const texts = textsOf({
       schema,

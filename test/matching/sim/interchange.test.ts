@@ -4,8 +4,9 @@ import { expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
-import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
+import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { MATCHING_ADVERSARIES, type SimulatedMatching } from '../../../src/matching/sim/types.js';
+import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { describeWithExternalData, externalPath } from '../../external-data.js';
 
 const schema = parseSchema({
@@ -71,7 +72,7 @@ describeWithExternalData('one period among 62 grid operators', () => {
   const all = new Set(books.keys());
 
   it('confirms every pair with the known counts', { timeout: 300_000 }, async () => {
-    const result = await simulateMatching({ schema, books, seed: 1 });
+    const result = await matchBooks(booksOf(schema, books), 0, { schema, seed: 1 });
     expect(result).toMatchObject({
       agreement: true,
       violations: [],
@@ -88,11 +89,11 @@ describeWithExternalData('one period among 62 grid operators', () => {
 
   it('gives the honest pairs the same counts beside 20 Byzantine parties', { timeout: 600_000 }, async () => {
     const strategies = MATCHING_ADVERSARIES;
-    const byzantine = [...all].filter((_, i) => i % 3 === 2);
-    const adversaries = new Map(byzantine.map((party, i) => [party, strategies[i % strategies.length]!]));
-    const honest = new Set([...all].filter((party) => !adversaries.has(party)));
-    const result = await simulateMatching({ schema, books, adversaries, seed: 1 });
-    expect(adversaries.size).toBe(result.manifest.faults);
+    const indexes = [...[...all].keys()].filter((i) => i % 3 === 2);
+    const byzantine = new Map(indexes.map((party, i) => [party, strategies[i % strategies.length]!]));
+    const honest = new Set([...all].filter((_, i) => !byzantine.has(i)));
+    const result = await matchBooks(booksOf(schema, books), 0, { schema, byzantine, seed: 1 });
+    expect(byzantine.size).toBe(result.manifest.faults);
     expect(result).toMatchObject({ agreement: true, violations: [] });
     expect(result.pairs.unconfirmed).toBeGreaterThan(500);
     expect(confirmedCounts(result, honest)).toEqual(expectedCounts(books, honest));

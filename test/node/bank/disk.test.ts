@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { defineSchema } from '../../../src/data/schema/schema-json.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
 import { ledgerAt } from '../../cli/commands/breaks-fixture.js';
 import { bankFiles } from '../../report/files/bank-files.js';

@@ -14,8 +14,9 @@ import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { formatValue, type Value } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
-import { simulateMatching } from '../../../src/matching/sim/simulate-matching.js';
+import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { booksOf } from './books-of.js';
 
 interface Input {
   readonly schema: Schema;
@@ -139,7 +140,10 @@ for (const part of positionals.length > 0 ? positionals : Object.keys(PARTS)) {
   const input = PARTS[part]?.();
   if (!input) throw new Error(`the parts are ${Object.keys(PARTS).join(', ')}, not ${part}`);
   const start = process.cpuUsage();
-  const { agreement, violations, pairs, traffic } = await simulateMatching({ ...input, seed: 1 });
+  const { agreement, violations, pairs, traffic } = await matchBooks(booksOf(input.schema, input.books), 0, {
+    schema: input.schema,
+    seed: 1,
+  });
   const { user, system } = process.cpuUsage(start);
   if (!agreement || violations.length > 0 || pairs.unconfirmed > 0)
     throw new Error(`${part}: the period failed`);
