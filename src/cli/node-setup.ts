@@ -704,7 +704,7 @@ async function awaitSwitch(
   warn(
     `waiting for the node to switch to the new manifest, which it can do once ${condition}; if it does not, its log and its page say why`,
   );
-  // The file stays open until the command ends, because the optional SQLite package is slow to release closed ones.
+  // The file stays open until the command ends, because each new reader checks all of it.
   const state = new StateFile(directory);
   for (; ; await sleep(POLL_MS)) {
     // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.

@@ -109,7 +109,7 @@ export class SimulatedComputer {
       awaitSync: () => new Promise((resolve) => process.after(random.int(MAX_SYNC_MS + 1), resolve)),
     };
     const calls = new FileCalls(device);
-    const sqlite = simulatedSqlite(this.#realSqlite, device, calls);
+    const sqlite = simulatedSqlite(this.#realSqlite, device);
     this.#databases.push(sqlite);
     process.substitute(fileCalls, calls);
     process.substitute(sqliteLoader, () => sqlite);

@@ -4,11 +4,10 @@
  * last commits unless `synchronous` was `FULL`. SQLite's own locks and recovery are not simulated.
  */
 
-import { dirname } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import type { Database, PreparedQuery, Sqlite } from '../host/storage/sqlite.js';
-import { DiskFile, directoryAt, findEntry, throwSystemError } from './disk.js';
-import type { DiskDevice, FileCalls } from './file-calls.js';
+import { DiskFile, findEntry, throwSystemError } from './disk.js';
+import type { DiskDevice } from './file-calls.js';
 
 type Values = Parameters<PreparedQuery['run']>;
 /** A script, or one query with its values. */
@@ -17,7 +16,7 @@ type Write = readonly [sql: string, values?: Values];
 const SQLITE_FULL = 13;
 const LENGTH_BYTES = 4;
 const CHANGES_DATA = /\b(CREATE|DROP|INSERT|REPLACE|UPDATE|DELETE)\b|(application_id|user_version) =/;
-/** Matches the query by which a replica's store attaches its file to an empty database. */
+/** Matches the query by which a store attaches its file to an empty database. */
 const ATTACHES_FILE = /^ATTACH \? AS file$/;
 
 /** The database of one file. All connections of a process share it, since none waits inside a transaction. */
@@ -109,36 +108,19 @@ class JournalledDatabase {
 }
 
 /** Creates the SQLite of one simulated process. `close` frees the memory of its databases. */
-export function simulatedSqlite(
-  real: Sqlite,
-  device: DiskDevice,
-  calls: FileCalls,
-): Sqlite & { close(): void } {
+export function simulatedSqlite(real: Sqlite, device: DiskDevice): Sqlite & { close(): void } {
   const databases = new Map<DiskFile, JournalledDatabase>();
 
-  function fileAt(path: string, readOnly: boolean): DiskFile {
-    if (path === '' || path === ':memory:') return new DiskFile(0o600, 0, 0);
-    if (!readOnly) {
-      calls.closeSync(calls.openSync(path, 'a'));
-      // SQLite syncs the directory when it creates its write-ahead log.
-      directoryAt(device.root, dirname(path)).sync();
-    }
-    const file = findEntry(device.root, path);
-    return file instanceof DiskFile ? file : throwSystemError('ENOENT', path);
-  }
-
-  function open(path: string, readOnly: boolean): JournalledDatabase {
-    const file = fileAt(path, readOnly);
+  function open(path: string): JournalledDatabase {
+    const file = path === '' ? new DiskFile(0o600, 0, 0) : findEntry(device.root, path);
+    if (!(file instanceof DiskFile)) return throwSystemError('ENOENT', path);
     if (!databases.has(file)) databases.set(file, new JournalledDatabase(real, device, file, path));
     return databases.get(file)!;
   }
 
   class Connection implements Database {
-    #shared: JournalledDatabase | null;
-
-    constructor(path: string, { readOnly }: { readonly readOnly: boolean }) {
-      this.#shared = open(path, readOnly);
-    }
+    /** The attached file. Until there is one, only pragmas run, and they do not matter here. */
+    #shared: JournalledDatabase | null = null;
 
     get #database(): JournalledDatabase {
       if (!this.#shared) throw new Error('database is not open');
@@ -155,7 +137,7 @@ export function simulatedSqlite(
     }
 
     exec(sql: string): void {
-      if (sql !== 'DETACH file') this.#database.exec(sql);
+      if (this.#shared && sql !== 'DETACH file') this.#database.exec(sql);
     }
 
     close(): void {
@@ -163,11 +145,7 @@ export function simulatedSqlite(
     }
 
     #attach(path: string): void {
-      try {
-        this.#shared = open(path, false);
-      } catch (cause) {
-        throw Object.assign(new Error('database or disk is full', { cause }), { errcode: SQLITE_FULL });
-      }
+      this.#shared = open(path);
     }
   }
 

@@ -1,12 +1,12 @@
 /**
- * The SQLite binding that a node's stores share, and the meaning of its errors.
+ * The SQLite binding under `SqliteFile`, and the meaning of its errors.
  */
 
 import { createRequire } from 'node:module';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { facility } from '../../system/platform.js';
 
-/** The part of `node:sqlite` that the stores use. */
+/** The part of `node:sqlite` that is used. */
 export interface Sqlite {
   readonly DatabaseSync: new (path: string, options: { readonly readOnly: boolean }) => Database;
 }
@@ -18,18 +18,22 @@ export interface Database {
   close(): void;
 }
 
-type Parameter = number | string | Uint8Array;
+type Parameter = number | bigint | string | Uint8Array;
 
-/** A prepared query. By convention, it names its main column `value`. */
+/** A row of a query's result, by column. */
+export type Row = Readonly<Record<string, unknown>>;
+
+/** A prepared query. */
 export interface PreparedQuery {
-  get(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown } | undefined;
-  all(...values: Parameter[]): { readonly value: unknown; readonly checksum?: unknown }[];
+  get(...values: Parameter[]): Row | undefined;
+  all(...values: Parameter[]): Row[];
   run(...values: Parameter[]): unknown;
 }
 
 const INSTALL = 'npm install @photostructure/sqlite@1.2.1';
 
 // The primary result codes are listed in https://www.sqlite.org/rescode.html.
+export const SQLITE_ERROR = 1;
 const SQLITE_BUSY = 5;
 const SQLITE_IOERR = 10;
 const SQLITE_CORRUPT = 11;
@@ -58,28 +62,9 @@ function loadRealSqlite(): Sqlite {
   }
 }
 
-/** Returns a plain array, because the `slice` of a `Buffer` does not copy. */
-export function plainBytes(value: unknown): Uint8Array {
-  const { buffer, byteOffset, length } = value as Uint8Array;
-  return new Uint8Array(buffer, byteOffset, length);
-}
-
-/** Runs `write` in one transaction, which is rolled back if it throws. */
-export function inTransaction<T>(database: Database, write: () => T): T {
-  database.exec('BEGIN IMMEDIATE');
-  try {
-    const result = write();
-    database.exec('COMMIT');
-    return result;
-  } catch (error) {
-    try {
-      database.exec('ROLLBACK');
-    } catch {
-      // After some failures, such as a full disk, SQLite has rolled back already. The first error is the cause.
-    }
-    throw error;
-  }
-}
+/** Returns an error like SQLite's own for damage that SQLite does not notice. */
+export const damageError = (reason: string): Error =>
+  Object.assign(new Error(reason), { errcode: SQLITE_CORRUPT });
 
 /** Returns the primary result code of an error of SQLite, and 0 for any other error. */
 export const resultCodeOf = (error: unknown): number =>

@@ -19,7 +19,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
-import { epochFolder, epochFolders, readJsonAs } from '../../node/ledger/files.js';
+import { epochFolder, epochFolders, readChecksummed, withChecksum } from '../../node/ledger/files.js';
 import { hex32 } from '../../node/ledger/observations.js';
 import { type Consortium, createConsortium, freshBytes, keysFrom } from '../../protocol/local/consortium.js';
 import { dryRunSecrets } from '../../protocol/local/dry-run-secrets.js';
@@ -61,12 +61,12 @@ const stateShape = v.object({
 type State = v.InferOutput<typeof stateShape>;
 
 const isStateFolder = (folder: string): boolean => existsSync(join(folder, STATE_FILE));
-const readState = (folder: string): State => readJsonAs(stateShape, join(folder, STATE_FILE));
+const readState = (folder: string): State => readChecksummed(stateShape, join(folder, STATE_FILE));
 const secretsOf = ({ seed }: State, party: string) =>
   dryRunSecrets(hash('simulation', fromHex(seed), utf8(party)));
 
 function writeState(folder: string, state: State): State {
-  replaceFile(join(folder, STATE_FILE), jsonText(state), { mode: SECRET_FILE });
+  replaceFile(join(folder, STATE_FILE), withChecksum(jsonText(state)), { mode: SECRET_FILE });
   return state;
 }
 

@@ -4,47 +4,18 @@
  */
 
 import { deserialize, serialize } from 'node:v8';
-import { crc32 } from 'node:zlib';
-import {
-  type Database,
-  inTransaction,
-  isDamage,
-  loadSqlite,
-  type PreparedQuery,
-  plainBytes,
-  resultCodeOf,
-} from '../../host/storage/sqlite.js';
-import { inputError, outputError } from '../../system/errors.js';
-import { existsSync } from '../../system/files.js';
-import { createFiles, SECRET_FILE } from '../../system/output.js';
+import { SqliteFile } from '../../host/storage/sqlite-file.js';
+import { inputError } from '../../system/errors.js';
 import type { BookStore, Table } from '../core/book/store.js';
 
-const SETTINGS = `
-  PRAGMA busy_timeout = 60000;
-  PRAGMA cache_size = -32000; -- In kB.
-  PRAGMA temp_store = MEMORY; -- No row may leave the state folder.`;
-const WRITER_SETTINGS = `
-  PRAGMA journal_mode = WAL;
-  PRAGMA journal_size_limit = ${2 ** 24};
-  PRAGMA synchronous = FULL;
-  PRAGMA fullfsync = ON;
-  CREATE TABLE IF NOT EXISTS entries (name TEXT, key TEXT, checksum INTEGER, value BLOB, PRIMARY KEY (name, key));`;
-/** The number of values that one query returns. */
-const PAGE_VALUES = 1024;
-
-type Entry = { readonly key?: string; readonly value: unknown; readonly checksum?: unknown };
-
-const checksumOf = (name: string, key: string, bytes: Uint8Array): number =>
-  crc32(bytes, crc32(`${name} ${key}`));
+const DAMAGED = 'it is damaged: restore a backup or move it away, and restart the pairs';
 
 /** One process may write, and any number may read. Methods throw `INPUT_UNREADABLE` or `OUTPUT_FAILED`. */
 export class SqliteBookStore implements BookStore {
-  readonly #database: Database;
-  readonly #queries = new Map<string, PreparedQuery>();
+  readonly #file: SqliteFile;
   /** The writer's copies of the resident tables. A reader has none, because the file changes under it. */
   readonly #copies = new Map<string, Map<string, unknown>>();
   readonly #isReadOnly: boolean;
-  #isInTransaction = false;
 
   /** Opens the file, which a writer creates if need be. */
   constructor(
@@ -52,104 +23,61 @@ export class SqliteBookStore implements BookStore {
     { readOnly = false } = {},
   ) {
     this.#isReadOnly = readOnly;
-    if (!readOnly && !existsSync(path)) createFiles([{ path, text: '', mode: SECRET_FILE }]);
-    this.#database = this.#watched(() => new (loadSqlite().DatabaseSync)(path, { readOnly }));
-    try {
-      this.#watched(() => this.#database.exec(readOnly ? SETTINGS : `${SETTINGS}\n${WRITER_SETTINGS}`));
-    } catch (error) {
-      this.close();
-      throw error;
-    }
+    const onDamage = (cause: unknown) => inputError(path, DAMAGED, {}, { cause });
+    this.#file = new SqliteFile(path, 'book', { readOnly, onDamage });
   }
 
   table<T>(name: string, use?: 'resident'): Table<T> {
-    const run = (sql: string, ...values: Parameters<PreparedQuery['run']>): void =>
-      void this.#watched(() => this.#query(sql).run(name, ...values));
+    const file = this.#file;
+    // A quoted name is no prefix of another, and `#` follows the closing quote in ASCII.
+    const prefix = JSON.stringify(name);
+    const end = `${prefix.slice(0, -1)}#`;
+    function* values(): Generator<T> {
+      for (const [, bytes] of file.entries(prefix, end)) yield deserialize(bytes);
+    }
     const copies = this.#copies as Map<string, Map<string, T>>;
     const loadCopy = (): Map<string, T> | undefined => {
-      if (use && !this.#isReadOnly && !copies.has(name)) copies.set(name, new Map(this.#entries<T>(name)));
-      return copies.get(name);
+      if (!use || this.#isReadOnly || copies.has(name)) return copies.get(name);
+      const copy = new Map<string, T>();
+      for (const [key, bytes] of file.entries(prefix, end))
+        copy.set(key.slice(prefix.length), deserialize(bytes));
+      copies.set(name, copy);
+      return copy;
     };
     return {
       get: (key) => {
         if (loadCopy()) return copies.get(name)!.get(key);
-        const sql = 'SELECT checksum, value FROM entries WHERE name = ? AND key = ?';
-        const [entry] = this.#watched(() => this.#query(sql).all(name, key));
-        return entry && this.#valueOf<T>(name, key, entry);
+        const bytes = file.get(prefix + key);
+        return bytes ? deserialize(bytes) : undefined;
       },
       set: (key, value) => {
         const copy = loadCopy();
-        const bytes = serialize(value);
-        run('REPLACE INTO entries VALUES (?, ?, ?, ?)', key, checksumOf(name, key, bytes), bytes);
+        file.set(prefix + key, serialize(value));
         copy?.set(key, value);
       },
       delete: (key) => {
-        run('DELETE FROM entries WHERE name = ? AND key = ?', key);
+        file.set(prefix + key, null);
         copies.get(name)?.delete(key);
       },
-      values: () => loadCopy()?.values() ?? this.#values<T>(name),
+      values: () => loadCopy()?.values() ?? values(),
       clear: () => {
-        run('DELETE FROM entries WHERE name = ?');
+        file.deleteRange(prefix, end);
         copies.delete(name);
       },
     };
   }
 
   transaction<T>(write: () => T): T {
-    if (this.#isInTransaction) return write();
-    this.#isInTransaction = true;
     try {
-      return this.#watched(() => inTransaction(this.#database, write));
+      return this.#file.transaction(write);
     } catch (error) {
       this.#copies.clear();
       throw error;
-    } finally {
-      this.#isInTransaction = false;
     }
   }
 
   close(): void {
     this.#copies.clear();
-    this.#database.close();
-  }
-
-  *#values<T>(name: string): Generator<T> {
-    for (const [, value] of this.#entries<T>(name)) yield value;
-  }
-
-  *#entries<T>(name: string): Generator<[string, T]> {
-    const sql = 'SELECT key, checksum, value FROM entries WHERE name = ? AND key >= ? ORDER BY key LIMIT ?';
-    for (let from: string | undefined = ''; from !== undefined; ) {
-      const first: string = from;
-      const entries: Entry[] = this.#watched(() => this.#query(sql).all(name, first, PAGE_VALUES + 1));
-      from = entries[PAGE_VALUES]?.key;
-      for (const entry of entries.slice(0, PAGE_VALUES))
-        yield [entry.key!, this.#valueOf<T>(name, entry.key!, entry)];
-    }
-  }
-
-  #valueOf<T>(name: string, key: string, { value, checksum }: Entry): T {
-    const bytes = ArrayBuffer.isView(value) ? plainBytes(value) : null;
-    return bytes && checksumOf(name, key, bytes) === checksum ? deserialize(bytes) : this.#throwDamaged();
-  }
-
-  #query(sql: string): PreparedQuery {
-    if (!this.#queries.has(sql)) this.#queries.set(sql, this.#database.prepare(sql));
-    return this.#queries.get(sql)!;
-  }
-
-  #watched<T>(use: () => T): T {
-    try {
-      return use();
-    } catch (cause) {
-      if (isDamage(cause)) this.#throwDamaged(cause);
-      if (resultCodeOf(cause) === 0) throw cause;
-      return outputError(this.path, (cause as Error).message, { cause });
-    }
-  }
-
-  #throwDamaged(cause?: unknown): never {
-    const reason = 'it is damaged: restore a backup or move it away, and restart the pairs';
-    return inputError(this.path, reason, {}, { cause });
+    this.#file.close();
   }
 }

@@ -9,6 +9,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
+import { withChecksum } from '../../node/ledger/files.js';
 import {
   type BreakObservation,
   hex32,
@@ -161,7 +162,9 @@ export function periodLedgerFiles(
     done: book.spentApprovals(),
     unlisted: all.length - texts.length,
   });
-  return new Map([[PERIOD_BREAKS_FILE, `${head.slice(0, -1)},"breaks":[${texts.join(',')}]}\n`]]);
+  return new Map([
+    [PERIOD_BREAKS_FILE, withChecksum(`${head.slice(0, -1)},"breaks":[${texts.join(',')}]}\n`)],
+  ]);
 }
 
 /** Names a break by this bank's first row. The counterparty's rows have no ids here, so equal ones share a name. */

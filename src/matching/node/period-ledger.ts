@@ -5,7 +5,7 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { matchingRules } from '../../data/schema/matching/compile.js';
 import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import type { LedgerOptions } from '../../node/ledger/contract.js';
-import { epochFolders, parseJsonAs } from '../../node/ledger/files.js';
+import { epochFolders, readChecksummed } from '../../node/ledger/files.js';
 import {
   type BreakRow,
   breaksOf,
@@ -51,7 +51,7 @@ const STANDING_ID = /^(.+)\/(?:(\d+)\/(\d+)|own-[\da-f]{16}|pair)$/;
 function readPeriod(folder: string) {
   const file = join(folder, PERIOD_BREAKS_FILE);
   const text = new TextDecoder().decode(readInput(file));
-  return { ...parseJsonAs(periodBreaksShape, text, file), root: sha256Hex(text) };
+  return { ...readChecksummed(periodBreaksShape, file, text), root: sha256Hex(text) };
 }
 
 const refusePromise = (): never => ledgerError('bilateral matching has no promises');

@@ -11,7 +11,7 @@ import type { MatchingRules } from '../../data/schema/matching/rules.js';
 import { toRow } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { parseJsonAs } from '../../node/ledger/files.js';
+import { readChecksummed, withChecksum } from '../../node/ledger/files.js';
 import { inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
 import type { Book } from '../core/book/book.js';
@@ -58,7 +58,7 @@ const lineShape = v.variant('type', [
   }),
 ]);
 
-const lineOf = (entry: v.InferOutput<typeof lineShape>): string => `${JSON.stringify(entry)}\n`;
+const lineOf = (entry: v.InferOutput<typeof lineShape>): string => `${withChecksum(JSON.stringify(entry))}\n`;
 const cells = (row: readonly Value[]) =>
   row.map((value) => (typeof value === 'bigint' ? String(value) : value));
 const pairedCells = ({ counterparty, ours, theirs }: PairedRows) => ({
@@ -147,7 +147,7 @@ export function readRows(schema: Schema, folder: string): Lists {
   for (let start = 0; start < bytes.length; ) {
     const end = bytes.indexOf(0x0a, start);
     if (end < 0) inputError(file, 'it is truncated');
-    const line = parseJsonAs(lineShape, decoder.decode(bytes.subarray(start, end)), file);
+    const line = readChecksummed(lineShape, file, decoder.decode(bytes.subarray(start, end)));
     start = end + 1;
     if (line.type === 'result') {
       lists.results.push(line.document);

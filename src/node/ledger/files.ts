@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { inputError, systemReason } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
@@ -55,6 +56,20 @@ function describeIssue(issue: v.BaseIssue<unknown>): string {
   return `${member} is not valid${issue.kind === 'schema' ? `: expected ${issue.expected}` : ''}`;
 }
 
+const textOf = (file: string): string => new TextDecoder().decode(readInput(file));
+
 /** Like {@link parseJsonAs}, for a file. */
 export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v.InferOutput<S> =>
-  parseJsonAs(shape, new TextDecoder().decode(readInput(file)), file);
+  parseJsonAs(shape, textOf(file), file);
+
+/** Gives the text of a JSON object, which must not be empty, a first member with the CRC-32 of all that follows. */
+export const withChecksum = (json: string): string => `{"checksum":${crc32(json.slice(1))},${json.slice(1)}`;
+
+/**
+ * Like {@link parseJsonAs}, for a text that {@link withChecksum} made. The text is the file's, unless it is given.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function readChecksummed<S extends v.GenericSchema>(shape: S, file: string, text = textOf(file)) {
+  if (text === withChecksum(text.slice(text.indexOf(',')))) return parseJsonAs(shape, text, file);
+  return inputError(file, 'it is damaged, or not of this version of concordat');
+}

@@ -19,7 +19,7 @@ import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, LedgerPromise, SignFunction } from './contract.js';
-import { parseJsonAs, pathsIn, readJsonAs } from './files.js';
+import { parseJsonAs, pathsIn, readChecksummed, readJsonAs, withChecksum } from './files.js';
 import { type BreakWork, LedgerJournal } from './journal.js';
 import {
   BREAK_CLASSES,
@@ -79,9 +79,9 @@ export interface ResolutionEffects {
 }
 
 /** Creates a file of the ledger. It never replaces one. */
-export function createJsonFile(path: string, content: object): void {
+export function createJsonFile(path: string, content: object, finish = (text: string) => text): void {
   makeDirectory(dirname(path), 0o750);
-  createFiles([{ path, text: jsonText(content), mode: 0o640 }]);
+  createFiles([{ path, text: finish(jsonText(content)), mode: 0o640 }]);
 }
 
 /** The words in which the operator's page and the commands present a job's breaks. */
@@ -222,9 +222,9 @@ export abstract class Ledger {
       if (!existsSync(file)) {
         if (pathsIn(join(this.options.ledger, 'journal'), /\.json$/).length > 0)
           ledgerError(`${file} is missing, and the ids of the breaks in the journal depend on it`);
-        createJsonFile(file, { secret: toHex(randomBytes(32)) });
+        createJsonFile(file, { secret: toHex(randomBytes(32)) }, withChecksum);
       }
-      this.#secret = readJsonAs(v.object({ secret: hex32 }), file).secret;
+      this.#secret = readChecksummed(v.object({ secret: hex32 }), file).secret;
     }
     return this.#secret;
   }

@@ -47,6 +47,9 @@ function* piecesOf(header: Header, lines: readonly string[]): Generator<Uint8Arr
 }
 
 class HistoryFile extends StateFile {
+  /** Damage to one version must not cost the others. A hidden row shows as a missing version or a wrong count. */
+  protected override checksWhole = false;
+
   override throwDamaged(cause?: unknown): never {
     return inputError(this.path, 'it is truncated or damaged', {}, { cause });
   }
@@ -95,9 +98,12 @@ export class LineHistory {
     this.#file = new HistoryFile(folder, mode);
   }
 
+  get path(): string {
+    return this.#file.path;
+  }
+
   /**
-   * Returns a version, or null if one of its deltas is missing. The file stays open until `close`, because on
-   * Node.js 20 each connection holds its descriptor and memory until it is garbage collected.
+   * Returns a version, or null if one of its deltas is missing. The file stays open until `close`.
    * @throws `INPUT_UNREADABLE`
    */
   read(changedIn: number): ReadVersion | null {

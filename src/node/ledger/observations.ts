@@ -18,7 +18,7 @@ import { Redactor } from '../../report/model/redaction.js';
 import { jsonText } from '../../report/text/formats.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
-import { parseJsonAs, readJsonAs } from './files.js';
+import { parseJsonAs, readChecksummed, withChecksum } from './files.js';
 import type { LineHistory, LineVersion } from './line-history.js';
 
 /** The file with an epoch's observations. Its name is part of the on-disk format. */
@@ -94,7 +94,7 @@ const lineShape = v.union([naturalNumber, observationShape]);
 
 function readObservationsFile(folder: string): v.InferOutput<typeof fileShape> | null {
   const file = join(folder, OBSERVATIONS_FILE);
-  return existsSync(file) ? readJsonAs(fileShape, file) : null;
+  return existsSync(file) ? readChecksummed(fileShape, file) : null;
 }
 
 /**
@@ -167,7 +167,7 @@ export function ledgerFiles(
     );
   }
   if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
-  return files.set(OBSERVATIONS_FILE, `${JSON.stringify(observe(manifest, bank, outcome))}\n`);
+  return files.set(OBSERVATIONS_FILE, withChecksum(`${JSON.stringify(observe(manifest, bank, outcome))}\n`));
 }
 
 /** @internal Returns a bank's observations of the breaks of an epoch. */

@@ -55,12 +55,13 @@ export const oneTimeFile = (folder: string, bank: string): string => fileOfBank(
 
 /**
  * Returns the cipher for one file. The salt makes the key unique, so the nonce can be zero. The label
- * `tag-key` is part of the format.
+ * `tag-key` is part of the format. It authenticates `after`, which decides when the secret is erased.
  */
-const cipherOf = (secrets: BankSecrets, salt: Uint8Array) =>
+const cipherOf = (secrets: BankSecrets, salt: Uint8Array, after: string | null) =>
   chacha20poly1305(
     secrets.use('vault', (key) => keyedHash('tag-key', key, utf8('file'), salt)),
     new Uint8Array(12),
+    utf8(after ?? ''),
   );
 
 /**
@@ -77,7 +78,7 @@ export function writeSecret(
 ): void {
   const after = succeeded ? sharingId(succeeded) : null;
   const salt = randomBytes(32);
-  const encrypted = toHex(cipherOf(secrets, salt).encrypt(secret));
+  const encrypted = toHex(cipherOf(secrets, salt, after).encrypt(secret));
   asOutput(dirname(path), () => makeDirectory(dirname(path), 0o700));
   const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
   createFiles([{ path, text, mode: SECRET_FILE }]);
@@ -92,7 +93,7 @@ export function readSecret(path: string, secrets: BankSecrets): Uint8Array {
   expectPermissions(path, 'secret');
   const parsed = v.safeParse(shape, readJson(path));
   if (!parsed.success) inputError(path, 'it is damaged, or is not a share file');
-  const cipher = cipherOf(secrets, parsed.output.salt);
+  const cipher = cipherOf(secrets, parsed.output.salt, parsed.output.after);
   try {
     return cipher.decrypt(parsed.output.encrypted);
   } catch {
@@ -113,8 +114,12 @@ export function eraseSecret(path: string): void {
   });
 }
 
-/** Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in it. */
-const isErased = (path: string): boolean => !existsSync(path) || readInput(path).includes(0);
+/**
+ * Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in it. A
+ * single zero is damage, because one flipped bit turns a space into it.
+ */
+const isErased = (path: string): boolean =>
+  !existsSync(path) || Buffer.from(readInput(path)).includes('\0\0');
 
 /**
  * Stores a share.

@@ -27,7 +27,7 @@ import {
 } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
 import type { LedgerOptions } from '../ledger/contract.js';
-import { epochFolder, epochFolders, folderWithSeal, sealsFolder } from '../ledger/files.js';
+import { epochFolder, epochFolders, folderWithSeal, sealsFolder, withChecksum } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import {
   DRAFT_FILE,
@@ -252,7 +252,7 @@ export class ResultWriter {
       const files = new Map<string, FileContent>(keepsDraft ? draftFiles() : []);
       const changes = storedChanges(earlierRows, added.result);
       files.set(CHANGES_FILE, changesCsv(manifest.schema, changes, tableStyleOf(added.result.list)));
-      files.set(OBSERVATIONS_FILE, jsonText({ version: 1, changedIn }));
+      files.set(OBSERVATIONS_FILE, withChecksum(jsonText({ version: 1, changedIn })));
       files.set(
         LIST_FILE,
         listJson(epochFolder(results, epoch), { directory, tableEpoch, result, previous }),

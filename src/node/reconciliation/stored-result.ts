@@ -18,7 +18,7 @@ import { asInput, inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { SECRET_FILE } from '../../system/output.js';
 import { monotonicTime, nextTurn } from '../../system/time.js';
-import { epochFolders, readJsonAs } from '../ledger/files.js';
+import { epochFolders, readChecksummed, withChecksum } from '../ledger/files.js';
 import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
@@ -65,7 +65,7 @@ export type ResultReference = ListFile['result'];
  */
 export function readListFile(folder: string): ListFile | null {
   const file = join(folder, LIST_FILE);
-  return existsSync(file) ? readJsonAs(listShape, file) : null;
+  return existsSync(file) ? readChecksummed(listShape, file) : null;
 }
 
 /**
@@ -79,7 +79,7 @@ export function latestListFile(results: string): ListFile | null {
 
 /** Returns the text of the file for an epoch's folder. */
 export const listJson = (folder: string, contents: Omit<ListFile, 'version'>): string =>
-  jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) });
+  withChecksum(jsonText({ version: 1, ...contents, directory: relative(folder, contents.directory) }));
 
 /** Accesses the results of one table in a node's store. The node may run meanwhile, in any process. */
 export class StoredResults {
@@ -119,7 +119,10 @@ export class StoredResults {
     const result = this.find(reference);
     if (result) return result;
     const { epoch } = reference;
-    throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `${this.#path} lacks the rows of epoch ${epoch}`);
+    const lack = this.#bases?.get(fromHex(reference.base))
+      ? `${this.#history.path} lacks the breaks`
+      : `${this.#path} lacks the rows`;
+    throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `${lack} of epoch ${epoch}`);
   }
 
   /**

@@ -12,7 +12,7 @@ import { configurationAt } from '../../node/service/reconfiguration.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
 import { ReplicationJob } from './job.js';
 import {
-  expectReplicaNotTruncated,
+  expectReplicaIntact,
   hasReplica,
   loadMachine,
   markReplicaNew,
@@ -62,5 +62,5 @@ async function checkReplica(checked: CheckedConfig, { log, thorough }: InspectOp
       `${replicaFile(directory)} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
     );
   // A node that starts finds this when it opens the store.
-  if (directory && thorough) await checked.check('directory', () => expectReplicaNotTruncated(directory));
+  if (directory && thorough) await checked.check('directory', () => expectReplicaIntact(directory));
 }

@@ -21,16 +21,8 @@ import {
   epochsWith,
 } from '../../node/service/reconfiguration.js';
 import type { LogState } from '../../node/storage/store.js';
-import { inputError, systemReason } from '../../system/errors.js';
-import {
-  closeSync,
-  existsSync,
-  moduleImporter,
-  openSync,
-  readSync,
-  rmSync,
-  statSync,
-} from '../../system/files.js';
+import { inputError } from '../../system/errors.js';
+import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
 import { replaceFile } from '../../system/output.js';
 import type { DecisionOutput } from '../core/decisions/types.js';
@@ -66,30 +58,13 @@ export function hasReplica(directory: string): boolean {
 }
 
 /**
- * Checks that the replica's store is as long as its SQLite header says, without writing or locking it. A store
- * with a `-wal` file is not judged, because it may be in use, and its last pages may be in that file.
- * @throws `INPUT_UNREADABLE`
+ * Checks the replica's whole store. A store with a `-wal` file is not judged, because it may be in use.
+ * @throws `SqliteError`
  */
-export function expectReplicaNotTruncated(directory: string): void {
+export async function expectReplicaIntact(directory: string): Promise<void> {
   const file = replicaFile(directory);
   const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-  if (size === 0 || existsSync(`${file}-wal`)) return;
-  // The layout is in https://www.sqlite.org/fileformat.html#the_database_header.
-  const header = Buffer.alloc(100);
-  try {
-    const descriptor = openSync(file, 'r');
-    try {
-      readSync(descriptor, header);
-    } finally {
-      closeSync(descriptor);
-    }
-  } catch (cause) {
-    inputError(file, systemReason(cause));
-  }
-  const pageSize = header.readUInt16BE(16) === 1 ? 65_536 : header.readUInt16BE(16);
-  const pageCount = header.readUInt32BE(28);
-  if (size < Math.max(header.length, pageCount * pageSize))
-    inputError(file, `it is truncated: ${REPLACE_STORE}`);
+  if (size > 0 && !existsSync(`${file}-wal`)) (await SqliteStore.open(file)).close();
 }
 
 /**

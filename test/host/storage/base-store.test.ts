@@ -102,13 +102,13 @@ describe('bases on disk', () => {
 
   it.each([
     ['a changed record', CHANGE_RECORD],
-    ['a lost page', `DELETE FROM pages WHERE id = ${FIRST_BLOCK + 5}`],
-    ['a changed undo record', `UPDATE pages SET value = zeroblob(12) WHERE id = ${5 * 2 ** 32}`],
+    ['a lost page', `DELETE FROM numbered WHERE id = ${FIRST_BLOCK + 5}`],
+    ['a changed undo record', `UPDATE numbered SET value = zeroblob(12) WHERE id = ${5 * 2 ** 32}`],
     [
       "a page in another's place",
-      `UPDATE pages SET (checksum, value) = (SELECT checksum, value FROM pages WHERE id = ${FIRST_BLOCK + 5}) WHERE id = ${FIRST_BLOCK + 6}`,
+      `UPDATE numbered SET (checksum, value) = (SELECT checksum, value FROM numbered WHERE id = ${FIRST_BLOCK + 5}) WHERE id = ${FIRST_BLOCK + 6}`,
     ],
-    ['a root that names another base', 'UPDATE names SET value = 2'],
+    ['a root that names another base', "UPDATE named SET value = x'00000002' WHERE id != 'format'"],
   ])('are set aside once a reader has found %s', (name, sql) => {
     const path = join(folder, name);
     const writer = openBaseStore(path, SHARED);

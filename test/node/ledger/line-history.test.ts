@@ -1,12 +1,20 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { withStateFile } from '../../../src/host/storage/state-file.js';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { Folder } from '../../cli/folder.js';
 
 let folder: Folder;
 const history = () => new LineHistory(folder.path);
-const versions = () => withStateFile(folder.path, (file) => file.names());
+/** Reads the file as the history does, which tolerates damage to single versions. */
+class UncheckedFile extends StateFile {
+  protected override checksWhole = false;
+}
+function versions(): string[] {
+  const file = new UncheckedFile(folder.path);
+  onTestFinished(() => file.close());
+  return file.names();
+}
 beforeEach(() => {
   folder = new Folder();
   history().write(0, null, [...'aabc']);

@@ -385,7 +385,7 @@ describe('a node with replication', () => {
     expect(await problems({ thorough: true })).toEqual([]);
     truncateSync(world.at('a/state/replica.sqlite'), 5000);
     expect(await problems({ thorough: true })).toEqual(
-      only(/replica\.sqlite.* truncated: move .* --log lost/),
+      only(/replica\.sqlite is truncated or damaged: move .* --log lost/),
     );
     const { setup } = await inspectNode(world.at('a/node.json'), {});
     const service = new NodeService(setup!, new NodeLog(pino({ enabled: false })));

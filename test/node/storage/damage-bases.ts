@@ -12,4 +12,4 @@ export function damageBases(path: string, sql: string): void {
 export const FIRST_BLOCK = 2 * 2 ** 32;
 
 /** Changes the last byte of that page, which belongs to a record. */
-export const CHANGE_RECORD = `UPDATE pages SET value = unhex(hex(substr(value, 1, length(value) - 1)) || '7a') WHERE id = ${FIRST_BLOCK}`;
+export const CHANGE_RECORD = `UPDATE numbered SET value = unhex(hex(substr(value, 1, length(value) - 1)) || '7a') WHERE id = ${FIRST_BLOCK}`;

@@ -1,14 +1,8 @@
+import { crc32 } from 'node:zlib';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
-import {
-  type Database,
-  inTransaction,
-  isBusy,
-  isDamage,
-  loadSqlite,
-  type PreparedQuery,
-  plainBytes,
-} from '../../../host/storage/sqlite.js';
-import type { DurableEntries, ReplicaStore } from '../../core/state/store.js';
+import { isBusy } from '../../../host/storage/sqlite.js';
+import { keyInSpace, SqliteFile, wholeSpace } from '../../../host/storage/sqlite-file.js';
+import { type DurableEntries, type ReplicaStore, storeCorrupt } from '../../core/state/store.js';
 
 /**
  * The errors from opening an SQLite store.
@@ -25,30 +19,13 @@ export type SqliteError =
   /** The file is a database of another application, or of another version of this one. */
   | { readonly code: 'SQLITE_FOREIGN'; readonly path: string };
 
-/** "CcdR" in ASCII, which distinguishes the file from the databases of other applications. */
-const APPLICATION_ID = 0x43636452;
-const VERSION = 3;
-/** The pages of 4 kB after which SQLite copies its own write-ahead log into the file, with three syncs. */
-const WAL_PAGES = 4000;
-/** The size of SQLite's page cache. */
-const CACHE_KB = 16_000;
-
-/** A parameter for bytes. Node.js 22 binds an array on an empty buffer as NULL. */
-const BLOB = "coalesce(?, x'')";
-
-const TABLES = `
-  CREATE TABLE file.state (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
-  CREATE TABLE file.log (number INTEGER PRIMARY KEY, name TEXT NOT NULL, entry BLOB NOT NULL);
-  PRAGMA file.application_id = ${APPLICATION_ID};
-  PRAGMA file.user_version = ${VERSION};`;
-
 /**
  * Stores a replica's state and logs in one SQLite file. Before Node.js 22.13 it needs the optional package
  * `@photostructure/sqlite`.
  *
  * A transaction survives the death of the process once it returns, and a power failure after the next
- * {@link SqliteStore.sync}, provided that the disk honours syncs. The
- * store does not detect tampering; the replica does when it reads.
+ * {@link SqliteStore.sync}, provided that the disk honours syncs. Opening checks the whole file for accidental
+ * damage. Each value is checked again when it is read, and a damaged one throws `STORE_CORRUPT`.
  *
  * @example
  * ```ts
@@ -62,149 +39,89 @@ const TABLES = `
  * @experimental
  */
 export class SqliteStore implements ReplicaStore {
-  readonly #get: PreparedQuery;
-  readonly #names: PreparedQuery;
-  readonly #put: PreparedQuery;
-  readonly #remove: PreparedQuery;
-  #isOpen = true;
+  readonly #file: SqliteFile;
+  /** The number of entries in each log that was written, by its space. */
+  readonly #lengths = new Map<number, number>();
 
-  private constructor(private readonly database: Database) {
-    this.#get = database.prepare('SELECT value FROM state WHERE name = ?');
-    this.#names = database.prepare(
-      'SELECT name AS value FROM state WHERE name >= ? AND name < ? ORDER BY name LIMIT ?',
-    );
-    this.#put = database.prepare(`INSERT OR REPLACE INTO state (name, value) VALUES (?, ${BLOB})`);
-    this.#remove = database.prepare('DELETE FROM state WHERE name = ?');
+  private constructor(path: string) {
+    let isOpen = false;
+    this.#file = new SqliteFile(path, 'replica', {
+      onDamage(cause) {
+        if (isOpen) storeCorrupt(path, (cause as Error).message);
+        const remedy =
+          "move it and its -wal file away, and start once with --log lost (in the library, log: 'lost')";
+        return fail({ code: 'SQLITE_DAMAGED', path }, `is truncated or damaged: ${remedy}`, cause);
+      },
+      onForeign: () => fail({ code: 'SQLITE_FOREIGN', path }, 'is not a store of this version of concordat'),
+      onFailure(_, reason, { cause }) {
+        const inUse = 'is open in another process, so this would be a second copy of the replica';
+        if (isBusy(cause)) fail({ code: 'SQLITE_IN_USE', path }, inUse);
+        throw new Error(`${path}: ${reason}`, { cause });
+      },
+    });
+    isOpen = true;
   }
 
   /**
-   * Opens or creates a file.
-   * @throws {@link SqliteError}, or an error of SQLite
+   * Opens or creates a file. A new one can be read only by its owner.
+   * @throws {@link SqliteError}, `OUTPUT_FAILED`, or an error whose cause is SQLite's
    */
   static async open(path: string): Promise<SqliteStore> {
-    const { DatabaseSync } = loadSqlite();
-    const database = new DatabaseSync(':memory:', { readOnly: false });
-    try {
-      attachFile(database, path);
-      return new SqliteStore(database);
-    } catch (error) {
-      closeFile(database);
-      if (isBusy(error))
-        throw sqliteError(
-          { code: 'SQLITE_IN_USE', path },
-          `${path} is open in another process, so this would be a second copy of the replica`,
-        );
-      if (!isDamage(error)) throw error;
-      throw sqliteError(
-        { code: 'SQLITE_DAMAGED', path },
-        `${path} is truncated or damaged: move it and its -wal file away, and start once with --log lost (in the library, log: 'lost')`,
-        error,
-      );
-    }
+    return new SqliteStore(path);
   }
 
   get(name: string): Uint8Array | null {
-    const row = this.#get.get(name);
-    return row ? plainBytes(row.value) : null;
+    return this.#file.get(name);
   }
 
   names(from: string, to: string, limit: number): readonly string[] {
-    return this.#names.all(from, to, limit).map(({ value }) => value as string);
+    return this.#file.keys(from, to, limit);
   }
 
   transact(changes: ReadonlyMap<string, Uint8Array | null>): void {
-    inTransaction(this.database, () => {
-      for (const [name, value] of changes)
-        if (value === null) this.#remove.run(name);
-        else this.#put.run(name, value);
+    this.#file.transaction(() => {
+      for (const [name, value] of changes) this.#file.set(name, value);
     });
   }
 
   log(name: string): DurableEntries {
-    const read = this.database.prepare('SELECT entry AS value FROM log WHERE name = ? ORDER BY number');
-    const insert = this.database.prepare(`INSERT INTO log (name, entry) VALUES (?, ${BLOB})`);
-    const clear = this.database.prepare('DELETE FROM log WHERE name = ?');
-    const append = (entries: readonly Uint8Array[]): void => {
-      for (const entry of entries) insert.run(name, entry);
+    const file = this.#file;
+    // Numbered rows are the cheapest to append. A replica has few logs, so 30 bits tell their names apart.
+    const space = crc32(name) >>> 2;
+    const range = wholeSpace(space);
+    const writeFrom = (first: number, entries: readonly Uint8Array[]): void => {
+      file.transaction(() => {
+        if (first === 0) file.deleteRange(...range);
+        for (const [i, entry] of entries.entries()) file.set(keyInSpace(space, first + i), entry);
+      });
+      this.#lengths.set(space, first + entries.length);
     };
     return {
       get entries() {
-        return read.all(name).map(({ value }) => plainBytes(value));
+        return Array.from(file.entries(...range), ([, entry]) => entry);
       },
       append: (entries) => {
-        if (entries.length > 0) inTransaction(this.database, () => append(entries));
+        if (entries.length > 0) writeFrom(this.#lengths.get(space) ?? file.keys(...range).length, entries);
       },
-      replace: (entries) =>
-        inTransaction(this.database, () => {
-          clear.run(name);
-          append(entries);
-        }),
+      replace: (entries) => writeFrom(0, entries),
     };
   }
 
   sync(): void {
-    // SQLite has no call that only syncs. A commit under FULL syncs its whole write-ahead log, so this commits a
-    // write that changes nothing.
-    this.database.exec(
-      `PRAGMA file.synchronous = FULL; PRAGMA file.user_version = ${VERSION}; PRAGMA file.synchronous = NORMAL`,
-    );
+    this.#file.sync();
   }
 
   /** The file's size in bytes. Freed pages are reused before it grows. */
   get bytes(): number {
-    return readPragma(this.database, 'page_count') * readPragma(this.database, 'page_size');
+    return this.#file.bytes;
   }
 
   /** Closes the file, which another process may then open. Closing twice does nothing. */
   close(): void {
-    if (!this.#isOpen) return;
-    this.#isOpen = false;
-    closeFile(this.database);
+    this.#file.close();
   }
 }
 
-/**
- * Attaches the file to an empty database under the name `file`, locks it, and creates its tables if it has none.
- *
- * The file is attached, and not opened directly, so that {@link closeFile} can release it at once. The package for
- * Node.js 20 keeps the main file of a closed connection locked until the garbage collector has freed its statements.
- */
-function attachFile(database: Database, path: string): void {
-  // The lock is held from the first access until the file is closed, which keeps other processes out.
-  database.exec('PRAGMA locking_mode = EXCLUSIVE');
-  database.prepare('ATTACH ? AS file').run(path);
-  // Under NORMAL a commit does not wait for the disk. A power failure can lose the last commits, but no others.
-  database.exec(`
-    PRAGMA file.journal_mode = WAL;
-    PRAGMA file.synchronous = NORMAL;
-    PRAGMA file.cache_size = -${CACHE_KB};
-    PRAGMA wal_autocheckpoint = ${WAL_PAGES};`);
-  const isEmpty = database.prepare('SELECT count(*) AS value FROM file.sqlite_schema').get()?.value === 0;
-  if (isEmpty) inTransaction(database, () => database.exec(TABLES));
-  if (
-    readPragma(database, 'application_id') !== APPLICATION_ID ||
-    readPragma(database, 'user_version') !== VERSION
-  )
-    throw sqliteError(
-      { code: 'SQLITE_FOREIGN', path },
-      `${path} is not a store of this version of concordat`,
-    );
-}
-
-function closeFile(database: Database): void {
-  try {
-    database.exec('DETACH file');
-  } catch {
-    // The file could not be attached.
-  }
-  database.close();
-}
-
-/** Returns the value of a numeric pragma of the file. */
-function readPragma(database: Database, name: string): number {
-  return Object.values(database.prepare(`PRAGMA file.${name}`).get()!)[0] as number;
-}
-
-function sqliteError(detail: SqliteError, message: string, cause?: unknown): ConcordatError<SqliteError> {
-  return new ConcordatError<SqliteError>(detail, message, { cause });
+function fail(detail: Extract<SqliteError, { path: string }>, problem: string, cause?: unknown): never {
+  throw new ConcordatError<SqliteError>(detail, `${detail.path} ${problem}`, { cause });
 }

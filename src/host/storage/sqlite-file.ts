@@ -1,0 +1,326 @@
+/**
+ * The checksummed key-value store under a node's state, bases, books and replica. No other module runs SQL.
+ *
+ * SQLite notices few flipped bits, so three checks stand beside it:
+ * - Each row has a CRC-32 of its table, key and value, which is tested whenever the value is read.
+ * - A bit in a b-tree or in a key can hide a row, or bring back an old one, without touching any value that is read.
+ *   So a writer checks the structure and every key when it opens the file.
+ * - A bit in SQLite's write-ahead log drops the later commits, so a writer first checks that log.
+ */
+
+import { crc32 } from 'node:zlib';
+import { inputError, outputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { createFiles, SECRET_FILE } from '../../system/output.js';
+import {
+  type Database,
+  damageError,
+  isDamage,
+  loadSqlite,
+  type PreparedQuery,
+  type Row,
+  resultCodeOf,
+  SQLITE_ERROR,
+} from './sqlite.js';
+import { isWalDamaged } from './sqlite-wal.js';
+
+/** The version of the tables' layout. */
+const VERSION = 4;
+const COLUMNS = 'checksum INTEGER, value BLOB';
+/** The number of rows that one query of a scan returns. */
+const SCAN_ROWS = 256;
+/** A state file is rewritten when more than this many bytes of it are free, and fewer are in use. */
+const SHRINK_BYTES = 2 ** 24;
+
+/** The pragmas of a file whose commits are durable. Others wait while the node writes a first epoch's records. */
+const SHARED = ['busy_timeout = 60000', 'fullfsync = ON'];
+/** No record may leave the state folder. */
+const IN_FOLDER = 'temp_store = MEMORY';
+/** The log of a first epoch is as large as the table, so it is cut back. */
+const DURABLE_WAL = ['journal_mode = WAL', 'synchronous = FULL', `journal_size_limit = ${2 ** 24}`];
+
+/**
+ * The kinds of files. `id` is "Ccd" and a letter in ASCII. Where `hasIndex` is set, all keys are names with an
+ * index of their own, which suits large values. The `connection` pragmas run before the file is opened, a writer's after.
+ */
+const KINDS = {
+  // With a write-ahead log, a first epoch's records would be written twice, and a full disk could keep the file from
+  // being read.
+  state: {
+    id: 0x43636453,
+    hasIndex: true,
+    connection: [...SHARED, IN_FOLDER],
+    writer: ['page_size = 16384', 'journal_mode = TRUNCATE', 'synchronous = FULL'],
+  },
+  // A changed row rewrites whole pages, so they are small. With early checkpoints, an epoch does not pay for the writes
+  // of earlier ones.
+  bases: {
+    id: 0x43636442,
+    hasIndex: false,
+    connection: [...SHARED, 'wal_autocheckpoint = 256'],
+    writer: ['page_size = 2048', 'cache_size = -16000', ...DURABLE_WAL],
+  },
+  book: {
+    id: 0x4363644d,
+    hasIndex: true,
+    connection: [...SHARED, IN_FOLDER],
+    writer: ['cache_size = -32000', ...DURABLE_WAL],
+  },
+  // The lock keeps other processes out until the file is closed. A checkpoint takes three syncs, so they are rare.
+  // Under NORMAL a commit does not wait for the disk, and a power failure can lose the last commits but no others.
+  replica: {
+    id: 0x43636452,
+    hasIndex: false,
+    connection: ['locking_mode = EXCLUSIVE', 'wal_autocheckpoint = 4000'],
+    writer: ['cache_size = -16000', 'journal_mode = WAL', 'synchronous = NORMAL'],
+  },
+};
+
+/** A row's key. Numbers and names are in separate tables, and the bounds of a range are of one type. */
+type Key = bigint | string;
+
+/** The path for which SQLite creates a private temporary file without a name, which not even a crash leaves behind. */
+export const TEMPORARY = '';
+
+/** Returns the key of a row among the 2^32 of a space, which is below 2^31 - 1. */
+export const keyInSpace = (space: number, position: number): bigint =>
+  (BigInt(space) << 32n) + BigInt(position);
+
+/** Returns the range of all keys in a space. */
+export const wholeSpace = (space: number) => [keyInSpace(space, 0), keyInSpace(space + 1, 0)] as const;
+
+const tableOf = (key: Key): string => (typeof key === 'string' ? 'named' : 'numbered');
+
+const checksumOf = (key: Key, value: Uint8Array): number => crc32(`${tableOf(key)} ${key}`, crc32(value));
+
+/** Returns a table's statements. Node.js 22 binds an array on an empty buffer as NULL, hence the `coalesce`. */
+function statementsFor(table: string) {
+  const range = `FROM ${table} WHERE id >= ? AND id < ?`;
+  return {
+    get: `SELECT checksum, value FROM ${table} WHERE id = ?`,
+    put: `INSERT INTO ${table} VALUES (?, ?, coalesce(?, x''))
+      ON CONFLICT DO UPDATE SET checksum = excluded.checksum, value = excluded.value`,
+    delete: `DELETE FROM ${table} WHERE id = ?`,
+    deleteRange: `DELETE ${range}`,
+    keys: `SELECT CAST(id AS TEXT) AS key ${range} ORDER BY id LIMIT ?`,
+    entries: `SELECT CAST(id AS TEXT) AS key, checksum, value ${range} ORDER BY id LIMIT ?`,
+  };
+}
+const NAMED = statementsFor('named');
+const NUMBERED = statementsFor('numbered');
+const sqlFor = (key: Key) => (typeof key === 'string' ? NAMED : NUMBERED);
+/** Returns the key of a row that a query from `like` on has found. */
+const keyOf = <K extends Key>(row: Row, like: K): K =>
+  (typeof like === 'string' ? row.key : BigInt(row.key as string)) as K;
+
+/** The options of a {@link SqliteFile}. Each owner reports failures with its own codes and remedies. */
+export interface SqliteFileOptions {
+  readonly readOnly?: boolean;
+  /** The permissions of a new file. SQLite gives its journal the same. */
+  readonly mode?: number;
+  /** Whether to check the whole file on opening, which takes time in proportion to its size. Writers do by default. */
+  readonly checksWhole?: boolean;
+  /** Reports that the file is truncated or damaged. */
+  onDamage(cause: unknown): never;
+  /** Reports that the file is another application's, or has another layout. The default is `INPUT_UNREADABLE`. */
+  onForeign?(path: string, reason: string): never;
+  /** Reports any other error of SQLite, such as a full disk. The default is `OUTPUT_FAILED`. */
+  onFailure?(path: string, reason: string, options: ErrorOptions): never;
+}
+
+/** An open file of checksummed rows. One process may write it, and unless it is a replica's, any number may read. */
+export class SqliteFile {
+  readonly #database: Database;
+  readonly #queries = new Map<string, PreparedQuery>();
+  #isInTransaction = false;
+  #isOpen = true;
+
+  /** Opens a file, which a writer creates if need be. */
+  constructor(
+    readonly path: string,
+    private readonly kind: keyof typeof KINDS,
+    private readonly options: SqliteFileOptions,
+  ) {
+    // The file is attached to an empty database, so that `close` releases it at once. The package for Node.js 20 keeps
+    // the main file of a closed connection open and locked until the garbage collector has freed its statements.
+    this.#database = new (loadSqlite().DatabaseSync)(':memory:', { readOnly: options.readOnly ?? false });
+    try {
+      this.#open();
+    } catch (error) {
+      this.close();
+      // The statements are fixed, so SQLite rejects one only if the header or the schema is not what was written.
+      this.#fail(resultCodeOf(error) === SQLITE_ERROR ? damageError((error as Error).message) : error);
+    }
+  }
+
+  /** Returns the value under a key, or null. */
+  get(key: Key): Uint8Array | null {
+    const row = this.#run(sqlFor(key).get, (query) => query.get(key));
+    return row ? this.#valueOf(key, row) : null;
+  }
+
+  /** Sets the value under a key, or deletes the key if the value is null. */
+  set(key: Key, value: Uint8Array | null): void {
+    if (value) this.#run(sqlFor(key).put, (query) => query.run(key, checksumOf(key, value), value));
+    else this.#run(sqlFor(key).delete, (query) => query.run(key));
+  }
+
+  /** Deletes the keys in [`from`, `to`). */
+  deleteRange<K extends Key>(from: K, to: K): void {
+    this.#run(sqlFor(from).deleteRange, (query) => query.run(from, to));
+  }
+
+  /** Returns the keys in [`from`, `to`), ascending. It reads no value, and therefore tests no checksum. */
+  keys<K extends Key>(from: K, to: K, limit = -1): K[] {
+    return this.#run(sqlFor(from).keys, (query) => query.all(from, to, limit)).map((row) => keyOf(row, from));
+  }
+
+  /** Yields the rows in [`from`, `to`), ascending. */
+  *entries<K extends Key>(from: K, to: K): Generator<[K, Uint8Array]> {
+    const starts = new Set<K>();
+    for (let start = from; !starts.has(start); ) {
+      starts.add(start);
+      const rows = this.#run(sqlFor(from).entries, (query) => query.all(start, to, SCAN_ROWS + 1));
+      for (const [position, row] of rows.entries()) {
+        start = keyOf(row, from);
+        const value = this.#valueOf(start, row);
+        if (position < SCAN_ROWS) yield [start, value];
+      }
+      if (rows.length <= SCAN_ROWS) return;
+    }
+    this.#fail(damageError('the rows are out of order'));
+  }
+
+  /** Commits all writes of a function, or none. Within another transaction, it is part of that one. */
+  transaction<T>(write: () => T): T {
+    if (this.#isInTransaction) return write();
+    this.#isInTransaction = true;
+    try {
+      this.#database.exec('BEGIN IMMEDIATE');
+      const result = write();
+      this.#database.exec('COMMIT');
+      if (this.kind === 'state') this.#shrink();
+      return result;
+    } catch (error) {
+      // After some failures, such as a full disk, SQLite has rolled back already. The first error is the cause.
+      this.#attempt('ROLLBACK');
+      return this.#fail(error);
+    } finally {
+      this.#isInTransaction = false;
+    }
+  }
+
+  /** Makes the earlier commits to a replica's file durable. Those to other files already are. */
+  sync(): void {
+    // SQLite has no call that only syncs. A commit under FULL syncs its whole write-ahead log, so this commits a
+    // write that changes nothing.
+    const commit = `PRAGMA file.synchronous = FULL; PRAGMA file.user_version = ${VERSION}`;
+    try {
+      this.#database.exec(`${commit}; PRAGMA file.synchronous = NORMAL`);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** The file's size in bytes. Freed pages are reused before it grows. */
+  get bytes(): number {
+    return this.#pragma('page_count') * this.#pragma('page_size');
+  }
+
+  /** Closes the file. Closing twice does nothing. */
+  close(): void {
+    // This fails if the file is closed, or could not be attached.
+    this.#attempt('DETACH file');
+    if (this.#isOpen) this.#database.close();
+    this.#isOpen = false;
+  }
+
+  #open(): void {
+    const { path } = this;
+    const { readOnly = false, checksWhole = !readOnly, mode = SECRET_FILE } = this.options;
+    const { id, hasIndex, connection, writer } = KINDS[this.kind];
+    const named = `named (id TEXT PRIMARY KEY, ${COLUMNS})`;
+    const numbered = `numbered (id INTEGER PRIMARY KEY, ${COLUMNS})`;
+    const tables = hasIndex ? [named] : [`${named} WITHOUT ROWID`, numbered];
+    if (!readOnly && path !== TEMPORARY && !existsSync(path)) createFiles([{ path, text: '', mode }]);
+    if (checksWhole && isWalDamaged(`${path}-wal`)) throw damageError('its -wal file has a flipped bit');
+    for (const pragma of connection) this.#database.exec(`PRAGMA ${pragma}`);
+    this.#database.prepare('ATTACH ? AS file').run(path);
+    const schema = this.#database
+      .prepare("SELECT sql FROM file.sqlite_schema WHERE type = 'table' ORDER BY name")
+      .all();
+    // One bit can hide the whole schema, so a new file must also have no pages for tables.
+    const isNew = !readOnly && schema.length === 0 && this.#pragma('page_count') <= 1;
+    if (!isNew) {
+      if (this.#pragma('application_id') !== id || this.#pragma('user_version') !== VERSION)
+        (this.options.onForeign ?? inputError)(path, 'it is damaged, or not of this version of concordat');
+      if (tables.some((table, i) => schema[i]?.sql !== `CREATE TABLE ${table}`))
+        throw damageError('the schema has changed');
+      if (checksWhole) this.#checkWhole(hasIndex);
+    }
+    if (!readOnly) for (const pragma of writer) this.#database.exec(`PRAGMA file.${pragma}`);
+    if (!isNew) return;
+    this.transaction(() => {
+      for (const table of tables) this.#database.exec(`CREATE TABLE IF NOT EXISTS file.${table}`);
+      this.#database.exec(`PRAGMA file.application_id = ${id}; PRAGMA file.user_version = ${VERSION}`);
+    });
+  }
+
+  /**
+   * Checks that no row is hidden. SQLite's own check accounts for every page and every byte in it, and compares each
+   * key with its copy in an index. A key without a copy is checked by its row's checksum.
+   */
+  #checkWhole(hasIndex: boolean): void {
+    const verdict = this.#database.prepare('PRAGMA file.integrity_check(1)').get()?.integrity_check;
+    if (verdict !== 'ok') throw damageError(`${verdict}`);
+    if (hasIndex) return;
+    let rows = 0;
+    for (const _ of this.entries(0n, 2n ** 63n - 1n)) rows++;
+    for (const _ of this.entries('', '\u{10ffff}')) rows++;
+    // A changed key can also lie outside those ranges.
+    const count = 'SELECT (SELECT count(*) FROM numbered) + (SELECT count(*) FROM named) AS rows';
+    if (this.#database.prepare(count).get()?.rows !== rows) throw damageError('a key has changed');
+  }
+
+  /** Gives back the space of a first epoch's records. SQLite's `auto_vacuum` would write every freed page twice. */
+  #shrink(): void {
+    const free = this.#pragma('freelist_count') * this.#pragma('page_size');
+    if (free > SHRINK_BYTES && this.bytes - free < SHRINK_BYTES) this.#database.exec('VACUUM file');
+  }
+
+  #valueOf(key: Key, { checksum, value }: Row): Uint8Array {
+    // The array must be a plain one, because the `slice` of a `Buffer` does not copy.
+    const bytes =
+      ArrayBuffer.isView(value) && new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+    if (bytes && checksumOf(key, bytes) === checksum) return bytes;
+    return this.#fail(damageError('a row has the wrong checksum'));
+  }
+
+  #pragma(name: string): number {
+    return this.#run(`PRAGMA file.${name}`, (query) => query.get()?.[name] as number);
+  }
+
+  #run<T>(sql: string, use: (query: PreparedQuery) => T): T {
+    try {
+      if (!this.#queries.has(sql)) this.#queries.set(sql, this.#database.prepare(sql));
+      return use(this.#queries.get(sql)!);
+    } catch (error) {
+      return this.#fail(error);
+    }
+  }
+
+  #attempt(sql: string): void {
+    try {
+      this.#database.exec(sql);
+    } catch {
+      // The caller says why a failure does not matter.
+    }
+  }
+
+  /** Passes an error of SQLite to the owner, and throws any other as it is. */
+  #fail(error: unknown): never {
+    if (isDamage(error)) this.options.onDamage(error);
+    if (resultCodeOf(error) === 0) throw error;
+    return (this.options.onFailure ?? outputError)(this.path, (error as Error).message, { cause: error });
+  }
+}
