@@ -6,6 +6,7 @@
 export const SLOW_FILES: readonly string[] = [
   'test/tools/bench/jobs.test.ts',
   'test/host/storage/base-store.test.ts',
+  'test/host/storage/flipped-bit.test.ts',
   'test/node/feeds/postgres.test.ts',
   'test/report/files/tree-file.test.ts',
   'test/cli/commands/cases.test.ts',

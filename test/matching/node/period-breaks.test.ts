@@ -7,6 +7,7 @@ import type { PairOutcome } from '../../../src/matching/core/types.js';
 import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
+import { withChecksum } from '../../../src/node/ledger/files.js';
 import { breakDialog, ledgerSection } from '../../../src/node/operator/breaks-panel.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { APPROVAL_ATTACKS, attack } from '../../mutation/attacks/approvals.js';
@@ -176,9 +177,13 @@ it('verification refuses a result of another chain, or with a false signature', 
   await Promise.all([run(), fork.run()]);
   const file = 'results/000003/open-items.json';
   const [result] = north.folder.json(file).results!;
-  north.folder.alter(file, { results: fork.north.folder.json(file).results });
+  const forge = (results: unknown) => {
+    const contents = { ...north.folder.json(file), checksum: undefined, results };
+    north.folder.write(file, withChecksum(JSON.stringify(contents)));
+  };
+  forge(fork.north.folder.json(file).results);
   expect(() => north.ledger.verify()).toThrow('does not follow');
-  north.folder.alter(file, { results: [result!.slice(0, -8).padEnd(result!.length, '0')] });
+  forge([result!.slice(0, -8).padEnd(result!.length, '0')]);
   expect(() => north.ledger.verify()).toThrow('not signed by both');
 });
 

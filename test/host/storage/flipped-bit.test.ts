@@ -1,0 +1,202 @@
+/**
+ * After one flipped bit in a state file, a node reads what it wrote, rebuilds a cache, or stops and names the file.
+ * `CONCORDAT_FLIPS` sets the number of bits that are flipped in each file, one at a time.
+ */
+
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { loadSqlite } from '../../../src/host/storage/sqlite.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
+import { Folder } from '../../cli/folder.js';
+import { TableCluster } from '../../node/bank/table-cluster.js';
+import { FORMATS, type Format, REBUILT, writeFormat } from './state-files.js';
+
+const FLIPS = Number(process.env.CONCORDAT_FLIPS ?? 300);
+const WAL_HEADER = 32;
+const FRAME_HEADER = 24;
+
+let folder: Folder;
+beforeEach(() => {
+  folder = new Folder();
+  mkdirSync(folder.at('closed'), { mode: 0o700 });
+});
+afterEach(() => folder.remove());
+
+type Files = Map<string, Buffer>;
+const filesIn = (name: string): Files =>
+  new Map(readdirSync(folder.at(name)).map((file) => [file, readFileSync(join(folder.at(name), file))]));
+
+/** Reads a copy of the files. Returns what they hold, `REBUILT`, `refused`, or an error that does not name the file. */
+async function outcomeOf(format: Format, files: Files): Promise<string> {
+  const copy = folder.at('copy');
+  rmSync(copy, { recursive: true, force: true });
+  mkdirSync(copy, { mode: 0o700 });
+  for (const [name, bytes] of files) writeFileSync(join(copy, name), bytes, { mode: 0o600 });
+  try {
+    const found = await format.read(copy);
+    return found === REBUILT ? REBUILT : JSON.stringify(found);
+  } catch (error) {
+    return `${error}`.includes(join(copy, format.file)) ? 'refused' : `${error}`;
+  }
+}
+
+/** Returns the offsets of the headers in a file of SQLite, with the first cell pointers of each page. */
+function headerOffsets(name: string, bytes: Buffer): number[] {
+  const isWal = name.endsWith('-wal');
+  if (!isWal && !bytes.includes('SQLite format 3')) return [];
+  const first = isWal ? WAL_HEADER : 0;
+  const step = isWal ? FRAME_HEADER + bytes.readUInt32BE(8) : bytes.readUInt16BE(16);
+  return [...bytes.keys()].filter((at) => at < (isWal ? first : 112) || (at - first) % step < FRAME_HEADER);
+}
+
+/** Draws bits to flip. A third each is from the headers, from the bytes in use and from the whole file. */
+function bitsToFlip(name: string, bytes: Buffer): number[] {
+  const random = new Random(1);
+  const all = [...bytes.keys()];
+  const bits = new Set<number>();
+  for (const offsets of [headerOffsets(name, bytes), all.filter((at) => bytes[at] !== 0), all]) {
+    const candidates = offsets.flatMap((at) => Array.from({ length: 8 }, (_, bit) => 8 * at + bit));
+    for (let drawn = 0; drawn < FLIPS / 3 && candidates.length > 0; drawn++) {
+      const index = random.int(candidates.length);
+      bits.add(candidates[index]!);
+      candidates[index] = candidates.at(-1)!;
+      candidates.pop();
+    }
+  }
+  return [...bits];
+}
+
+function flipped(files: Files, name: string, bit: number): Files {
+  const bytes = Buffer.from(files.get(name)!);
+  bytes[bit >> 3]! ^= 1 << (bit % 8);
+  return new Map(files).set(name, bytes);
+}
+
+it.each(Object.entries<Format>(FORMATS))(
+  'one flipped bit changes nothing, or is noticed: %s',
+  async (title, format) => {
+    await writeFormat(format, folder.path);
+    const targets: [Files, string][] = [[filesIn('closed'), format.file]];
+    if (existsSync(folder.at('killed'))) targets.push([filesIn('killed'), `${format.file}-wal`]);
+    const written = await outcomeOf(format, filesIn('closed'));
+    expect(written).toMatch(/^[[{\d]/);
+    for (const [files, name] of targets) {
+      expect(await outcomeOf(format, files)).toBe(written);
+      const counts = { same: 0, noticed: 0 };
+      const wrong: string[] = [];
+      for (const bit of bitsToFlip(name, files.get(name)!)) {
+        const outcome = await outcomeOf(format, flipped(files, name, bit));
+        if (outcome === written) counts.same++;
+        else if (outcome === 'refused' || outcome === REBUILT) counts.noticed++;
+        else wrong.push(`${name}, bit ${bit % 8} of byte ${bit >> 3}: ${outcome.slice(0, 100)}`);
+      }
+      if (process.env.CONCORDAT_FLIPS) console.log(title, name, counts, wrong.length);
+      expect(wrong.slice(0, 20)).toEqual([]);
+      expect(counts.noticed).toBeGreaterThan(0);
+    }
+  },
+  FLIPS * 400,
+);
+
+describe('in an SQLite file', () => {
+  const ALL = ['replica', 'book', 'state', 'history', 'bases'] as const;
+  const noticed = (name: string) => (name === 'bases' ? REBUILT : 'refused');
+
+  /** Writes a format's file, runs SQL on it behind the back of its store, and reads it. */
+  async function outcomeAfter(format: Format, sql: string): Promise<string> {
+    await writeFormat(format, folder.path);
+    const database = new (loadSqlite().DatabaseSync)(join(folder.at('closed'), format.file), {
+      readOnly: false,
+    });
+    database.exec(sql);
+    database.close();
+    return outcomeOf(format, filesIn('closed'));
+  }
+
+  /** Returns SQL that swaps the checksums and values of two rows. */
+  const swap = (table: string, which: string): string => `
+    CREATE TEMP TABLE two AS SELECT * FROM ${table} WHERE ${which} ORDER BY id LIMIT 2;
+    UPDATE ${table} SET (checksum, value) = (SELECT checksum, value FROM two WHERE two.id != ${table}.id)
+    WHERE id IN (SELECT id FROM two)`;
+
+  it.each([
+    ['state', 'two pieces of one value', swap('named', "id LIKE '10#%'")],
+    ['state', 'the first pieces of two values', swap('named', "id LIKE '%#0'")],
+    ['book', 'two rows', swap('named', 'true')],
+    ['replica', 'two values', swap('named', 'true')],
+    ['replica', 'two entries of the log', swap('numbered', 'true')],
+    ['bases', 'two pages', swap('numbered', 'id >> 32 = 2')],
+  ] as const)('of the %s, %s cannot change places', async (name, _, sql) => {
+    expect(await outcomeAfter(FORMATS[name], sql)).toBe(noticed(name));
+  });
+
+  it.each([
+    ['a negative key', 'UPDATE numbered SET id = -1 WHERE id = (SELECT min(id) FROM numbered)'],
+    [
+      'a key that is no text',
+      'UPDATE named SET id = CAST(id AS BLOB) WHERE id = (SELECT max(id) FROM named)',
+    ],
+  ])('%s is noticed, although no range has it', async (_, sql) => {
+    expect(await outcomeAfter(FORMATS.replica, sql)).toBe('refused');
+  });
+
+  it.each(ALL)('of the %s, an older layout is refused', async (name) => {
+    const older = 'ALTER TABLE named RENAME TO pieces; PRAGMA user_version = 0';
+    expect(await outcomeAfter(FORMATS[name], older)).toBe('refused');
+  });
+
+  it.each(ALL)('of the %s, a hidden schema is not taken for a new file', async (name) => {
+    const format = FORMATS[name];
+    await writeFormat(format, folder.path);
+    const files = filesIn('closed');
+    // This is the low byte of the number of cells in the schema's page, which is 2.
+    expect(await outcomeOf(format, flipped(files, format.file, 8 * 104 + 1))).toBe(noticed(name));
+  });
+
+  it('a sector of the -wal file that a power failure lost is no damage, although valid frames follow', async () => {
+    await writeFormat(FORMATS.replica, folder.path);
+    const files = filesIn('killed');
+    const wal = files.get('replica.sqlite-wal')!;
+    const written = await outcomeOf(FORMATS.replica, files);
+    const outcomes = new Set<string>();
+    for (let at = 0; at < wal.length; at += 512) {
+      const torn = Buffer.from(wal).fill(0, at, Math.min(at + 512, wal.length));
+      outcomes.add(await outcomeOf(FORMATS.replica, new Map(files).set('replica.sqlite-wal', torn)));
+    }
+    expect(outcomes).toContain(written);
+    expect(outcomes.size).toBeGreaterThan(3);
+    expect([...outcomes].filter((outcome) => !outcome.startsWith('['))).toEqual([]);
+  }, 60_000);
+});
+
+it('a node that reconciles has no state file of another format', async () => {
+  const cluster = new TableCluster({ oprf: {} });
+  await cluster.start();
+  await cluster.seal(0);
+  const node = cluster.node('a');
+  const pathsUnder = (path: string, entry: DiskEntry | undefined): string[] =>
+    entry instanceof DiskDirectory
+      ? [...entry.entries].flatMap(([name, each]) => pathsUnder(`${path}/${name}`, each))
+      : [path];
+  const paths = ['state', 'shares', 'results'].flatMap((name) =>
+    pathsUnder(name, findEntry(node.computer.disk, node.path(name))),
+  );
+  const places: Record<keyof typeof FORMATS | 'none', RegExp> = {
+    replica: /^state\/replica\.sqlite$/,
+    book: /^state\/matching\/book\.sqlite$/,
+    state: /^state\/node\.sqlite$/,
+    history: /^(state\/breaks|results\/observations)\/node\.sqlite$/,
+    bases: /^state\/from-0\/bases$/,
+    log: /^state\/from-0\/(log|history)$/,
+    'optional log': /^state\/oprf\/(counts|witnesses)$/,
+    share: /^shares\/.*\.share\.json$/,
+    list: /^results\/\d+\/list\.json$/,
+    observations: /^results\/\d+\/observations\.json$/,
+    // These are locks, an empty marker, signed documents, and output for people.
+    none: /\/(lock|counted|(seal|draft|epoch|\d+\.signers)\.json|changes\.csv)$/,
+  };
+  expect(paths).toContain('state/oprf/counts');
+  expect(paths.filter((path) => !Object.values(places).some((place) => place.test(path)))).toEqual([]);
+}, 60_000);
