@@ -36,7 +36,7 @@ function isOneBit(first: number, second: number, words: number): boolean {
   return false;
 }
 
-/** Returns whether a log has an invalid header, or ends early because of one flipped bit. A missing log has neither. */
+/** Returns whether a log has an invalid header, or a flipped bit before its last frame. A missing log has neither. */
 export function isWalDamaged(path: string): boolean {
   if (!existsSync(path)) return false;
   const descriptor = openSync(path, 'r');
@@ -49,14 +49,17 @@ export function isWalDamaged(path: string): boolean {
     // The header lies within one sector, so it cannot be torn. If it was never written, it is zero, like its sums.
     if (sums[0] !== header.getInt32(24) || sums[1] !== header.getInt32(28)) return true;
     const frame = new DataView(new ArrayBuffer(FRAME_HEADER_BYTES + header.getUint16(10)));
+    const isCurrent = (): boolean => frame.getBigUint64(8) === header.getBigUint64(16);
     while (header.getUint32(0) !== 0 && readNext(frame)) {
       sums = sumsOver(frame, 0, 8, sums, isLittleEndian);
       sums = sumsOver(frame, FRAME_HEADER_BYTES, frame.byteLength, sums, isLittleEndian);
       const first = (frame.getInt32(16) - sums[0]) | 0;
       const second = (frame.getInt32(20) - sums[1]) | 0;
-      if (first !== 0 || second !== 0) return isOneBit(first, second, frame.byteLength / 4);
+      // The last frame is not judged: a kill can leave its header before an old page that differs in one bit.
+      if (first !== 0 || second !== 0)
+        return isOneBit(first, second, frame.byteLength / 4) && readNext(frame) && isCurrent();
       // The sums do not cover a frame's copy of the salts, but they start from the header's.
-      if (frame.getBigUint64(8) !== header.getBigUint64(16)) return true;
+      if (!isCurrent()) return true;
     }
     return false;
   } finally {

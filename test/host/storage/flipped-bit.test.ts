@@ -84,12 +84,20 @@ it.each(Object.entries<Format>(FORMATS))(
     expect(written).toMatch(/^[[{\d]/);
     for (const [files, name] of targets) {
       expect(await outcomeOf(format, files)).toBe(written);
-      const counts = { same: 0, noticed: 0 };
+      const bytes = files.get(name)!;
+      const lastFrame = name.endsWith('-wal')
+        ? bytes.length - FRAME_HEADER - bytes.readUInt32BE(8)
+        : bytes.length;
+      const torn = await outcomeOf(format, new Map(files).set(name, bytes.subarray(0, lastFrame)));
+      // A replica's last frame is that of the sync, so not even a torn one costs a vote.
+      if (title === 'replica') expect(torn).toBe(written);
+      const counts = { same: 0, noticed: 0, torn: 0 };
       const wrong: string[] = [];
-      for (const bit of bitsToFlip(name, files.get(name)!)) {
+      for (const bit of bitsToFlip(name, bytes)) {
         const outcome = await outcomeOf(format, flipped(files, name, bit));
         if (outcome === written) counts.same++;
         else if (outcome === 'refused' || outcome === REBUILT) counts.noticed++;
+        else if (outcome === torn && bit >> 3 >= lastFrame) counts.torn++;
         else wrong.push(`${name}, bit ${bit % 8} of byte ${bit >> 3}: ${outcome.slice(0, 100)}`);
       }
       if (process.env.CONCORDAT_FLIPS) console.log(title, name, counts, wrong.length);
@@ -153,6 +161,14 @@ describe('in an SQLite file', () => {
     const files = filesIn('closed');
     // This is the low byte of the number of cells in the schema's page, which is 2.
     expect(await outcomeOf(format, flipped(files, format.file, 8 * 104 + 1))).toBe(noticed(name));
+  });
+
+  it('the last frame of the -wal file may be torn so that one bit differs', async () => {
+    await writeFormat(FORMATS.replica, folder.path);
+    const files = filesIn('killed');
+    const lastBit = 8 * files.get('replica.sqlite-wal')!.length - 1;
+    const outcome = await outcomeOf(FORMATS.replica, flipped(files, 'replica.sqlite-wal', lastBit));
+    expect(outcome).toBe(await outcomeOf(FORMATS.replica, files));
   });
 
   it('a sector of the -wal file that a power failure lost is no damage, although valid frames follow', async () => {
