@@ -67,8 +67,11 @@ export const damageError = (reason: string): Error =>
   Object.assign(new Error(reason), { errcode: SQLITE_CORRUPT });
 
 /** Returns the primary result code of an error of SQLite, and 0 for any other error. */
-export const resultCodeOf = (error: unknown): number =>
-  ((error as { errcode?: number } | null)?.errcode ?? 0) & 0xff;
+export function resultCodeOf(error: unknown): number {
+  const { errcode = 0, message } = (error ?? {}) as { errcode?: number; message?: string };
+  // The optional package gives no result code to the errors of `all`.
+  return message === 'database disk image is malformed' ? SQLITE_CORRUPT : errcode & 0xff;
+}
 
 /** Returns whether an error says that another connection has locked the file. */
 export const isBusy = (error: unknown): boolean => resultCodeOf(error) === SQLITE_BUSY;

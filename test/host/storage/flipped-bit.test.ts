@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
+import { SqliteBookStore } from '../../../src/matching/node/book-store.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { Folder } from '../../cli/folder.js';
@@ -161,6 +162,16 @@ describe('in an SQLite file', () => {
     const files = filesIn('closed');
     // This is the low byte of the number of cells in the schema's page, which is 2.
     expect(await outcomeOf(format, flipped(files, format.file, 8 * 104 + 1))).toBe(noticed(name));
+  });
+
+  it('a reader, which does not check the whole file, names it when a scan meets a damaged page', async () => {
+    await writeFormat(FORMATS.book, folder.path);
+    const path = folder.at('closed/book.sqlite');
+    // This is the type of the table's first page.
+    writeFileSync(path, flipped(filesIn('closed'), 'book.sqlite', 8 * 4096 + 6).get('book.sqlite')!);
+    const reader = new SqliteBookStore(path, { readOnly: true });
+    expect(() => [...reader.table('rows').values()]).toThrow(`${path}: it is damaged`);
+    reader.close();
   });
 
   it('the last frame of the -wal file may be torn so that one bit differs', async () => {
