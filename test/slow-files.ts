@@ -136,6 +136,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/package.test.ts',
   'test/package/without-jobs.test.ts',
   'test/mutation/mutation.test.ts',
+  'test/mutation/scenarios.test.ts',
   'test/consortium/consensus/analysis-figures.test.ts',
   'test/consortium/consensus/analysis.test.ts',
   'test/consortium/consensus/healing.test.ts',

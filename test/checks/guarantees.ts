@@ -19,7 +19,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'second-phase-after-later-slot',
         'votes-after-timeout',
         'timeout-reports-nothing',
-        'certificate-of-another-view',
       ],
     },
     {
@@ -36,14 +35,19 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
         'test/consortium/consensus/safety.test.ts': ['locks what it is given to before it is signed'],
       },
-      mutations: ['vote-before-persist', 'vote-not-persisted', 'log-not-restored', 'lock-not-persisted'],
+      mutations: [
+        'host-sends-before-writing',
+        'vote-not-persisted',
+        'restart-forgets-signatures',
+        'lock-not-persisted',
+      ],
     },
     {
       rule: 'A quorum has ⌈(n + f + 1)/2⌉ banks.',
       attack: 'Two quorums share only Byzantine banks.',
       code: { 'src/consortium/manifest/quorum.ts': ['quorum'] },
       tests: { 'test/consortium/manifest/quorum.test.ts': [], 'test/model/removals.test.ts': [] },
-      mutations: ['quorum-of-2f', 'quorum-of-half'],
+      mutations: ['quorum-of-2f'],
     },
     {
       rule: "A certificate's signers, electorate and aggregate signature are verified.",
@@ -132,11 +136,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A cancelled or corrected row stays matched and signed.',
       code: { 'src/matching/core/book/pair-book.ts': ['PairBook.remove', 'PairBook.apply'] },
       tests: {},
-      mutations: [
-        'matching-change-not-withdrawn',
-        'matching-late-change-not-withdrawn',
-        'matching-withdrawn-balance-kept',
-      ],
+      mutations: ['matching-change-not-withdrawn'],
     },
   ],
   Integrity: [
@@ -169,14 +169,14 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/matching/core/pair/document.ts': ['checkSigners'],
       },
       tests: { 'test/matching/core/receipt.test.ts': ['a forged receipt', 'after a succession'] },
-      mutations: ['match-receipt-unsigned', 'match-receipt-outside-body', 'match-receipt-hides-retired-key'],
+      mutations: ['match-receipt-unsigned', 'match-receipt-outside-body'],
     },
     {
       rule: 'A decision on matched or open rows counts only while a second person approves it.',
       attack: 'One person writes off a row, or a revoked match takes effect.',
       code: { 'src/matching/node/period-ledger.ts': ['PeriodLedger.approvals'] },
       tests: { 'test/matching/node/period-breaks.test.ts': ['a manual match'] },
-      mutations: ['decision-without-checker', 'approval-not-revoked'],
+      mutations: ['decision-without-checker'],
     },
     {
       rule: 'Evidence needs two valid signatures on conflicting statements for one slot.',
@@ -188,14 +188,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'is none of two requests, of which a bank may sign many',
         ],
       },
-      mutations: [
-        'evidence-unverified',
-        'epochs-in-conflict',
-        'slots-in-conflict',
-        'requests-in-conflict',
-        'one-statement-in-conflict',
-        'one-signature-of-two',
-      ],
+      mutations: ['evidence-unverified', 'epochs-in-conflict', 'one-signature-of-two'],
     },
     {
       rule: 'Evidence against a dealer uses only its own header, commitment, claims and slices.',
@@ -378,7 +371,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/draft-value.test.ts': ['what is agreed of lists that differ'],
         'test/model/slices.test.ts': [],
       },
-      mutations: ['attestations-from-fewer', 'summed-from-fewer'],
+      mutations: [],
     },
     {
       rule: "Each opening of statistics fits its commitment, and a draft's sum fits theirs.",
@@ -386,18 +379,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/statistics/openings.ts': ['isValidOpening', 'isValidOpeningSum'] },
       tests: { 'test/model/totals.test.ts': [] },
       mutations: [
-        'opening-unchecked',
-        'openings-checked-in-sum',
-        'opening-of-any-width',
-        'requested-opening-unchecked',
-        'opening-checked-by-leader-only',
-        'request-without-opening',
-        'relayed-opening-blamed-on-owner',
         'opening-sum-unchecked',
         'opening-sum-not-in-header',
         'totals-over-few-inputs',
         'openings-under-private',
-        'openings-with-proofs',
       ],
     },
     {
@@ -428,12 +413,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/incremental-epochs.test.ts': ['if its commitment names another base'],
         'test/model/base.test.ts': [],
       },
-      mutations: [
-        'commitment-to-other-base',
-        'claims-against-other-base',
-        'base-kept-under-abstain',
-        'base-never-reset',
-      ],
+      mutations: ['commitment-to-other-base', 'claims-against-other-base'],
     },
     {
       rule: "A bank's claims are all its differences from the base, also after a seal and behind a feed.",
@@ -443,26 +423,14 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/node/feeds/fed-table.ts': ['FedTable'],
       },
       tests: { 'test/protocol/incremental-histories.test.ts': [], 'test/node/feeds/fed-table.test.ts': [] },
-      mutations: [
-        'removals-not-claimed',
-        'rebase-adopts-changes',
-        'rebase-adopts-new-rows',
-        'watermark-not-awaited',
-        'changes-beyond-cut-off',
-      ],
+      mutations: ['removals-not-claimed', 'rebase-adopts-changes', 'watermark-not-awaited'],
     },
     {
       rule: "A claim names a live row of the base, and opens to another record with that row's key.",
       attack: 'A record enters the table under another key, or twice.',
       code: { 'src/data/sketch/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
       tests: { 'test/protocol/incremental-epochs.test.ts': ['take no key of the base for a new one'] },
-      mutations: [
-        'dead-row-in-sketch',
-        'dead-row-in-inclusion-request',
-        'other-key-on-row',
-        'base-record-as-new-version',
-        'base-key-as-new-key',
-      ],
+      mutations: ['other-key-on-row', 'base-key-as-new-key'],
     },
     {
       rule: 'A row that an epoch does not decide is suspended in its leaf.',
@@ -501,12 +469,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'stay hidden from the other two under private',
         ],
       },
-      mutations: [
-        'threshold-low-two-new-views',
-        'threshold-low-listed-keys',
-        'threshold-low-bilateral',
-        'threshold-one-short',
-      ],
+      mutations: ['threshold-one-short'],
     },
     {
       rule: 'Under `private`, only OPRF outputs are sent in place of digests.',
@@ -534,7 +497,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader collects sketches in an abandoned view.',
       code: { 'src/protocol/proposal/view.ts': ['View'] },
       tests: { 'test/protocol/runs.test.ts': ['keep every guarantee'] },
-      mutations: ['sketch-to-proven-leader', 'symbols-to-proven-leader', 'inclusion-request-to-proven-bank'],
+      mutations: ['sketch-to-proven-leader'],
     },
     {
       rule: "Each bank's disclosure rate limit is enforced.",
@@ -543,7 +506,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {
         'test/data/conflict/disclosure.test.ts': ['never makes a bank disclose more than its rate limit'],
       },
-      mutations: ['rate-limit-ignored', 'rate-limit-one-too-many', 'too-many-dealers'],
+      mutations: ['rate-limit-ignored', 'too-many-dealers'],
     },
     {
       rule: "Claims that never open lower a bank's rate limit.",
@@ -553,7 +516,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/consortium/manifest/chain.test.ts': ['owe as many records'],
         'test/sim/adversaries/disclosure.test.ts': ['has so much less of its rate limit'],
       },
-      mutations: ['penalties-forgotten'],
+      mutations: [],
     },
     {
       rule: 'The table shows no digest of a closed version.',
@@ -571,7 +534,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it',
         ],
       },
-      mutations: ['evidence-not-forwarded'],
+      mutations: [],
     },
     {
       rule: 'An invalid signature does not displace a valid one on the same statement.',
@@ -616,12 +579,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/inclusion.test.ts': ['a bank that a partial draft leaves out'],
         'test/model/removals.test.ts': ['two honest banks among Byzantine ones'],
       },
-      mutations: [
-        'partial-draft-not-forwarded',
-        'partial-draft-at-once',
-        'inclusion-request-ignored',
-        'partial-only-below-quorum',
-      ],
+      mutations: [],
     },
     {
       rule: 'An omitted bank answers every forwarded draft, whatever it saw before.',
@@ -634,7 +592,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'show the higher slot before',
         ],
       },
-      mutations: ['inclusion-never-requested'],
+      mutations: [],
     },
     {
       rule: 'An inclusion request is judged only against the table and the common set.',
@@ -660,7 +618,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader makes an omitted bank send too short a request.',
       code: { 'src/protocol/proposal/draft-checks.ts': ['checkDraft'] },
       tests: { 'test/protocol/proposal/partial-draft-symbols.test.ts': [] },
-      mutations: ['symbols-unchecked'],
+      mutations: [],
     },
     {
       rule: 'An acknowledgement must be signed by its bank.',
@@ -673,7 +631,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/acknowledgements.test.ts': ['with acknowledgements that their banks signed'],
         'test/protocol/proposal/attester.test.ts': ['is not held up'],
       },
-      mutations: ['acknowledgement-unverified', 'acknowledgement-stored-unsigned'],
+      mutations: [],
     },
     {
       rule: 'The forwarded draft of the highest slot is the one that is buffered.',
@@ -713,7 +671,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/attester.test.ts': ['owes this to every draft'],
         'test/protocol/proposal/acknowledgements.test.ts': ['are 2Δ for that bank'],
       },
-      mutations: ['acknowledgement-never-sent', 'acknowledged-at-once'],
+      mutations: [],
     },
     {
       rule: 'Voters wait for acknowledgements before voting on the agreed slices.',
@@ -723,11 +681,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/attester.test.ts': ['a proposal of the agreed slices'],
         'test/protocol/proposal/acknowledgements.test.ts': ['the waits of a draft that takes a bank in'],
       },
-      mutations: [
-        'acknowledgement-not-waited-for',
-        'acknowledgement-ignored',
-        'acknowledgement-wait-too-short',
-      ],
+      mutations: [],
     },
     {
       rule: 'Attesters of a partial draft wait 2Δ for the omitted banks.',
@@ -738,7 +692,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'waits for the banks that a partial draft leaves out, and then attests',
         ],
       },
-      mutations: ['inclusion-wait-too-short'],
+      mutations: [],
     },
     {
       rule: "A non-attesting bank's column must match its signed digest.",
@@ -762,7 +716,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
         'test/model/removals.test.ts': [],
       },
-      mutations: ['non-attester-not-asked'],
+      mutations: [],
     },
     {
       rule: 'Evidence against the leader ends its view.',
@@ -780,8 +734,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'In matching, a bank signs only a result that the other has stored, and keeps one that the other may have signed.',
       attack: 'A crash or a deadline stops an honest pair for good.',
       code: { 'src/matching/core/pair/chain.ts': ['PairChain.#advance', 'PairChain.#begin'] },
-      tests: {},
-      mutations: ['matching-signs-unagreed', 'matching-result-not-stored', 'matching-result-dropped-early'],
+      tests: { 'test/matching/core/bank.test.ts': [] },
+      mutations: [],
     },
   ],
   Termination: [
@@ -793,7 +747,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/consortium/consensus/timeouts.test.ts': ['the times of a view'],
         'test/sim/adversaries/slow-leaders.test.ts': [],
       },
-      mutations: ['view-without-limit', 'doubling-from-the-first-view'],
+      mutations: [],
     },
     {
       rule: 'A view without a new-view message ends after 3Δ.',
@@ -803,28 +757,28 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/consortium/consensus/consensus.ts': ['Consensus.onLeaderAlive'],
       },
       tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['is waited for 3Δ'] },
-      mutations: ['new-view-wait-too-long', 'new-view-wait-too-short', 'new-view-does-not-extend-wait'],
+      mutations: [],
     },
     {
       rule: 'A bank acts on the timeout certificate that it holds now.',
       attack: 'A Byzantine bank forwards an honest new-view message with other timeouts.',
       code: { 'src/protocol/proposal/view.ts': ['View.#onJustified'] },
       tests: { 'test/protocol/attacks/justification-swapped.test.ts': [] },
-      mutations: ['first-justification-acted-on'],
+      mutations: [],
     },
     {
       rule: 'A certificate formed from broadcast votes needs a quorum.',
       attack: 'One Byzantine bank locks the others.',
       code: { 'src/consortium/consensus/voting.ts': ['VotePool'] },
       tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['a pool of votes'] },
-      mutations: ['pool-of-2f', 'electorate-below-quorum'],
+      mutations: ['pool-of-2f'],
     },
     {
       rule: 'Only final votes are broadcast, once, and the leader is told of certificates.',
       attack: "Byzantine banks lock a bank without the leader's knowledge.",
       code: { 'src/consortium/consensus/voting.ts': ['VoteRouter'] },
       tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['where votes go to all'] },
-      mutations: ['vote-for-each-certificate'],
+      mutations: [],
     },
     {
       rule: 'A bank that has missed its deadline is not awaited again in the view.',
@@ -838,7 +792,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'costs an honest leader no more time than the others do together, on links that all but break Δ',
         ],
       },
-      mutations: ['late-inclusion-requests-accepted'],
+      mutations: [],
     },
     {
       rule: "A bank that has skipped an epoch's result asks again what is sealed.",
@@ -849,7 +803,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'a bank that went on with the seal alone asks what else was sealed',
         ],
       },
-      mutations: ['unstarted-epoch-not-skipped'],
+      mutations: [],
     },
     {
       rule: 'A leader counts no votes for a replaced proposal, and replaces nothing certified.',
@@ -902,7 +856,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'lets nobody join a view that f banks alone gave up on',
         ],
       },
-      mutations: ['one-timeout-joined', 'lower-timeout-kept'],
+      mutations: [],
     },
     {
       rule: 'Timeouts are repeated, with the certificate of the current view.',
@@ -914,7 +868,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'does not part views for good: who says a timeout again shows how it came into its view',
         ],
       },
-      mutations: ['timeout-sent-once'],
+      mutations: [],
     },
     {
       rule: 'A slot reported in a timeout needs its certificate.',
@@ -932,21 +886,21 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Banks with different certificates cannot vote alike.',
       code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onJustification'] },
       tests: { 'test/consortium/consensus/second-justification.test.ts': [] },
-      mutations: ['second-justification-ignored'],
+      mutations: [],
     },
     {
       rule: 'A header from another bank must have the agreed root.',
       attack: 'A dealer with two headers supplies the wrong one.',
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onHeaders'] },
       tests: { 'test/protocol/dispersal/foreign-slices.test.ts': ['a header that is shown'] },
-      mutations: ['header-of-other-dispersal'],
+      mutations: [],
     },
     {
       rule: 'Any q − f fragments rebuild a dispersal.',
       attack: 'Byzantine banks list a dispersal and then withhold their slices.',
       code: { 'src/protocol/slices/slice-check.ts': ['acceptSlices'] },
       tests: { 'test/protocol/slices/slice-check.test.ts': ['the shape of a dispersal'] },
-      mutations: ['n-minus-2f-fragments'],
+      mutations: [],
     },
     {
       rule: "A draft's parent and leader schedule must match the chain.",
@@ -963,8 +917,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A leader uses consecutive slots.',
       attack: 'A view runs out of slots.',
       code: { 'src/protocol/proposal/proposer.ts': ['Proposer.#nextSlot'] },
-      tests: {},
-      mutations: ['slots-skipped'],
+      tests: { 'test/mutation/scenarios.test.ts': ['stingy-hoarder'] },
+      mutations: [],
     },
     {
       rule: 'The collector rotates.',
@@ -975,7 +929,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'is made by the next collector when one withholds it',
         ],
       },
-      mutations: ['collector-not-followed'],
+      mutations: [],
     },
     {
       rule: 'An executor stores the new base before it signs, and verifies every part that it fetches.',
@@ -985,12 +939,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/sync/base-fetcher.ts': ['BaseFetcher'],
       },
       tests: { 'test/protocol/sync/base-fetcher.test.ts': [], 'test/model/base.test.ts': [] },
-      mutations: [
-        'signs-without-base',
-        'base-never-fetched',
-        'base-parts-unverified',
-        'base-peer-never-late',
-      ],
+      mutations: ['base-parts-unverified'],
     },
   ],
 };

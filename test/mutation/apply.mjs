@@ -32,14 +32,17 @@ export function locate(code, fragment) {
   return ranges;
 }
 
+/** Returns all edits of a mutation. */
+export const editsOf = (mutation) => [mutation, ...(mutation.furtherEdits ?? [])];
+
 /**
  * Returns the text of each file that the mutation changes, by absolute path.
  *
  * @throws if the code to replace does not occur exactly once, or the edit changes nothing
  */
-export function applyMutation({ edits }) {
+export function applyMutation(mutation) {
   const changed = new Map();
-  for (const { file, find, replace } of edits) {
+  for (const { file, find, replace } of editsOf(mutation)) {
     const path = resolve(SOURCES, file);
     if (!existsSync(path)) throw new Error(`${file} does not exist`);
     const code = changed.get(path) ?? readFileSync(path, 'utf8');

@@ -1,15 +1,17 @@
 // Runs the mutation tests. Each mutation is a deliberate fault in the sources. It is caught when one of its scenarios raises
 // the expected alarm with the fault, and no alarm without it.
 //
-//   npm run mutation -- [--only NAME[,NAME…]] [--seeds N] [--check]
+//   npm run mutation -- [--only NAME[,NAME…]] [--seeds N]
 //
-// --check only tests that each mutation still applies. Exits with 1 if a mutation is missed or does not apply.
+// Exits with 1 if a mutation is missed or does not apply.
 import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
-import { applyMutation } from './apply.mjs';
+import { importTypeScript } from '../../tools/import-typescript.mjs';
 import { mutations } from './mutations.mjs';
 
 const RUN_BATCH = join(import.meta.dirname, 'run-batch.mjs');
@@ -17,10 +19,11 @@ const RUN_BATCH = join(import.meta.dirname, 'run-batch.mjs');
 const BATCH_SIZE = 25;
 /** The time limit for one mutation. */
 const TIMEOUT_MS = 20 * 60_000;
+const { V8_FLAGS } = await importTypeScript(join(import.meta.dirname, '../runner/v8-flags.ts'));
 
 function usage(reason) {
   console.error(`mutation: ${reason}`);
-  console.error('usage: npm run mutation -- [--only NAME[,NAME…]] [--seeds N] [--check]');
+  console.error('usage: npm run mutation -- [--only NAME[,NAME…]] [--seeds N]');
   process.exit(2);
 }
 
@@ -31,7 +34,6 @@ function readOptions() {
       options: {
         only: { type: 'string' },
         seeds: { type: 'string', default: '500' },
-        check: { type: 'boolean', default: false },
       },
     }));
   } catch (error) {
@@ -42,7 +44,7 @@ function readOptions() {
   const names = values.only?.split(',') ?? mutations.map(({ name }) => name);
   const unknown = names.find((name) => mutations.every((each) => each.name !== name));
   if (unknown !== undefined) usage(`there is no mutation "${unknown}"`);
-  return { seeds, check: values.check, chosen: mutations.filter(({ name }) => names.includes(name)) };
+  return { seeds, chosen: mutations.filter(({ name }) => names.includes(name)) };
 }
 
 /**
@@ -51,7 +53,13 @@ function readOptions() {
  */
 async function* testBatch(batch, seeds) {
   const names = batch.map(({ name }) => name);
-  const child = spawn(process.execPath, ['--max-semi-space-size=64', RUN_BATCH, String(seeds), ...names]);
+  const child = spawn(process.execPath, [
+    '--max-semi-space-size=64',
+    ...V8_FLAGS,
+    RUN_BATCH,
+    String(seeds),
+    ...names,
+  ]);
   const stderr = text(child.stderr);
   const timer = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
   let tested = 0;
@@ -66,29 +74,22 @@ async function* testBatch(batch, seeds) {
   yield { passed: false, line: `FAILED: ${/^\w*Error\b.*/m.exec(errors)?.[0] ?? errors}` };
 }
 
-function checkMutation(mutation) {
-  try {
-    applyMutation(mutation);
-    return { passed: true, line: 'applies' };
-  } catch (error) {
-    return { passed: false, line: `FAILED: ${error.message}` };
-  }
-}
-
-const { chosen, seeds, check } = readOptions();
+const { chosen, seeds } = readOptions();
+const cacheFolder = mkdtempSync(join(tmpdir(), 'concordat-mutation-'));
+process.env.CONCORDAT_TEST_CACHE = cacheFolder;
+process.on('exit', () => rmSync(cacheFolder, { recursive: true, force: true }));
 let done = 0;
 let failures = 0;
 let started = performance.now();
 while (done < chosen.length) {
   const batch = chosen.slice(done, done + BATCH_SIZE);
-  for await (const outcome of check ? batch.map(checkMutation) : testBatch(batch, seeds)) {
+  for await (const outcome of testBatch(batch, seeds)) {
     if (!outcome.passed) failures++;
     const seconds = ((performance.now() - started) / 1000).toFixed(1);
-    console.log(`${chosen[done].name}: ${outcome.line}${check ? '' : ` (${seconds} s)`}`);
+    console.log(`${chosen[done].name}: ${outcome.line} (${seconds} s)`);
     done++;
     started = performance.now();
   }
 }
-const passes = chosen.length - failures;
-console.log(check ? `${passes} apply, ${failures} do not` : `${passes} caught, ${failures} missed`);
+console.log(`${chosen.length - failures} caught, ${failures} missed`);
 process.exitCode = failures > 0 ? 1 : 0;

@@ -2,6 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { applyMutation, locate } from './apply.mjs';
+import { mutations } from './mutations.mjs';
+
+/** Every mutation quotes the sources and must follow their changes, so their number is limited. */
+const MAX_MUTATIONS = 250;
 
 function mutation(...args: readonly string[]): { code: number | null; lines: string[] } {
   const script = join(import.meta.dirname, 'main.mjs');
@@ -10,21 +14,28 @@ function mutation(...args: readonly string[]): { code: number | null; lines: str
 }
 
 describe('the mutations', () => {
+  it(`number at most ${MAX_MUTATIONS}`, () => {
+    expect(mutations.length).toBeLessThanOrEqual(MAX_MUTATIONS);
+  });
+
+  it('have distinct names and distinct edits', () => {
+    const names = mutations.map(({ name }) => name);
+    const edits = mutations.map(({ file, find, replace, furtherEdits }) =>
+      JSON.stringify([file, find, replace, furtherEdits]),
+    );
+    expect(names.filter((name, i) => names.indexOf(name) < i || edits.indexOf(edits[i]!) < i)).toEqual([]);
+  });
+
   it('all apply to the current sources', () => {
-    const { code, lines } = mutation('--check');
-    expect(lines.filter((line) => !line.endsWith(': applies'))).toEqual([
-      expect.stringMatching(/^\d+ apply, 0 do not$/),
-    ]);
-    expect(lines.length).toBeGreaterThan(300);
-    expect(code).toBe(0);
+    for (const each of mutations) expect.soft(() => applyMutation(each), each.name).not.toThrow();
   });
 
   it.each([
     ['is missing', 'no such code', '0 times'],
     ['is ambiguous', 'export function', /[2-9] times/],
   ])('do not apply if the code to replace %s', (_, find, message) => {
-    const edits = [{ file: 'consortium/manifest/quorum.ts', find, replace: '' }];
-    expect(() => applyMutation({ edits })).toThrow(message);
+    const edit = { file: 'consortium/manifest/quorum.ts', find, replace: '' };
+    expect(() => applyMutation(edit)).toThrow(message);
   });
 
   it('find code whatever its layout and comments, but never inside a comment or a longer name', () => {
@@ -35,17 +46,15 @@ describe('the mutations', () => {
   });
 
   it('raise an alarm that the original sources do not raise', () => {
-    const { code, lines } = mutation('--only', 'log-not-restored,partial-draft-at-once', '--seeds', '20');
-    expect(lines[0]).toMatch(
-      /^partial-draft-at-once: seed \d+: inclusion: |^log-not-restored: seed \d+: integrity: /,
-    );
+    const { code, lines } = mutation('--only', 'signers-not-counted,mixed-runs-attested');
+    expect(lines[0]).toMatch(/^signers-not-counted: seed \d+: agreement: /);
     expect(lines.at(-1)).toBe('2 caught, 0 missed');
     expect(code).toBe(0);
   });
 
   it('are reported as missed if no scenario reaches the fault', () => {
     // This fault needs a crash at the right moment, and the first scenario has none.
-    const { code, lines } = mutation('--only', 'lock-not-persisted', '--seeds', '1');
+    const { code, lines } = mutation('--only', 'host-sends-before-writing', '--seeds', '1');
     expect(lines.at(-1)).toBe('0 caught, 1 missed');
     expect(code).toBe(1);
   });

@@ -60,7 +60,6 @@ export interface ScriptedCampaign {
   readonly campaign:
     | 'approvals'
     | 'barrier'
-    | 'barrier-nodes'
     | 'base'
     | 'decision-host'
     | 'dkg'
@@ -70,7 +69,6 @@ export interface ScriptedCampaign {
     | 'log'
     | 'matching-nodes'
     | 'nodes'
-    | 'openings'
     | 'oprf-epoch'
     | 'oprf-node'
     | 'oprf-protocol'
@@ -78,7 +76,8 @@ export interface ScriptedCampaign {
     | 'match-receipts'
     | 'rejoining'
     | 'runs'
-    | 'restart';
+    | 'restart'
+    | 'voting';
   /** The attack's title, or its beginning. */
   readonly attack: string;
 }
@@ -93,13 +92,15 @@ export interface Edit {
 }
 
 /** A deliberate fault in the sources, and the way to catch it. */
-export type Mutation = (SimulatedCampaign | ScriptedCampaign) & {
-  readonly name: string;
-  /** Describes the behaviour of the mutated code. */
-  readonly fault: string;
-  /** Names the guarantee that the fault breaks. */
-  readonly guarantee: string;
-  readonly edits: readonly Edit[];
-  /** Matches the violation that must be reported. No unrelated failure may match it. */
-  readonly alarm: RegExp;
-};
+export type Mutation = (SimulatedCampaign | ScriptedCampaign) &
+  Edit & {
+    readonly name: string;
+    /** Describes the behaviour of the mutated code. */
+    readonly fault: string;
+    /** The other edits, if the fault needs more than one. */
+    readonly furtherEdits?: readonly Edit[];
+    /** The seed at which the search starts, if no early one catches the fault. The default is 1. */
+    readonly firstSeed?: number;
+    /** Matches the violation that must be reported. No unrelated failure may match it. */
+    readonly alarm: RegExp;
+  };

@@ -3,9 +3,10 @@
 //   node test/mutation/run-batch.mjs SEEDS NAME…
 //
 // Prints one line of JSON for each mutation, in order: whether it was caught, and a text that says how.
+import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { importTypeScript, typeScriptLoader } from '../../tools/import-typescript.mjs';
-import { applyMutation } from './apply.mjs';
+import { applyMutation, editsOf } from './apply.mjs';
 import { mutations } from './mutations.mjs';
 
 /**
@@ -18,7 +19,6 @@ const SCRIPTED = {
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
   inheritance: ['attacks/inheritance.ts', 'inheritanceAttacks'],
-  openings: ['attacks/openings.ts', 'openingAttacks'],
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
@@ -26,12 +26,12 @@ const SCRIPTED = {
   'match-receipts': ['attacks/match-receipts.ts', 'matchReceiptAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
+  voting: ['attacks/voting.ts', 'votingAttacks'],
 };
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
   approvals: 'attacks/approvals.ts',
-  'barrier-nodes': 'attacks/barrier-nodes.ts',
   'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
   'matching-nodes': '../matching/node/attacks.ts',
@@ -41,6 +41,14 @@ const NODE_ATTACKS = {
 };
 
 const { attackTitled } = await importTypeScript(join(import.meta.dirname, 'attacks/attack.ts'));
+const RUNNER = join(import.meta.dirname, '../runner');
+// The module names its neighbour by its own folder, which a bundle does not keep.
+const { withCachedCrypto } = await importTypeScript(join(RUNNER, 'cached-crypto.ts'), [
+  {
+    name: 'folder',
+    setup: (build) => (build.initialOptions.define = { 'import.meta.dirname': JSON.stringify(RUNNER) }),
+  },
+]);
 
 /** Matches the errors of a replacement that uses a name which no longer exists. They never count as an alarm. */
 const STALE_NAME = /ReferenceError|is not defined|is not a function/;
@@ -87,7 +95,8 @@ function oncePerModule(create) {
 
 const [seeds, ...names] = process.argv.slice(2);
 const batch = names.map((name) => mutations.find((each) => each.name === name));
-const editedFiles = batch.flatMap(({ edits }) => edits.map(({ file }) => basename(file)));
+const editedFiles = batch.flatMap(editsOf).map(({ file }) => basename(file));
+const cacheFolder = process.env.CONCORDAT_TEST_CACHE ?? '';
 
 /** The sources that the current mutation replaces, by absolute path. */
 let changed = new Map();
@@ -98,13 +107,31 @@ const replaceSources = {
       changed.has(path) ? { contents: changed.get(path), loader: 'ts' } : undefined,
     ),
 };
-const loadOriginal = oncePerModule(importTypeScript);
-const mutatedLoader = oncePerModule((path) => typeScriptLoader(path, [replaceSources]));
+/** Lets all copies of the sources share their keys and signatures, as the ordinary tests do. */
+const cacheCrypto = {
+  name: 'cached-crypto',
+  setup: (build) =>
+    build.onLoad({ filter: /crypto/ }, ({ path }) => {
+      const contents = withCachedCrypto(readFileSync(path, 'utf8'), path);
+      return contents === null ? undefined : { contents, loader: 'ts' };
+    }),
+};
+const loadOriginal = oncePerModule((path) => importTypeScript(path, [cacheCrypto]));
+const mutatedLoader = oncePerModule((path) => typeScriptLoader(path, [replaceSources, cacheCrypto]));
 const loadMutated = async (module) => (await mutatedLoader(module))();
 
 async function testMutation(mutation) {
   changed = applyMutation(mutation);
-  const { seed, alarm, others } = await search(mutation, loadMutated, 1, Number(seeds));
+  // Mutated cryptography must neither read results of the original code nor leave any.
+  const editsCrypto = editsOf(mutation).some(({ file }) => file.startsWith('crypto/'));
+  process.env.CONCORDAT_TEST_CACHE = editsCrypto ? '' : cacheFolder;
+  const { firstSeed = 1 } = mutation;
+  const { seed, alarm, others } = await search(
+    mutation,
+    loadMutated,
+    firstSeed,
+    firstSeed + Number(seeds) - 1,
+  );
   if (alarm === null) return { passed: false, line: [`MISSED in ${seeds} seeds`, ...others].join('; ') };
   const control = await search(mutation, loadOriginal, seed, seed);
   const falseAlarm = control.alarm ?? control.others[0];

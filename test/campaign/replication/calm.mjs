@@ -2,7 +2,6 @@
 
 /**
  * Returns the settings of a scenario of four replicas on a good network, in which one replica runs one adversary.
- * Tests and mutations share it.
  * @param {number} replica
  * @param {string} adversary
  */
