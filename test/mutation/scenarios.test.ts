@@ -79,6 +79,7 @@ const EPOCHS: readonly EpochSettings[] = [
   { strategies: ['confide'] },
   { strategies: ['keeping-collector'] },
   { strategies: ['drip'], divergence: 0.3 },
+  { strategies: ['forgetful'], divergence: 0.3 },
   // False accusations.
   { strategies: ['late-inclusion', 'slander-by-places'] },
   { strategies: ['slander-by-requests'], divergence: 0.3, initialSymbols: 8, epochs: 4 },

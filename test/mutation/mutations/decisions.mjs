@@ -49,6 +49,7 @@ export const decisions = [
       late: 0.4,
       crash: 0.15,
     },
+    firstSeed: 23,
     alarm: /^agreement:/,
   },
   {
@@ -79,6 +80,7 @@ export const decisions = [
     replace: 'threshold: (banks) => (banks >> 1) + 1 }',
     campaign: 'decisions',
     settings: { banks: 5, adversaries: ['two-faced'] },
+    firstSeed: 31,
     alarm: /^agreement:/,
   },
   {
@@ -139,6 +141,7 @@ export const decisions = [
     replace: 'return this.#certifiedEarlier?.certificate.votes[0]!.choice;',
     campaign: 'decisions',
     settings: { banks: 4, rounds: 3, adversaries: ['hoard'], attempts: 2, crash: 0, change: 'add' },
+    firstSeed: 13,
     alarm: /^agreement:/,
   },
   {
