@@ -90,6 +90,7 @@ export const engines = [
     replace: "'commit'",
     campaign: 'replication',
     settings: { engine: 'linear', replicas: 4, adversaries: ['false-history', 'selective'] },
+    firstSeed: 7,
     alarm: /^order/,
   },
   {
@@ -207,6 +208,7 @@ export const engines = [
       submissions: 8,
       interval: 100,
     },
+    firstSeed: 7,
     alarm: /^order:/,
   },
   {
@@ -264,6 +266,7 @@ export const engines = [
       submissions: 8,
       interval: 100,
     },
+    firstSeed: 12,
     alarm: /^order:/,
   },
   {
@@ -334,6 +337,7 @@ export const engines = [
     replace: '[Math.floor(replicas / 2) - 1 || 0]!',
     campaign: 'replication',
     settings: {},
+    firstSeed: 31,
     alarm: /^(order|acknowledged):/,
   },
   {
@@ -354,6 +358,7 @@ export const engines = [
     replace: 'const granted = free &&',
     campaign: 'replication',
     settings: {},
+    firstSeed: 61,
     alarm: /^(order|acknowledged):/,
   },
   {
@@ -373,6 +378,7 @@ export const engines = [
       interval: 100,
       message: 1,
     },
+    firstSeed: 169,
     alarm: /^(order|acknowledged):/,
   },
   {

@@ -34,6 +34,7 @@ export const log = [
     replace: 'if (equalBytes(own.digest!, own.digest!)) {',
     campaign: 'replication',
     settings: {},
+    firstSeed: 22,
     alarm: /^(state|error|checkpoint|outcome|once):/,
   },
   {
