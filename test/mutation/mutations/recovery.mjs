@@ -24,6 +24,7 @@ export const recovery = [
     replace: 'void checkSeal;',
     campaign: 'epochs',
     settings: { strategies: ['false-history'], missedEpochs: 2 },
+    firstSeed: 15,
     alarm: /^agreement: .*learnt of another/,
   },
   {
