@@ -134,6 +134,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/size.test.ts',
   'test/package/without-jobs.test.ts',
   'test/mutation/mutation.test.ts',
+  'test/mutation/scenarios.test.ts',
   'test/consortium/consensus/analysis-figures.test.ts',
   'test/consortium/consensus/analysis.test.ts',
   'test/consortium/consensus/healing.test.ts',
