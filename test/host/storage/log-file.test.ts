@@ -109,6 +109,16 @@ describe('a log file', () => {
     expect(refusals).toBeLessThan(100);
   });
 
+  it('truncates a torn tail, so that none of it remains behind a shorter record', async () => {
+    const whole = (await written(RECORDS.slice(0, 2))).content(PATH);
+    const disk = withBytes((await written(RECORDS.slice(0, 3))).content(PATH).slice(0, whole.length + 300));
+    const { log, dropped } = await LogFile.open(disk, PATH, OWNER, () => {});
+    expect(dropped).toEqual({ offset: whole.length, bytes: 300 });
+    expect(disk.stop('durable', (durable) => durable).content(PATH)).toEqual(whole);
+    await log.append(Uint8Array.of(42));
+    expect(await reopen(disk)).toEqual({ records: [...RECORDS.slice(0, 2), Uint8Array.of(42)], dropped: 0 });
+  });
+
   it('with any bit flipped is refused, in its last record too', async () => {
     const bytes = (await written()).content(PATH);
     for (let at = 0; at < bytes.length; at++) {
