@@ -406,7 +406,7 @@ async function readFrame(
   };
   if (size - offset < HEAD) return null;
   const length = chain.lengthIn(await read(offset, HEAD));
-  if (length === null) return (await isZeroFrom(file, offset, size)) ? null : corrupt('length');
+  if (length === null) return (await isZeroFrom(path, file, offset, size)) ? null : corrupt('length');
   const after = offset + HEAD + length + TAIL;
   if (after > size) return null;
   const body = await read(offset + HEAD, length + TAIL);
@@ -416,10 +416,10 @@ async function readFrame(
   return corrupt('content');
 }
 
-async function isZeroFrom(file: OpenFile, offset: number, size: number): Promise<boolean> {
+async function isZeroFrom(path: string, file: OpenFile, offset: number, size: number): Promise<boolean> {
   const piece = new Uint8Array(Math.min(size - offset, 1 << 16));
   for (let at = offset; at < size; at += piece.length) {
-    const got = await file.read(piece, at);
+    const got = await fileOperation(path, 'read', () => file.read(piece, at));
     if (!isZero(piece.subarray(0, got))) return false;
   }
   return true;

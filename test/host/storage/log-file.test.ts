@@ -1,5 +1,9 @@
+import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
 import { type ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import type { OpenFile } from '../../../src/host/storage/file-system.js';
+import { FrameChain, MAX_FRAME } from '../../../src/host/storage/frames.js';
 import type { LogError } from '../../../src/host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../../src/host/storage/log-file.js';
 import { Disk, systemError } from './disk.js';
@@ -51,6 +55,241 @@ const withBytes = (bytes: Uint8Array): Disk => {
   disk.put(PATH, bytes);
   return disk;
 };
+
+const NOTE = `${PATH}.length`;
+const MAGIC = Uint8Array.of(0x89, ...Buffer.from('CONCORDAT\r\n\x1a\n'));
+/** The offset of the first record in a file of {@link OWNER}. */
+const FIRST = 80;
+
+const opened = async (disk: Disk): Promise<LogFile> => (await LogFile.open(disk, PATH, OWNER, () => {})).log;
+
+/** Returns a file whose first frame has valid checksums and this content. */
+const withHeader = (...header: number[]): Uint8Array =>
+  concatBytes(MAGIC, new FrameChain(MAGIC).frame(Uint8Array.from(header)));
+
+/** Checks an error's facts, and that its message names the file and the cause. */
+const refused = (action: Promise<unknown>, detail: object, cause: string): Promise<void> =>
+  expect(action).rejects.toMatchObject({
+    detail,
+    message: expect.stringMatching(new RegExp(`^/bank.*: .*${cause}`)),
+  });
+
+async function collect(records: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
+  const found: Uint8Array[] = [];
+  for await (const record of records) found.push(record);
+  return found;
+}
+
+/** A disk that counts its open files, and on which any call can fail. */
+class WatchedDisk extends Disk {
+  openFiles = 0;
+  /** The number of calls that succeed before one fails. */
+  remaining = Number.POSITIVE_INFINITY;
+  /** The operation that an error should name for the call that failed. */
+  failed: RegExp | null = null;
+
+  constructor() {
+    super();
+    this.fault = (operation) => void this.#call(new RegExp(`^${operation}$`));
+  }
+
+  override async exists(path: string): Promise<boolean> {
+    this.#call(path.endsWith('.length') ? /^(read|remove)$/ : /^look$/);
+    return super.exists(path);
+  }
+
+  override async open(path: string, how: 'existing' | 'empty'): Promise<OpenFile> {
+    if (how === 'existing') this.#call(path === NOTE ? /^read$/ : /^open$/);
+    const file = await super.open(path, how);
+    this.openFiles++;
+    return {
+      ...file,
+      size: async () => this.#call(/^stat$/) ?? file.size(),
+      read: async (into, position) => this.#call(/^read$/) ?? file.read(into, position),
+      close: async () => void this.openFiles--,
+    };
+  }
+
+  #call(operation: RegExp): undefined {
+    if (this.remaining-- !== 0) return;
+    this.failed = operation;
+    throw systemError('EIO');
+  }
+}
+
+describe('the format of a log file', () => {
+  it('does not change unnoticed', async () => {
+    const kinds = ['log', 'history', 'counts', 'witnesses', 'decisions', 'matching'] as const;
+    const disk = new Disk();
+    for (const kind of kinds) await LogFile.create(disk, `/${kind}`, { ...OWNER, kind }, RECORDS);
+    const hash = createHash('sha256').update(concatBytes(...kinds.map((kind) => disk.content(`/${kind}`))));
+    expect(hash.digest('hex')).toBe('fcf58f3662437b3df13494d8d37a2c474589cca2edd4e36580125c549424653e');
+  });
+
+  const corrupt = (offset: number, reason: string) => ({ code: 'LOG_CORRUPT', offset, reason });
+  const foreign = (what: string) => ({ code: 'LOG_FOREIGN', what });
+  it.each<[string, () => Uint8Array, object]>([
+    ['is empty', () => new Uint8Array(0), corrupt(0, 'empty')],
+    ['truncated within its header', () => MAGIC.slice(0, 5), corrupt(5, 'truncated')],
+    ['header is incomplete', () => MAGIC, corrupt(MAGIC.length, 'header')],
+    ['header is incomplete', () => withHeader(...new Uint8Array(257)), corrupt(MAGIC.length, 'header')],
+    ['not the log of bank-a', () => Uint8Array.of(1, 2, 3), foreign('wrong magic number')],
+    ['version 0', () => withHeader(...new Uint8Array(256)), foreign('format version 0')],
+    ['version 257', () => withHeader(1, 1), foreign('format version 257')],
+    ['header', () => withHeader(0, 1), foreign('header')],
+  ])('is checked, with the cause of a refusal: %s', (cause, bytes, detail) =>
+    refused(reopen(withBytes(bytes())), detail, cause),
+  );
+
+  it.each<[string, Partial<LogIdentity>]>([
+    ['it belongs to "bank-a"', { bank: 'bank-b' }],
+    ['it belongs to another consortium', { consortiumId: new Uint8Array(32) }],
+    ['it is another kind of file', { kind: 'history' }],
+  ])('says how the owner differs: %s', async (what, other) =>
+    refused(reopen(await written([]), { ...OWNER, ...other }), foreign(what), what),
+  );
+
+  it.each([
+    [0, 'length'],
+    [8, 'content'],
+  ])('locates damage in byte %i of a frame', async (at, reason) => {
+    const disk = await written(RECORDS.slice(1));
+    disk.content(PATH)[FIRST + at]! ^= 1;
+    await refused(reopen(disk), corrupt(FIRST, reason), `byte ${FIRST} is damaged`);
+  });
+
+  it('takes zeros for a torn write only if nothing else follows, however far away', async () => {
+    const bytes = (await written([])).content(PATH);
+    for (const tail of [new Uint8Array(8).fill(1), new Uint8Array(70_000).fill(1, -1)])
+      await refused(reopen(withBytes(concatBytes(bytes, tail))), corrupt(FIRST, 'length'), 'damaged');
+  });
+
+  it('takes a whole sector of zeros for a torn write, or at least 16 bytes at the edge of the frame', async () => {
+    // The record starts 16 bytes before a sector, and its checksum ends 15 bytes into one.
+    const first = new Uint8Array(512 - 16 - FIRST - 32).fill(1);
+    const bytes = (await written([first, new Uint8Array(16 + 1023).fill(2)])).content(PATH);
+    const zeroed = (from: number, to: number) => reopen(withBytes(bytes.slice().fill(0, from, to)));
+    expect((await zeroed(496, 512)).records).toEqual([first]);
+    expect((await zeroed(1024, 1536)).records).toEqual([first]);
+    await refused(zeroed(513, 1535), corrupt(488, 'content'), 'damaged');
+    await refused(zeroed(1536, 1551), corrupt(488, 'content'), 'damaged');
+  });
+});
+
+describe('the records of an open log file', () => {
+  it('are found at the offsets that were reported', async () => {
+    const offsets: number[] = [];
+    const { log, dropped } = await LogFile.open(await written(), PATH, OWNER, (_, at) => offsets.push(at));
+    expect(dropped).toBeNull();
+    for (const [i, offset] of [...offsets, log.size].entries())
+      expect(await collect(log.records(offset))).toEqual(RECORDS.slice(i));
+    expect(await Promise.all(offsets.map((offset) => log.read(offset)))).toEqual(RECORDS);
+    await refused(log.read(log.size), { reason: 'length' }, `no record at byte ${log.size}`);
+  });
+
+  it('are verified again when they are copied', async () => {
+    const disk = await written(RECORDS.slice(1));
+    const log = await opened(disk);
+    disk.content(PATH).fill(0, FIRST);
+    const missing = { code: 'LOG_CORRUPT', offset: FIRST, reason: 'length' };
+    await refused(collect(log.records(0)), missing, `no record at byte ${FIRST}`);
+    await (await disk.open(PATH, 'existing')).truncate(FIRST);
+    await refused(
+      collect(log.records(0)),
+      { reason: 'the file became shorter while it was read' },
+      'damaged',
+    );
+  });
+
+  it('can be scanned without touching a write that is under way', async () => {
+    const disk = withBytes((await written()).content(PATH).slice(0, -1));
+    const records: Uint8Array[] = [];
+    await LogFile.scan(disk, PATH, OWNER, (record) => records.push(record));
+    expect([records, disk.operations]).toEqual([RECORDS.slice(0, -1), 0]);
+  });
+});
+
+describe('a log file that was shut down', () => {
+  async function shutDown(): Promise<Disk> {
+    const disk = await written();
+    await (await opened(disk)).shutDown();
+    return disk;
+  }
+
+  it('is refused if it has become shorter', async () => {
+    const disk = await shutDown();
+    const { length } = disk.content(PATH);
+    disk.put(PATH, disk.content(PATH).slice(0, -1));
+    const detail = { code: 'LOG_CORRUPT', offset: length - 1, reason: 'truncated' };
+    await refused(reopen(disk), detail, `truncated from ${length} to ${length - 1} bytes`);
+  });
+
+  it('loses the note of its length when it is opened or overwritten', async () => {
+    const [first, second] = [await shutDown(), await shutDown()];
+    expect((await reopen(first)).records).toEqual(RECORDS);
+    await LogFile.overwrite(second, PATH, OWNER, []);
+    expect([first.names(), second.names()]).toEqual([[PATH], [PATH]]);
+  });
+
+  it.each(['99999', ' 99999\n', '99999\n '])('ignores the malformed note %j', async (note) => {
+    const disk = await written();
+    disk.put(NOTE, Buffer.from(note));
+    expect((await reopen(disk)).records).toEqual(RECORDS);
+  });
+
+  it('notes no length after a failure or during a write', async () => {
+    const disk = await written();
+    const [failed, busy] = [await opened(disk), await opened(disk)];
+    const tooLong = { length: MAX_FRAME + 1 } as Uint8Array;
+    const detail = { code: 'LOG_FAILED', operation: 'append', cause: 'too long' };
+    await refused(failed.append(tooLong), detail, 'too long');
+    await failed.shutDown();
+    await Promise.all([busy.append(RECORDS[1]!), busy.shutDown()]);
+    expect(disk.names()).toEqual([PATH]);
+  });
+
+  it('takes no more records', async () => {
+    const log = await opened(await written());
+    await log.shutDown();
+    await refused(log.append(RECORDS[1]!), { code: 'LOG_CLOSED' }, 'closed');
+  });
+});
+
+describe('the operations on a log file', () => {
+  it('must not overlap', async () => {
+    const disk = await written([]);
+    const log = await opened(disk);
+    await Promise.all([log.append(RECORDS[1]!), expect(log.append(RECORDS[2]!)).rejects.toThrow('overlap')]);
+    expect((await reopen(disk)).records).toEqual([RECORDS[1]]);
+  });
+
+  it('name the call that failed, and leave no file open', async () => {
+    for (let calls = 0; ; calls++) {
+      const disk = new WatchedDisk();
+      disk.put(PATH, concatBytes((await written([RECORDS[1]!])).content(PATH), new Uint8Array(9)));
+      disk.put(NOTE, Buffer.from('1\n'));
+      disk.remaining = calls;
+      const use = async (): Promise<void> => {
+        await LogFile.scan(disk, PATH, OWNER, () => {});
+        await (await LogFile.create(disk, '/bank/other', OWNER)).close();
+        const log = await opened(disk);
+        try {
+          await log.read(await log.append(RECORDS[1]!));
+          await log.replace([]);
+        } finally {
+          await log.shutDown();
+        }
+      };
+      const error = await use().catch((thrown) => thrown);
+      expect(disk.openFiles).toBe(0);
+      if (!disk.failed) return expect(error).toBeUndefined();
+      // Only the note of the length may fail to be written without an error.
+      if (!error) expect(disk.failed.source).toMatch(/create|write/);
+      else
+        expect(error.detail).toMatchObject({ operation: expect.stringMatching(disk.failed), cause: 'EIO' });
+    }
+  });
+});
 
 describe('a log file', () => {
   it('gives back every record, in order, and goes on after them', async () => {
