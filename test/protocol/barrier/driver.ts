@@ -9,7 +9,7 @@ import type {
 } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { Schedule } from '../../../src/protocol/barrier/time.js';
+import { type Instant, Schedule } from '../../../src/protocol/barrier/time.js';
 
 export const DELTA = 1000;
 export const DAY = 86_400_000;
@@ -39,7 +39,7 @@ export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus =>
   ...changes,
 });
 
-/** Bank 0 of four, with a host that answers every task at once. */
+/** Bank 0 of four, with a host that answers every task at once, unless it is `deferred`. */
 export class Driver {
   barrier!: StartBarrier;
   /** The time on both clocks, as Unix time. */
@@ -56,6 +56,8 @@ export class Driver {
   stored: { readonly epoch: number; readonly run: number; readonly readAt: number } | undefined;
   /** The last entry on the disk. */
   saved: Uint8Array | undefined;
+  /** The tasks that the host leaves for the test to answer. */
+  deferred: readonly BarrierOutput['type'][] = [];
   #linked: number[] = [];
 
   /** @param earlyMs the time by which the daily schedule precedes noon */
@@ -68,6 +70,10 @@ export class Driver {
 
   get status(): BarrierStatus {
     return this.barrier.status;
+  }
+
+  get now(): Instant {
+    return { elapsed: this.time, wall: this.time };
   }
 
   restart(): this {
@@ -98,11 +104,11 @@ export class Driver {
   }
 
   step(input: BarrierInput): this {
-    const { persist, send, output } = this.barrier.step(input, { elapsed: this.time, wall: this.time });
+    const { persist, send, output } = this.barrier.step(input, this.now);
     this.saved = persist.at(-1) ?? this.saved;
     this.sent += send.length;
     this.outputs.push(...output);
-    for (const each of output) this.#answer(each);
+    for (const each of output) if (!this.deferred.includes(each.type)) this.#answer(each);
     return this;
   }
 
