@@ -1,12 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import {
-  type Ballot,
-  ballotStatement,
-  type SignedBallot,
-  verifyCertificate,
-} from '../../../src/consortium/consensus/certificate.js';
-import { VotePool } from '../../../src/consortium/consensus/voting.js';
-import {
   DELTA,
   dealingConsortium,
   type Fixture,
@@ -25,51 +18,6 @@ beforeAll(async () => {
 });
 
 const SLOT = { view: 0, index: 0 };
-function voteOf(bank: number, change: Partial<Ballot> = {}): SignedBallot {
-  const ballot: Ballot = {
-    phase: 'prepare',
-    epoch: 0,
-    slot: SLOT,
-    value: new Uint8Array(32),
-    electorate: null,
-    ...change,
-  };
-  return { ...ballot, signature: four.sign(bank, ballotStatement(ballot, 4)) };
-}
-function pooled(votes: readonly (readonly [number, SignedBallot])[]) {
-  const pool = new VotePool(four.manifest, four.suite);
-  return votes.flatMap(([bank, vote]) => pool.add(bank, vote) ?? []);
-}
-const alike = (banks: readonly number[], change?: Partial<Ballot>) =>
-  banks.map((bank) => [bank, voteOf(bank, change)] as const);
-
-describe('a pool of votes', () => {
-  it.each([
-    [{}, [0, 1, 2]],
-    [{ electorate: [0, 1, 2, 3] }, [0, 1, 2, 3]],
-    [{ electorate: [1, 2, 3] }, [1, 2, 3]],
-  ])('makes one certificate, which anybody verifies, of %o', (change, signers) => {
-    const made = pooled(alike([0, 1, 2, 3], change));
-    expect(made.map((each) => each.signers)).toEqual([signers]);
-    expect(verifyCertificate(four.manifest, four.suite, made[0]!)).toBe(true);
-  });
-
-  it.each([
-    ['fewer than a quorum', () => alike([0, 1, 1, 0])],
-    ['an electorate below a quorum', () => alike([0, 1], { electorate: [0, 1] })],
-    ['a quorum of a larger electorate', () => alike([0, 1, 2], { electorate: [0, 1, 2, 3] })],
-    ['an electorate in the second phase', () => alike([0, 1, 2], { phase: 'commit', electorate: [0, 1, 2] })],
-    ['two phases', () => [...alike([0, 1]), ...alike([2], { phase: 'commit' })]],
-    ['two slots', () => [...alike([0, 1]), ...alike([2], { slot: { view: 0, index: 1 } })]],
-    [
-      'the second vote of a bank',
-      () => [...alike([2], { value: new Uint8Array(32).fill(1) }), ...alike([0, 1, 2])],
-    ],
-    ['the signature of another bank', () => [...alike([0, 1]), [2, voteOf(3)] as const]],
-  ])('makes none of %s', (_, votes) => {
-    expect(pooled(votes())).toEqual([]);
-  });
-});
 
 describe('where votes go to all', () => {
   const viewsOf = (net: Net) =>

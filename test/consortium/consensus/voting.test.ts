@@ -5,12 +5,13 @@ import {
   type SignedBallot,
   verifyCertificate,
 } from '../../../src/consortium/consensus/certificate.js';
-import { VoteCollector } from '../../../src/consortium/consensus/voting.js';
+import { VoteCollector, VotePool } from '../../../src/consortium/consensus/voting.js';
 import type { Statement } from '../../../src/consortium/signing/statement.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
 const N = 10;
 let fixture: Fixture;
+let four: Fixture;
 let wrong: Uint8Array[];
 const statement: Statement = { type: 'result', epoch: 0, slot: null, body: Uint8Array.of(1) };
 const ballot = (): Ballot => ({
@@ -22,6 +23,7 @@ const ballot = (): Ballot => ({
 });
 beforeAll(async () => {
   fixture = await consortium(N, 3);
+  four = await consortium(4, 1);
   wrong = fixture.secrets.map((_, bank) => fixture.sign(bank, { ...statement, epoch: 1 }));
 });
 
@@ -74,5 +76,44 @@ describe('a collector of votes', () => {
     expect(votes.certify()).toBeNull();
     votes.add(9, voteOf(9));
     expect(votes.certify()!.signers).not.toContain(3);
+  });
+});
+
+describe('a pool of votes', () => {
+  function voteOf(bank: number, change: Partial<Ballot> = {}): SignedBallot {
+    const voted = { ...ballot(), ...change };
+    return { ...voted, signature: four.sign(bank, ballotStatement(voted, 4)) };
+  }
+  function pooled(votes: readonly (readonly [number, SignedBallot])[]) {
+    const pool = new VotePool(four.manifest, four.suite);
+    return votes.flatMap(([bank, vote]) => pool.add(bank, vote) ?? []);
+  }
+  const alike = (banks: readonly number[], change?: Partial<Ballot>) =>
+    banks.map((bank) => [bank, voteOf(bank, change)] as const);
+
+  it.each([
+    [{}, [0, 1, 2]],
+    [{ electorate: [0, 1, 2, 3] }, [0, 1, 2, 3]],
+    [{ electorate: [1, 2, 3] }, [1, 2, 3]],
+  ])('makes one certificate, which anybody verifies, of %o', (change, signers) => {
+    const made = pooled(alike([0, 1, 2, 3], change));
+    expect(made.map((each) => each.signers)).toEqual([signers]);
+    expect(verifyCertificate(four.manifest, four.suite, made[0]!)).toBe(true);
+  });
+
+  it.each([
+    ['fewer than a quorum', () => alike([0, 1, 1, 0])],
+    ['an electorate below a quorum', () => alike([0, 1], { electorate: [0, 1] })],
+    ['a quorum of a larger electorate', () => alike([0, 1, 2], { electorate: [0, 1, 2, 3] })],
+    ['an electorate in the second phase', () => alike([0, 1, 2], { phase: 'commit', electorate: [0, 1, 2] })],
+    ['two phases', () => [...alike([0, 1]), ...alike([2], { phase: 'commit' })]],
+    ['two slots', () => [...alike([0, 1]), ...alike([2], { slot: { view: 0, index: 1 } })]],
+    [
+      'the second vote of a bank',
+      () => [...alike([2], { value: new Uint8Array(32).fill(1) }), ...alike([0, 1, 2])],
+    ],
+    ['the signature of another bank', () => [...alike([0, 1]), [2, voteOf(3)] as const]],
+  ])('makes none of %s', (_, votes) => {
+    expect(pooled(votes())).toEqual([]);
   });
 });
