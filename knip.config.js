@@ -23,6 +23,7 @@ export default {
     'tools/docs/check-features.ts',
     'tools/api/{names,update}.ts',
     'tools/measurements/*.ts',
+    'tools/stryker/{setup,vitest.config}.ts',
     'tools/playground/page/markup.ts',
     'examples/**/*.mjs',
   ],
@@ -30,6 +31,8 @@ export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   ignoreDependencies: [
     new RegExp(`^(${Object.keys(linked).join('|')})$`),
+    // tools/install.mjs links it only for `npm run stryker`.
+    '@stryker-mutator/core',
     // Loaded by a computed name.
     '@photostructure/sqlite',
     'zengin-code-.*',

@@ -1,0 +1,54 @@
+// `npm run stryker -- SUBJECT`: has Stryker put faults into one subject, and reports those that its unit tests miss.
+// Results are kept in out/stryker, so a later run repeats only what a change of the sources or the tests concerns.
+import { Stryker } from '@stryker-mutator/core';
+
+/** Each fault costs one run of the tests that reach it, so a subject lists only its nearest fast tests. */
+const SUBJECTS = {
+  consensus: {
+    sources: ['src/consortium/consensus/*.ts'],
+    tests: ['test/consortium/consensus/{certificate,consensus,safety,timeouts,voting}.test.ts'],
+  },
+  barrier: {
+    sources: ['src/protocol/barrier/*.ts'],
+    tests: ['test/protocol/barrier/*.test.ts'],
+  },
+  'log-file': {
+    sources: ['src/host/storage/{log-file,frames}.ts'],
+    tests: ['test/host/storage/log-file.test.ts'],
+  },
+};
+
+const [name] = process.argv.slice(2);
+if (!Object.hasOwn(SUBJECTS, name)) {
+  console.error(`usage: npm run stryker -- ${Object.keys(SUBJECTS).join('|')}`);
+  process.exit(2);
+}
+const { sources, tests } = SUBJECTS[name];
+process.env.CONCORDAT_STRYKER_TESTS = JSON.stringify(tests);
+
+await new Stryker({
+  mutate: sources,
+  plugins: ['@stryker-mutator/vitest-runner'],
+  testRunner: 'vitest',
+  vitest: { configFile: 'tools/stryker/vitest.config.ts', related: false },
+  ignorePatterns: [
+    '/*',
+    '!/src',
+    '!/test',
+    '!/tools',
+    '!/package.json',
+    '!/tsconfig.json',
+    '!/vitest.config.ts',
+  ],
+  disableTypeChecks: false,
+  concurrency: 1,
+  maxTestRunnerReuse: 300,
+  // A timeout counts as a detected fault, so a busy machine must not cause one.
+  timeoutMS: 30_000,
+  tempDirName: `out/stryker/${name}-sandbox`,
+  incremental: true,
+  incrementalFile: `out/stryker/${name}.json`,
+  reporters: ['progress', 'clear-text', 'html'],
+  clearTextReporter: { reportTests: false, logTests: false },
+  htmlReporter: { fileName: `out/stryker/${name}.html` },
+}).runMutationTest();
