@@ -249,6 +249,12 @@ describe('a timeout certificate', () => {
     expect(timeoutsHold(timeouts(fixture, { 0: null, 1: null, 2: null, 3: null }, null))).toBe(false);
   });
 
+  it('does not hold for one bank that signed once for each place in a quorum', () => {
+    const { signature: one } = timeouts(fixture, { 0: null }, null);
+    const signature = fixture.suite.bls.aggregate([one, one, one, one, one]);
+    expect(timeoutsHold({ ...bare, signers: [0, 0, 0, 0, 0], signature })).toBe(false);
+  });
+
   it('does not hold when a signer reports a certificate of a later view', () => {
     const later = certify(fixture, [0, 1, 2, 3, 4], { slot: { view: 2, index: 0 } });
     const forged = timeouts(fixture, { 0: null, 1: null, 2: null, 3: null, 4: later.slot }, later);

@@ -12,6 +12,7 @@ import { compareSlots, type Slot } from '../../../src/consortium/signing/slot.js
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
+import { proposalStatement } from '../../../src/protocol/draft/draft.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 
@@ -267,8 +268,29 @@ describe('a restart', () => {
     const past = new Safety(EPOCH - 1, 4, elsewhere);
     past.commit(prepared(at(3), A, { epoch: EPOCH - 1 }));
     past.abandon(4);
+    past.enter(ended(4, null, EPOCH - 1));
     const { safety } = before.restarted();
-    expect([safety.lock, safety.abandoned]).toEqual([null, -1]);
+    expect([safety.lock, safety.abandoned, safety.entered]).toEqual([null, -1, null]);
+  });
+
+  it('keeps the highest lock, vote and timeout if earlier entries are replayed again', () => {
+    const subject = new Subject();
+    subject.safety.abandon(0);
+    subject.safety.commit(prepared(at(1)));
+    subject.safety.abandon(1);
+    const earlier = subject.entries();
+    subject.safety.commit(prepared(at(2, 1)));
+    const { safety } = subject.restarted();
+    for (const entry of earlier) safety.restore(entry);
+    expect([safety.lock, safety.abandoned]).toEqual([prepared(at(2, 1)), 1]);
+    expect(safety.reported).toEqual(prepared(at(1)));
+    expect(safety.prepare(ballot(at(2)), ended(1))).toBe('slot-passed');
+  });
+
+  it('does not take the proposal of a leader for its vote', () => {
+    const subject = new Subject();
+    subject.wal.sign(proposalStatement(EPOCH, at(0), A));
+    expect(signed(subject.restarted().safety.prepare(ballot(at(0)), null))).toBe(true);
   });
 });
 

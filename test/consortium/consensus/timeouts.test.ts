@@ -82,6 +82,14 @@ describe('a collector of timeouts', () => {
     expect(timeouts.joinable).toBe(1);
   });
 
+  it('certifies the first timeout of each bank for that view alone, in whatever order they arrive', () => {
+    const timeouts = collector();
+    timeouts.add(0, timeout(0, 2));
+    for (const bank of [6, 2, 5, 1, 3]) timeouts.add(bank, timeout(bank, 1));
+    timeouts.add(2, timeout(2, 1, prepared({ view: 0, index: 1 })));
+    expect(timeouts.certify(1)).toMatchObject({ signers: [1, 2, 3, 5, 6], certificate: null });
+  });
+
   it('lets nobody join a view that f banks alone gave up on', () => {
     const timeouts = collector();
     expect(timeouts.joinable).toBe(-1);
@@ -123,7 +131,7 @@ describe('the times of a view', () => {
   it('cover the waits of an honest leader, and of those who wait for it', () => {
     const pace = { faults: 2, delta: 1 };
     expect(OBJECTION_DELAYS).toBe(message + partial + message);
-    expect(attestationTimeout(1)).toBe(attested);
+    expect(attestationTimeout(DELTA)).toBe(attested * DELTA);
     expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
     for (const last of [attested + message, votes + 3 * message, attested + 3 * message])
       expect(slotTimeout(pace, 0)).toBeGreaterThanOrEqual(last);

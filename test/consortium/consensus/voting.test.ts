@@ -60,6 +60,16 @@ describe('a collector of votes', () => {
     }
   });
 
+  it('still takes the vote of a bank that has voted in another phase or slot', () => {
+    const votes = new VoteCollector(four.manifest, four.suite, ballot());
+    for (const change of [{ phase: 'commit' as const }, { slot: { view: 0, index: 1 } }, {}])
+      for (const bank of [0, 1, 2]) {
+        const voted = { ...ballot(), ...change };
+        votes.add(bank, { ...voted, signature: four.sign(bank, ballotStatement(voted, 4)) });
+      }
+    expect(votes.certify()?.signers).toEqual([0, 1, 2]);
+  });
+
   it('counts no attestation, though its bank signed the value: it says so for one draft only', () => {
     const votes = new VoteCollector(fixture.manifest, fixture.suite, ballot());
     for (const bank of everyone) votes.add(bank, voteOf(bank, { electorate: everyone }));

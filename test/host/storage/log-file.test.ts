@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../src/crypto/encoding/bytes.js';
+import { encode, u32 } from '../../../src/crypto/encoding/encoding.js';
 import { type ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { OpenFile } from '../../../src/host/storage/file-system.js';
 import { FrameChain, MAX_FRAME } from '../../../src/host/storage/frames.js';
@@ -83,6 +84,9 @@ async function collect(records: AsyncIterable<Uint8Array>): Promise<Uint8Array[]
 /** A disk that counts its open files, and on which any call can fail. */
 class WatchedDisk extends Disk {
   openFiles = 0;
+  /** The size of the largest buffer that was read into. */
+  largestRead = 0;
+  isCloseFailing = false;
   /** The number of calls that succeed before one fails. */
   remaining = Number.POSITIVE_INFINITY;
   /** The operation that an error should name for the call that failed. */
@@ -105,8 +109,14 @@ class WatchedDisk extends Disk {
     return {
       ...file,
       size: async () => this.#call(/^stat$/) ?? file.size(),
-      read: async (into, position) => this.#call(/^read$/) ?? file.read(into, position),
-      close: async () => void this.openFiles--,
+      read: async (into, position) => {
+        this.largestRead = Math.max(this.largestRead, into.length);
+        return this.#call(/^read$/) ?? file.read(into, position);
+      },
+      close: async () => {
+        this.openFiles--;
+        if (this.isCloseFailing) throw systemError('EIO');
+      },
     };
   }
 
@@ -164,6 +174,19 @@ describe('the format of a log file', () => {
       await refused(reopen(withBytes(concatBytes(bytes, tail))), corrupt(FIRST, 'length'), 'damaged');
   });
 
+  it('allows no frame above the size limit, even with a valid checksum of its length', () => {
+    const sha256 = (...parts: Uint8Array[]) =>
+      createHash('sha256')
+        .update(concatBytes(...parts))
+        .digest();
+    const state = sha256(Buffer.from('frame'), MAGIC, encode(u32, 0));
+    const lengths = [MAX_FRAME, MAX_FRAME + 1].map((length) => {
+      const bytes = encode(u32, length);
+      return new FrameChain(MAGIC).lengthIn(concatBytes(bytes, sha256(Buffer.from('head'), state, bytes)));
+    });
+    expect(lengths).toEqual([MAX_FRAME, null]);
+  });
+
   it('takes a whole sector of zeros for a torn write, or at least 16 bytes at the edge of the frame', async () => {
     // The record starts 16 bytes before a sector, and its checksum ends 15 bytes into one.
     const first = new Uint8Array(512 - 16 - FIRST - 32).fill(1);
@@ -180,7 +203,7 @@ describe('the records of an open log file', () => {
   it('are found at the offsets that were reported', async () => {
     const offsets: number[] = [];
     const { log, dropped } = await LogFile.open(await written(), PATH, OWNER, (_, at) => offsets.push(at));
-    expect(dropped).toBeNull();
+    expect([dropped, log.size]).toEqual([null, (await written()).content(PATH).length]);
     for (const [i, offset] of [...offsets, log.size].entries())
       expect(await collect(log.records(offset))).toEqual(RECORDS.slice(i));
     expect(await Promise.all(offsets.map((offset) => log.read(offset)))).toEqual(RECORDS);
@@ -261,6 +284,26 @@ describe('the operations on a log file', () => {
     const log = await opened(disk);
     await Promise.all([log.append(RECORDS[1]!), expect(log.append(RECORDS[2]!)).rejects.toThrow('overlap')]);
     expect((await reopen(disk)).records).toEqual([RECORDS[1]]);
+  });
+
+  it('read a long tail of zeros in bounded pieces', async () => {
+    const disk = new WatchedDisk();
+    disk.put(PATH, concatBytes((await written([])).content(PATH), new Uint8Array(70_000)));
+    expect((await reopen(disk)).dropped).toBe(70_000);
+    expect(disk.largestRead).toBe(65_536);
+  });
+
+  it('prepare a replacement beside the file, and report a failure to close', async () => {
+    const disk = new WatchedDisk();
+    const log = await LogFile.create(disk, PATH, OWNER);
+    function* records() {
+      expect(disk.names()).toEqual([PATH, `${PATH}.next`]);
+      yield RECORDS[1]!;
+    }
+    disk.isCloseFailing = true;
+    const detail = { code: 'LOG_FAILED', operation: 'close' };
+    await refused(log.replace(records()), detail, 'EIO');
+    await refused(log.close(), detail, 'EIO');
   });
 
   it('name the call that failed, and leave no file open', async () => {
@@ -430,8 +473,8 @@ describe('a log file', () => {
       expect((await refusal(reopen(disk, other))).code).toBe('LOG_FOREIGN');
     const text = new TextEncoder().encode('id,amount\n1,2\n');
     expect((await refusal(reopen(withBytes(text)))).code).toBe('LOG_FOREIGN');
-    expect((await refusal(reopen(new Disk()))).code).toBe('LOG_MISSING');
-    expect((await refusal(LogFile.create(disk, PATH, OWNER))).code).toBe('LOG_EXISTS');
+    await refused(reopen(new Disk()), { code: 'LOG_MISSING' }, 'there is no log');
+    await refused(LogFile.create(disk, PATH, OWNER), { code: 'LOG_EXISTS' }, 'already');
   });
 
   it('takes nothing more after any operation failed, even where it would succeed', async () => {
@@ -478,7 +521,8 @@ describe('a log file', () => {
     for (const record of RECORDS) await log.append(record);
     expect((await reopen(disk)).records).toEqual(RECORDS);
     disk.fault = (operation) => (operation === 'write' ? 0 : undefined);
-    expect((await refusal(log.append(RECORDS[1]!))).code).toBe('LOG_FAILED');
+    const cause = 'nothing was written';
+    await refused(log.append(RECORDS[1]!), { code: 'LOG_FAILED', operation: 'write', cause }, cause);
     expect((await reopen(disk)).records).toEqual(RECORDS);
   });
 

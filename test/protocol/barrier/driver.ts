@@ -133,7 +133,9 @@ export class Driver {
       allowedWaitMs: 0,
       ...facts,
     });
-    const isAnswered = this.outputs.slice(before).some(({ type }) => type === 'read' || type === 'sign');
+    const isAnswered = this.outputs
+      .slice(before)
+      .some(({ type }) => (type === 'read' || type === 'sign') && !this.deferred.includes(type));
     return isAnswered ? this.tick({ ...facts, isExportChanged: false }) : this;
   }
 

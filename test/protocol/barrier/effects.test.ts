@@ -127,6 +127,11 @@ describe('a stall', () => {
     ).toBe(true);
   });
 
+  it('is reported within the first minute of the monotonic clock too', () => {
+    const bank = new Driver().at(0).tick({ isRequested: true });
+    expect(bank.at(59_000).tick({ isRequested: true }).emitted('stalled')).toHaveLength(1);
+  });
+
   it('is reported for a run that the bank has joined and the others have left', () => {
     expect(isStalled(new Driver().hear([waiting, waiting, null]).hear([null, null, null]))).toBe(true);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { MAX_SKEW_MS, requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
-import { DELTA, Driver, EPOCH, NOON, statusOf } from './driver.js';
+import { DAY, DELTA, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 /** The time that a run is given at first, with f = 1. */
 const RUN_MS = 60 * DELTA;
@@ -60,6 +60,14 @@ describe('a withdrawal of another bank', () => {
     expect(bank.at(NOON + RUN_MS).tick().status.wish).toBe(NOON);
     expect(bank.at(NOON + RUN_MS + 1).tick().status.wish).toBe(wish);
   });
+
+  it('calls for nothing at a bank that no longer has a run', () => {
+    const bank = new Driver().hear([waiting(requestedRun(NOON - DAY / 2)), null, null], {
+      isRequested: true,
+    });
+    bank.hear([withdrawn(), null, null]);
+    expect(bank.at(bank.time + 2 * RUN_MS).tick().status.wish).toBe(0);
+  });
 });
 
 describe('the time limit of a run', () => {
@@ -85,7 +93,7 @@ describe('the time limit of a run', () => {
   });
 
   it('doubles only once for a run to which the bank is made to return', () => {
-    const bank = begun().at(NOON + RUN_MS + 1);
+    const bank = begun().at(NOON + 2 * RUN_MS + 1);
     bank.hear(thrice(waiting(NOON + 1))).hear(thrice(go()));
     expectTimeLimit(bank.hear(thrice(go(NOON + 1))), 2 * RUN_MS);
   });
@@ -105,6 +113,12 @@ describe('a quorum that prepares a run', () => {
       expectTimeLimit(bank.hear(thrice(go(later))), 2 * RUN_MS);
     },
   );
+
+  it('holds nothing back at first, so a bank that was suspended notices the time', () => {
+    const bank = new Driver().at(NOON);
+    bank.deferred = ['read'];
+    expect(wishAt(bank.hear(thrice(waiting())), NOON + RUN_MS)).toBe(requestedRun(NOON + RUN_MS));
+  });
 
   it('holds them back although an earlier run has timed out', () => {
     const bank = begun().hear(thrice(waiting(NOON + 1)));
@@ -150,7 +164,7 @@ describe('a bank with a schedule of ten seconds', () => {
 
   it.each<[string, () => Driver]>([
     ['the others lack a budget', () => hurried().hear(scattered(NOON, { stage: 'out-of-budget' }))],
-    ['rounding would have changed nothing', () => hurried(NOON).hear(scattered(NOON - 1000))],
+    ['rounding would have changed nothing', () => hurried(requestedRun(NOON)).hear(scattered(NOON - 1000))],
     [
       'a quorum is only slow',
       () =>
@@ -201,10 +215,10 @@ describe('a bank that has announced go', () => {
 });
 
 describe('the records of a bank', () => {
-  it('are dropped if it may no longer enter', () => {
+  it('are dropped, and its own wish is taken back, if it may no longer enter', () => {
     const bank = new Driver().at(NOON).hear(thrice(waiting()));
     expect(bank.barrier.hasRecords).toBe(true);
-    expect(bank.tick({ mayEnter: false }).status.stage).toBe('unavailable');
+    expect(bank.tick({ mayEnter: false }).status).toMatchObject({ stage: 'unavailable', wish: 0 });
     expect(bank.barrier.hasRecords).toBe(false);
   });
 

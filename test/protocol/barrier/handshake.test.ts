@@ -116,6 +116,7 @@ describe('a forwarded reconfiguration', () => {
     const idle = statusOf();
     const bank = new Driver().hear([idle, idle, null]);
     expect(bank.emitted('stop-forwarding')).toEqual([]);
-    expect(bank.hear([idle, idle, idle]).tick().emitted('stop-forwarding')).toHaveLength(1);
+    expect(bank.hear([idle, idle, idle]).emitted('stop-forwarding')).toHaveLength(1);
+    expect(bank.tick().emitted('stop-forwarding')).toHaveLength(1);
   });
 });
