@@ -1,5 +1,6 @@
 // `npm run stryker -- SUBJECT`: has Stryker put faults into one subject, and reports those that its unit tests miss.
 // Results are kept in out/stryker, so a later run repeats only what a change of the sources or the tests concerns.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Stryker } from '@stryker-mutator/core';
 
 /** Each fault costs one run of the tests that reach it, so a subject lists only its nearest fast tests. */
@@ -18,12 +19,23 @@ const SUBJECTS = {
   },
 };
 
+/** Stryker cannot tell which tests reach a fault in a module's constants, so it would never try a new test on one. */
+function forgetStaticSurvivors(file) {
+  if (!existsSync(file)) return;
+  const report = JSON.parse(readFileSync(file, 'utf8'));
+  for (const source of Object.values(report.files))
+    source.mutants = source.mutants.filter((mutant) => !mutant.static || mutant.status !== 'Survived');
+  writeFileSync(file, JSON.stringify(report));
+}
+
 const [name] = process.argv.slice(2);
 if (!Object.hasOwn(SUBJECTS, name)) {
   console.error(`usage: npm run stryker -- ${Object.keys(SUBJECTS).join('|')}`);
   process.exit(2);
 }
 const { sources, tests } = SUBJECTS[name];
+const incrementalFile = `out/stryker/${name}.json`;
+forgetStaticSurvivors(incrementalFile);
 process.env.CONCORDAT_STRYKER_TESTS = JSON.stringify(tests);
 
 await new Stryker({
@@ -47,7 +59,7 @@ await new Stryker({
   timeoutMS: 30_000,
   tempDirName: `out/stryker/${name}-sandbox`,
   incremental: true,
-  incrementalFile: `out/stryker/${name}.json`,
+  incrementalFile,
   reporters: ['progress', 'clear-text', 'html'],
   clearTextReporter: { reportTests: false, logTests: false },
   htmlReporter: { fileName: `out/stryker/${name}.html` },
