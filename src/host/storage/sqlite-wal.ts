@@ -28,7 +28,8 @@ function sumsOver(view: DataView, start: number, end: number, sums: Sums, isLitt
  * stored and computed sums. A word's error grows like Fibonacci numbers from (0, ±2^k), so this runs them backwards.
  */
 function isOneBit(first: number, second: number, words: number): boolean {
-  let [earlier, later] = [second, (first + second) | 0];
+  let earlier = second;
+  let later = (first + second) | 0;
   for (let word = 0; word <= words; word++) {
     if (earlier === 0 && Number.isInteger(Math.log2(Math.abs(later)))) return true;
     [earlier, later] = [(later - earlier) | 0, earlier];
