@@ -816,7 +816,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A certificate formed from broadcast votes needs a quorum.',
       attack: 'One Byzantine bank locks the others.',
       code: { 'src/consortium/consensus/voting.ts': ['VotePool'] },
-      tests: { 'test/consortium/consensus/votes-to-all.test.ts': ['a pool of votes'] },
+      tests: { 'test/consortium/consensus/voting.test.ts': ['a pool of votes'] },
       mutations: ['pool-of-2f', 'electorate-below-quorum'],
     },
     {

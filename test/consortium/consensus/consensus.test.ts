@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { TimeoutCertificate } from '../../../src/consortium/consensus/certificate.js';
 import {
   LIMIT_TIMER,
   NEW_VIEW_TIMER,
@@ -37,7 +38,7 @@ describe('a bank that starts', () => {
     const bank = new Driver();
     expect(bank.consensus.view).toBe(-1);
     expect(bank.start().start().entered).toEqual([0]);
-    expect(bank.timers).toEqual(VIEW_TIMES);
+    expect([bank.timers, bank.consensus.certified]).toEqual([VIEW_TIMES, false]);
     expect([bank.timeouts, bank.log]).toEqual([[], []]);
   });
 
@@ -62,6 +63,7 @@ describe('a bank that starts', () => {
     const bank = new Driver(3, TO_LEADER, [{ type: 'amnesia' }]).start(1);
     bank.fire(RESEND_TIMER);
     expect([bank.entered, bank.timeouts]).toEqual([[0, 1], []]);
+    expect(bank.safety.abandon(1)).toBe('abstaining');
   });
 });
 
@@ -273,7 +275,7 @@ describe('a timeout certificate', () => {
 });
 
 describe('a new-view message', () => {
-  it.each([
+  it.each<[string | null, number, number, () => TimeoutCertificate | null]>([
     ['not-the-leader', 2, 1, () => ended(0)],
     ['unjustified', 1, 1, () => null],
     ['unjustified', 0, 0, () => ended(0)],
@@ -355,6 +357,7 @@ describe('where votes go to all, a bank', () => {
 
   it('decides on the votes alone, casts its commit vote once, and tells the leader once', () => {
     const bank = follower().hear([0, 1, 2], at(0));
+    expect(bank.consensus.lock).toEqual(prepared(at(0)));
     bank.consensus.onCertificate(prepared(at(0)), 1);
     expect(bank.votes.map(({ to }) => to)).toEqual([0, 1, 2, 3]);
     bank.hear([0, 1, 2], at(0), COMMIT).hear([0, 1, 2], at(0), COMMIT);
