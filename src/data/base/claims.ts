@@ -4,11 +4,11 @@
  */
 
 import { compareBytes, equalBytes } from '../../crypto/encoding/bytes.js';
-import { partitionPoint } from '../partition-point.js';
 import { type Dataset, expectPlain } from '../records/dataset.js';
 import { compareDigests, searchKey } from '../records/key-order.js';
 import { keyDigestAt, mergeRecords } from '../records/merge.js';
 import { type RecordStorage, RecordStore } from '../records/record-store.js';
+import { partitionPoint } from '../schema/integer.js';
 import { decodeRecord, keyDigest, MAX_RECORD_BYTES } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Base, BaseRow } from './base.js';

@@ -2,8 +2,8 @@ import { compareBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, list, struct, text, u16 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { partitionPoint } from '../partition-point.js';
 import { type Field, MAX_LABEL_BYTES } from './field.js';
+import { partitionPoint } from './integer.js';
 import { formatValue, parseValue, type Value, valueError } from './value.js';
 
 /** The maximum number of partitions of one table. */

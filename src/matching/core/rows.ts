@@ -1,8 +1,8 @@
 /** The form in which two parties compare their rows: only the shared fields, in one orientation and in one order. */
 
 import { type MatchingRules, mirrorRow } from '../../data/matching-rules/rules.js';
-import { partitionPoint } from '../../data/partition-point.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
+import { partitionPoint } from '../../data/schema/integer.js';
 import type { Value } from '../../data/schema/value.js';
 import type { BookRow, BothSides, IndexedMatch, PairOutcome, SharedRow } from './types.js';
 

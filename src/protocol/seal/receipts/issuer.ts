@@ -6,7 +6,7 @@ import { MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { LeafProof } from '../../../data/base/opening.js';
 import { findRow, type OutcomeRow, type Result, type UndecidedKey } from '../../../data/outcome/result.js';
 import { ResultTree } from '../../../data/outcome/result-tree.js';
-import { partitionPoint } from '../../../data/partition-point.js';
+import { partitionPoint } from '../../../data/schema/integer.js';
 import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Seal } from '../seal.js';

@@ -2,7 +2,7 @@ import type { QuorumCertificate } from '../../../consortium/consensus/certificat
 import { equalBytes, uint64, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, list, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
-import { partitionPoint } from '../../../data/partition-point.js';
+import { partitionPoint } from '../../../data/schema/integer.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
 /** The most payloads in a block. */

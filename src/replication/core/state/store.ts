@@ -1,7 +1,7 @@
 import { copyBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
-import { partitionPoint } from '../../../data/partition-point.js';
+import { partitionPoint } from '../../../data/schema/integer.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
 export type OperationStore = Pick<ReplicaStore, 'get' | 'names' | 'transact'>;

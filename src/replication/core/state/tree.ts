@@ -9,7 +9,7 @@
 
 import { equalBytes, equalOrAbsent } from '../../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../crypto/encoding/error.js';
-import { partitionPoint } from '../../../data/partition-point.js';
+import { partitionPoint } from '../../../data/schema/integer.js';
 import { type NodeAddress, nodeName, type StoredHeader } from './layout.js';
 import {
   childrenOf,
