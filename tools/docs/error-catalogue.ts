@@ -199,8 +199,7 @@ const STORAGE: Area = {
     SQLITE_PACKAGE_MISSING: 'Use Node.js 22.13 or later, or run the `npm install` command in the message.',
     SQLITE_IN_USE: 'Stop the other process.',
     SQLITE_DAMAGED: REPLACE_REPLICA,
-    SQLITE_FOREIGN:
-      'Give the replica a file of its own, or run the version that wrote this one. If this one wrote it, continue as for `SQLITE_DAMAGED`.',
+    SQLITE_FOREIGN: 'Give the replica a file of its own, or run the version that wrote this one.',
   },
 };
 

@@ -10,7 +10,7 @@
 
 import { crc32 } from 'node:zlib';
 import { inputError, outputError } from '../../system/errors.js';
-import { existsSync } from '../../system/files.js';
+import { closeSync, existsSync, openSync, readSync } from '../../system/files.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
 import {
   type Database,
@@ -21,11 +21,12 @@ import {
   type Row,
   resultCodeOf,
   SQLITE_ERROR,
+  SQLITE_READONLY,
 } from './sqlite.js';
 import { isWalDamaged } from './sqlite-wal.js';
 
-/** The version of the tables' layout. */
-const VERSION = 4;
+/** The version of the tables' layout, in each of two bytes, so that one flipped bit cannot make another version. */
+const VERSION = 0x0404;
 const COLUMNS = 'checksum INTEGER, value BLOB';
 /** The number of rows that one query of a scan returns. */
 const SCAN_ROWS = 256;
@@ -40,7 +41,7 @@ const IN_FOLDER = 'temp_store = MEMORY';
 const DURABLE_WAL = ['journal_mode = WAL', 'synchronous = FULL', `journal_size_limit = ${2 ** 24}`];
 
 /**
- * The kinds of files. `id` is "Ccd" and a letter in ASCII. Where `hasIndex` is set, all keys are names with an
+ * The kinds of files. `id` is "Ccd" and a letter in ASCII, which differs from the others in several bits. Where `hasIndex` is set, all keys are names with an
  * index of their own, which suits large values. The `connection` pragmas run before the file is opened, a writer's after.
  */
 const KINDS = {
@@ -69,7 +70,7 @@ const KINDS = {
   // The lock keeps other processes out until the file is closed. A checkpoint takes three syncs, so they are rare.
   // Under NORMAL a commit does not wait for the disk, and a power failure can lose the last commits but no others.
   replica: {
-    id: 0x43636452,
+    id: 0x43636458,
     hasIndex: false,
     connection: ['locking_mode = EXCLUSIVE', 'wal_autocheckpoint = 4000'],
     writer: ['cache_size = -16000', 'journal_mode = WAL', 'synchronous = NORMAL'],
@@ -92,6 +93,20 @@ export const wholeSpace = (space: number) => [keyInSpace(space, 0), keyInSpace(s
 const tableOf = (key: Key): string => (typeof key === 'string' ? 'named' : 'numbered');
 
 const checksumOf = (key: Key, value: Uint8Array): number => crc32(`${tableOf(key)} ${key}`, crc32(value));
+
+const bitsIn = (word: number): number => (word >>> 0).toString(2).replaceAll('0', '').length;
+
+/**
+ * Returns whether a file's header states a write version that does not exist, for which SQLite refuses all writes.
+ * Closing the file drops this process's locks on it, so call this only after a write has been refused.
+ */
+function hasUnknownWriteVersion(path: string): boolean {
+  const version = new Uint8Array(1);
+  const descriptor = openSync(path, 'r');
+  readSync(descriptor, version, 0, 1, 18);
+  closeSync(descriptor);
+  return version[0]! > 2;
+}
 
 /** Returns a table's statements. Node.js 22 binds an array on an empty buffer as NULL, hence the `coalesce`. */
 function statementsFor(table: string) {
@@ -252,8 +267,11 @@ export class SqliteFile {
     // One bit can hide the whole schema, so a new file must also have no pages for tables.
     const isNew = !readOnly && schema.length === 0 && this.#pragma('page_count') <= 1;
     if (!isNew) {
-      if (this.#pragma('application_id') !== id || this.#pragma('user_version') !== VERSION)
-        (this.options.onForeign ?? inputError)(path, 'it is damaged, or not of this version of concordat');
+      const wrongBits =
+        bitsIn(this.#pragma('application_id') ^ id) + bitsIn(this.#pragma('user_version') ^ VERSION);
+      if (wrongBits === 1) throw damageError('its header has a flipped bit');
+      if (wrongBits > 1)
+        (this.options.onForeign ?? inputError)(path, 'it is not of this version of concordat');
       if (tables.some((table, i) => schema[i]?.sql !== `CREATE TABLE ${table}`))
         throw damageError('the schema has changed');
       if (checksWhole) this.#checkWhole(hasIndex);
@@ -320,6 +338,8 @@ export class SqliteFile {
   /** Passes an error of SQLite to the owner, and throws any other as it is. */
   #fail(error: unknown): never {
     if (isDamage(error)) this.options.onDamage(error);
+    if (resultCodeOf(error) === SQLITE_READONLY && existsSync(this.path) && hasUnknownWriteVersion(this.path))
+      this.options.onDamage(damageError('its header has a flipped bit'));
     if (resultCodeOf(error) === 0) throw error;
     return (this.options.onFailure ?? outputError)(this.path, (error as Error).message, { cause: error });
   }

@@ -37,7 +37,13 @@ function isOneBit(first: number, second: number, words: number): boolean {
   return false;
 }
 
-/** Returns whether a log has an invalid header, or a flipped bit before its last frame. A missing log has neither. */
+/**
+ * Returns whether a log has an invalid header or a flipped bit. A missing log has neither.
+ *
+ * A last frame that begins a transaction is not judged: a kill can leave its header before an old page that differs in
+ * one bit, as the file's first page often does. Dropping that frame loses at most one whole commit. Dropping a later
+ * frame can leave half of one, if a checkpoint has copied it into the file and SQLite replays earlier commits over it.
+ */
 export function isWalDamaged(path: string): boolean {
   if (!existsSync(path)) return false;
   const descriptor = openSync(path, 'r');
@@ -51,16 +57,21 @@ export function isWalDamaged(path: string): boolean {
     if (sums[0] !== header.getInt32(24) || sums[1] !== header.getInt32(28)) return true;
     const frame = new DataView(new ArrayBuffer(FRAME_HEADER_BYTES + header.getUint16(10)));
     const isCurrent = (): boolean => frame.getBigUint64(8) === header.getBigUint64(16);
+    let beginsTransaction = true;
     while (header.getUint32(0) !== 0 && readNext(frame)) {
       sums = sumsOver(frame, 0, 8, sums, isLittleEndian);
       sums = sumsOver(frame, FRAME_HEADER_BYTES, frame.byteLength, sums, isLittleEndian);
       const first = (frame.getInt32(16) - sums[0]) | 0;
       const second = (frame.getInt32(20) - sums[1]) | 0;
-      // The last frame is not judged: a kill can leave its header before an old page that differs in one bit.
       if (first !== 0 || second !== 0)
-        return isOneBit(first, second, frame.byteLength / 4) && readNext(frame) && isCurrent();
+        return (
+          isOneBit(first, second, frame.byteLength / 4) &&
+          (!beginsTransaction || (readNext(frame) && isCurrent()))
+        );
       // The sums do not cover a frame's copy of the salts, but they start from the header's.
       if (!isCurrent()) return true;
+      // Only the last frame of a commit states the file's size.
+      beginsTransaction = frame.getUint32(4) !== 0;
     }
     return false;
   } finally {

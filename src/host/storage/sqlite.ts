@@ -35,6 +35,7 @@ const INSTALL = 'npm install @photostructure/sqlite@1.2.1';
 // The primary result codes are listed in https://www.sqlite.org/rescode.html.
 export const SQLITE_ERROR = 1;
 const SQLITE_BUSY = 5;
+export const SQLITE_READONLY = 8;
 const SQLITE_IOERR = 10;
 const SQLITE_CORRUPT = 11;
 const SQLITE_FULL = 13;

@@ -3,14 +3,18 @@
  * `CONCORDAT_FLIPS` sets the number of bits that are flipped in each file, one at a time.
  */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
 import { SqliteBookStore } from '../../../src/matching/node/book-store.js';
+import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { Folder } from '../../cli/folder.js';
+import { SHARED, Table } from '../../data/base/base-fixture.js';
 import { TableCluster } from '../../node/bank/table-cluster.js';
 import { FORMATS, type Format, REBUILT, writeFormat } from './state-files.js';
 
@@ -164,6 +168,76 @@ describe('in an SQLite file', () => {
     expect(await outcomeOf(format, flipped(files, format.file, 8 * 104 + 1))).toBe(noticed(name));
   });
 
+  describe.each([
+    ['write version', 8 * 18 + 2],
+    ['version of the layout', 8 * 63],
+    ['kind of file', 8 * 70 + 3],
+  ])('a flipped bit in the %s', (_, bit) => {
+    const WRITES = {
+      replica: async (at: string) => {
+        const store = await SqliteStore.open(join(at, 'replica.sqlite'));
+        onTestFinished(() => store.close());
+        store.transact(new Map([['name', Uint8Array.of(1)]]));
+      },
+      book: (at: string) => FORMATS.book.write(at, () => {}),
+      state: (at: string) => FORMATS.state.write(at),
+    };
+
+    /** Writes a format's file with that bit flipped, and returns its folder. */
+    async function damaged(format: Format): Promise<string> {
+      await writeFormat(format, folder.path);
+      writeFileSync(
+        folder.at(`closed/${format.file}`),
+        flipped(filesIn('closed'), format.file, bit).get(format.file)!,
+      );
+      return folder.at('closed');
+    }
+
+    it.each(['replica', 'book', 'state'] as const)('of the %s is reported as damage', async (name) => {
+      const at = await damaged(FORMATS[name]);
+      await expect(async () => WRITES[name](at)).rejects.toThrow(/damaged|corrupt/);
+    });
+
+    it('of a history sets the file aside, so that later results are written', async () => {
+      const history = new LineHistory(await damaged(FORMATS.history));
+      history.write(4, null, ['a']);
+      expect(history.read(4)?.lines).toEqual(['a']);
+      history.close();
+    });
+
+    it('of the bases starts an empty store, at the latest after the first write', async () => {
+      const path = join(await damaged(FORMATS.bases), 'bases');
+      const first = openBaseStore(path, SHARED);
+      try {
+        new Table(first.empty).apply({ put: [99] });
+      } catch (error) {
+        expect(`${error}`).toContain(`${path} is damaged`);
+      }
+      first.close();
+      openBaseStore(path, SHARED).close();
+      expect(existsSync(`${path}.damaged-1`)).toBe(true);
+    });
+  });
+
+  it('a flipped bit cannot leave half of a commit that a checkpoint has copied', () => {
+    const path = folder.at('closed/book.sqlite');
+    const store = new SqliteBookStore(path);
+    const set = (keys: string, value: string) =>
+      store.transaction(() => {
+        for (const key of keys) store.table('rows').set(key, value.repeat(3000));
+      });
+    set('xy', '0');
+    // SQLite checkpoints after 1,000 frames, and begins its log again only at the next commit.
+    const almostFull = WAL_HEADER + 999 * (FRAME_HEADER + 4096);
+    for (let i = 0; statSync(`${path}-wal`).size < almostFull; i++) set('x', `${1 + (i % 2)}`);
+    set('xy', '9');
+    const files = filesIn('closed');
+    store.close();
+    const lastBit = 8 * files.get('book.sqlite-wal')!.length - 1;
+    for (const [name, bytes] of flipped(files, 'book.sqlite-wal', lastBit)) folder.write(name, bytes);
+    expect(() => new SqliteBookStore(folder.at('book.sqlite'))).toThrow('damaged');
+  });
+
   it('a reader, which does not check the whole file, names it when a scan meets a damaged page', async () => {
     await writeFormat(FORMATS.book, folder.path);
     const path = folder.at('closed/book.sqlite');
@@ -174,7 +248,7 @@ describe('in an SQLite file', () => {
     reader.close();
   });
 
-  it('the last frame of the -wal file may be torn so that one bit differs', async () => {
+  it('a last frame of the -wal file that begins a commit may be torn so that one bit differs', async () => {
     await writeFormat(FORMATS.replica, folder.path);
     const files = filesIn('killed');
     const lastBit = 8 * files.get('replica.sqlite-wal')!.length - 1;
@@ -222,8 +296,21 @@ it('a node that reconciles has no state file of another format', async () => {
     list: /^results\/\d+\/list\.json$/,
     observations: /^results\/\d+\/observations\.json$/,
     // These are locks, an empty marker, signed documents, and output for people.
-    none: /\/(lock|counted|(seal|draft|epoch|\d+\.signers)\.json|changes\.csv)$/,
+    none: /\/(lock|counted|(seal|epoch|\d+\.signers)\.json|changes\.csv)$/,
   };
   expect(paths).toContain('state/oprf/counts');
   expect(paths.filter((path) => !Object.values(places).some((place) => place.test(path)))).toEqual([]);
+}, 60_000);
+
+it('a node whose latest list is damaged writes the next result as a whole', async () => {
+  const cluster = new TableCluster();
+  await cluster.start();
+  await cluster.seal(0);
+  cluster.kill('a');
+  const list = 'results/000000/list.json';
+  cluster.node('a').write(list, cluster.node('a').read(list)!.replace('version', 'versioo'));
+  await cluster.start('a');
+  await cluster.seal(1);
+  expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', changesSince: null });
+  expect(cluster.about('b', 1)).toMatchObject({ state: 'complete', changesSince: 0 });
 }, 60_000);
