@@ -46,12 +46,15 @@ function throwDamaged(path: string, cause?: unknown): never {
   throw new Error(`The store of bases ${path} is damaged.`, { cause });
 }
 
+/** Returns the name under which a damaged store is kept. Each gets the lowest free number, from 1. */
+export const setAsidePath = (path: string, number: number): string => `${path}.damaged-${number}`;
+
 /** Renames a damaged store to `NAME.damaged-N`. The mark goes last, so that the next start finishes after a crash. */
 function setAside(path: string): void {
   let number = 1;
-  while (existsSync(`${path}.damaged-${number}`)) number++;
+  while (existsSync(setAsidePath(path, number))) number++;
   for (const suffix of ['-wal', '-shm', ''])
-    if (existsSync(path + suffix)) renameSync(path + suffix, `${path}.damaged-${number}${suffix}`);
+    if (existsSync(path + suffix)) renameSync(path + suffix, setAsidePath(path, number) + suffix);
   rmSync(damageMarkOf(path));
 }
 

@@ -5,12 +5,14 @@
 import { join } from 'node:path';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { setAsidePath } from '../../host/storage/base-store.js';
 import { withStateFile } from '../../host/storage/state-file.js';
 import { encodeFrame } from '../../host/transport/channels.js';
 import type { PeerTransport } from '../../host/transport/types.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { existsSync } from '../../system/files.js';
 import { Node } from '../epochs/node.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
 import type { NodeConfig } from '../service/config.js';
@@ -20,7 +22,7 @@ import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { openForwarding, tableEpochOf } from '../service/reconfiguration.js';
 import { RunStore } from '../storage/run-store.js';
-import { BankStore, type LogState, type StoreOptions } from '../storage/store.js';
+import { BankStore, basesPath, type LogState, type StoreOptions } from '../storage/store.js';
 import { progressIn } from './result-writer.js';
 import { RootSignatureCollector } from './root-signature-collector.js';
 import type { Session } from './session.js';
@@ -67,9 +69,10 @@ export async function openConnectedBank(
     ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
     : undefined;
   const receiveForwarded = session.connect('forwarded');
+  const basesDirectory = storeFolder(config.directory, tableEpochOf(session.consortium));
   const node = await Node.open({
     ...store,
-    basesDirectory: storeFolder(config.directory, tableEpochOf(session.consortium)),
+    basesDirectory,
     ...setup.proving,
     ...(setup.reconcile && { reconcile: setup.reconcile }),
     suite: setup.suite,
@@ -89,6 +92,8 @@ export async function openConnectedBank(
     onOutput: (event) => session.onOutput(event),
     onFailure: dependencies.fail,
   }).finally(() => oprf?.share?.fill(0));
+  const damaged = setAsidePath(basesPath(basesDirectory), 1);
+  if (existsSync(damaged)) dependencies.log.write('warn', 'damaged bases set aside', { file: damaged });
   const { previous } = session.consortium;
   let forwarding: PeerTransport | undefined;
   try {

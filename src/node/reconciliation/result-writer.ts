@@ -135,7 +135,8 @@ export class ResultWriter {
     private readonly vrf = ell2,
   ) {
     this.state = new StateFile(config.directory);
-    this.progress = readProgress(config.directory);
+    this.progress = progressIn(this.state);
+    this.state.close();
   }
 
   /** The epochs that wait to be written, in ascending order. */
@@ -226,7 +227,8 @@ export class ResultWriter {
       write(new Map());
       return;
     }
-    if (this.#latest === undefined) this.#latest = latestListFile(results);
+    // A damaged list must not keep the bank out of later epochs. Without it, this result is written as a whole.
+    if (this.#latest === undefined) this.#latest = unlessRefused(() => latestListFile(results));
     const stored = new StoredResults(manifest, directory, tableEpoch);
     try {
       // Another table may have another schema, so its first result is written as a whole.

@@ -132,6 +132,9 @@ describe('an epoch after the first', () => {
     expect(world.json('d/results/000001/epoch.json')).toMatchObject({ state: 'complete', claims: 1 });
     expect(world.table('d', 1)).toBe(tableText());
     expect(existsSync(world.at('d/state/from-0/bases.damaged-1'))).toBe(true);
+    expect(world.lines.filter(({ msg }) => msg === 'damaged bases set aside')).toMatchObject([
+      { bank: 'd', file: world.at('d/state/from-0/bases.damaged-1') },
+    ]);
   });
 
   it('is joined by a bank that was away, or lost its bases, once it has fetched the sealed table', async () => {
