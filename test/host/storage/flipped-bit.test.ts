@@ -221,21 +221,29 @@ describe('in an SQLite file', () => {
 
   it('a flipped bit cannot leave half of a commit that a checkpoint has copied', () => {
     const path = folder.at('closed/book.sqlite');
-    const store = new SqliteBookStore(path);
+    let store = new SqliteBookStore(path);
     const set = (keys: string, value: string) =>
       store.transaction(() => {
         for (const key of keys) store.table('rows').set(key, value.repeat(3000));
       });
     set('xy', '0');
+    // After this, the log has earlier pages of x, but none of y.
+    store.close();
+    store = new SqliteBookStore(path);
     // SQLite checkpoints after 1,000 frames, and begins its log again only at the next commit.
     const almostFull = WAL_HEADER + 999 * (FRAME_HEADER + 4096);
-    for (let i = 0; statSync(`${path}-wal`).size < almostFull; i++) set('x', `${1 + (i % 2)}`);
+    for (let i = 0; i === 0 || statSync(`${path}-wal`).size < almostFull; i++) set('x', `${1 + (i % 2)}`);
     set('xy', '9');
     const files = filesIn('closed');
     store.close();
     const lastBit = 8 * files.get('book.sqlite-wal')!.length - 1;
-    for (const [name, bytes] of flipped(files, 'book.sqlite-wal', lastBit)) folder.write(name, bytes);
-    expect(() => new SqliteBookStore(folder.at('book.sqlite'))).toThrow('damaged');
+    for (const [name, bytes] of flipped(files, 'book.sqlite-wal', lastBit))
+      writeFileSync(folder.at(name), bytes);
+    expect(() => new SqliteBookStore(folder.at('book.sqlite'))).toThrow(
+      expect.objectContaining({
+        cause: expect.objectContaining({ message: 'its -wal file has a flipped bit' }),
+      }),
+    );
   });
 
   it('a reader, which does not check the whole file, names it when a scan meets a damaged page', async () => {
