@@ -516,7 +516,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/consortium/manifest/chain.test.ts': ['owe as many records'],
         'test/sim/adversaries/disclosure.test.ts': ['has so much less of its rate limit'],
       },
-      mutations: [],
+      mutations: ['penalties-forgotten'],
     },
     {
       rule: 'The table shows no digest of a closed version.',
@@ -534,7 +534,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it',
         ],
       },
-      mutations: [],
+      mutations: ['evidence-not-forwarded'],
     },
     {
       rule: 'An invalid signature does not displace a valid one on the same statement.',

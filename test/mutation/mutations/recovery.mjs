@@ -137,4 +137,14 @@ export const recovery = [
     attack: 'the results folder',
     alarm: /^(durability|recovery):/,
   },
+  {
+    name: 'restart-forgets-lock',
+    fault: 'restarts with its signatures, but without its certificates',
+    file: 'protocol/bank.ts',
+    find: 'for (const entry of this.#log) safety.restore(entry);',
+    replace: '',
+    campaign: 'restart',
+    attack: 'another value in a later view',
+    alarm: /^lock:/,
+  },
 ];
