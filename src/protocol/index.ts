@@ -1,6 +1,6 @@
 /**
- * The protocol without IO, for a program that hosts a {@link Bank} itself, creates a consortium from code, issues
- * receipts or checks evidence. It also runs in a browser. To run a bank in a Node.js service, use `openBank` of
+ * The protocol without IO, for a program that hosts a {@link Bank} itself, creates a consortium from code, or
+ * checks evidence. It also runs in a browser. To run a bank in a Node.js service, use `openBank` of
  * `concordat/node` instead.
  *
  * @module concordat/protocol
@@ -46,12 +46,10 @@ export type { Evidence } from './evidence/format.js';
 export { sealedTable } from './finalize/sealed-outcome.js';
 export { ConfigurationHistory } from './seal/configuration-history.js';
 export { readSeal, type SealDocument, sealDocument } from './seal/documents.js';
-export { type RootSignature, signRoot } from './seal/receipts/cose.js';
 export type { ReceiptClaim, ReceiptDocument } from './seal/receipts/receipt.js';
 export type { Seal } from './seal/seal.js';
 export type { SealedEpoch } from './seal/sealed-epoch.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';
-export { createReceiptIssuer } from './tasks/issue-receipts.js';
 export { loadManifest } from './tasks/load-manifest.js';
 export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
 export { assemblePartitions, signPartitions } from './tasks/partition-setup.js';

@@ -13,12 +13,7 @@ const RFC9162_SHA256 = 1;
 /** The CBOR encoding of tag 18, which marks a COSE_Sign1. */
 const SIGN1 = Uint8Array.of(0xd2);
 
-/**
- * One bank's signature of the root of a sealed result. A receipt carries a quorum of them.
- *
- * @category Receipts and evidence
- * @experimental
- */
+/** One bank's signature of the root of a sealed result. A receipt carries a quorum of them. */
 export interface RootSignature {
   /** The bank's index in the manifest. */
   readonly bank: number;
@@ -78,8 +73,6 @@ const toBeSigned = (sealed: SealedRoot, bank: number): Uint8Array =>
  *
  * @param seal the seal of this bank's own `sealed` output. It is not verified here.
  * @param bank this bank's index in the manifest
- * @category Receipts and evidence
- * @experimental
  */
 export function signRoot(
   manifest: Manifest,
