@@ -10,8 +10,8 @@ import { Random } from '../../protocol/local/random.js';
 import { networkPreset } from '../../sim/network/presets.js';
 import type { Book } from '../core/book/book.js';
 import { unreportedResults } from '../core/pair/chain.js';
-import { MatchingSimulation } from './simulation.js';
-import type { MatchingAdversary, SimulatedMatching } from './types.js';
+import { type ByzantineParty, MatchingSimulation } from './simulation.js';
+import type { SimulatedMatching } from './types.js';
 
 /** The number of events between two reports of progress. */
 const PROGRESS_EVERY = 1000;
@@ -24,8 +24,8 @@ export interface MatchBooksOptions {
   readonly schema: Schema;
   /** The manifest and the keys, with the parties in the order of the books. By default each run has new ones. */
   readonly consortium?: Consortium;
-  /** The strategy of each Byzantine party, by the index of its book. */
-  readonly byzantine?: ReadonlyMap<number, MatchingAdversary> | undefined;
+  /** The Byzantine parties, by the indexes of their books. */
+  readonly byzantine?: ReadonlyMap<number, ByzantineParty> | undefined;
   /** Makes the run repeatable, and its keys and salts known to anyone who knows the seed. By default they are random. */
   readonly seed?: number | undefined;
   /** Called now and then with the number of pairs that have a result, and the number of all pairs. */

@@ -12,9 +12,23 @@ import type { Book } from '../core/book/book.js';
 import { type ChainOptions, chainsIn } from '../core/pair/chain.js';
 import { readPairMessage } from '../core/pair/messages.js';
 import { pairResultDigest } from '../core/pair/result.js';
-import { createStrategy, type Strategy } from './adversaries.js';
 import { MatchingNode, type StepFilter } from './matching-node.js';
-import type { MatchingAdversary } from './types.js';
+
+/** All that a Byzantine party knows and can do. */
+export interface PartyContext {
+  /** The names of all parties, in the order of the manifest. */
+  readonly names: readonly string[];
+  readonly book: Book;
+  readonly random: Random;
+  /** Starts the honest state machine again from the store. */
+  reopen(): void;
+}
+
+/** A party that runs the honest state machine, and changes what it gets and sends. */
+export interface ByzantineParty {
+  /** Returns the filter of the party's steps, or null if it stays silent. */
+  filterFor(context: PartyContext): StepFilter | null;
+}
 
 /** The options of a {@link MatchingSimulation}. Banks are named by their index in the manifest. */
 export interface MatchingSimulationOptions extends Pick<ChainOptions, 'conclusions'> {
@@ -23,9 +37,7 @@ export interface MatchingSimulationOptions extends Pick<ChainOptions, 'conclusio
   readonly network: NetworkModel;
   readonly random: Random;
   readonly books: readonly Book[];
-  readonly byzantine: ReadonlyMap<number, MatchingAdversary>;
-  /** Returns whether the Byzantine banks attack now. By default they always do. */
-  readonly attacks?: () => boolean;
+  readonly byzantine: ReadonlyMap<number, ByzantineParty>;
   readonly crashes?: readonly CrashPoint[];
   readonly mayCrash?: () => boolean;
   /** Returns an observer of an honest bank's steps. */
@@ -48,14 +60,12 @@ export class MatchingSimulation {
   readonly world: World;
   /** The hosts of all banks but the silent ones. */
   readonly nodes = new Map<number, MatchingNode>();
-  readonly strategies = new Map<number, Strategy>();
   readonly honest: readonly number[];
 
   constructor(readonly options: MatchingSimulationOptions) {
     const { books, byzantine, network, random, onTrace } = options;
     this.honest = [...books.keys()].filter((bank) => !byzantine.has(bank));
-    for (const bank of books.keys())
-      if (byzantine.get(bank) !== 'silent') this.nodes.set(bank, this.#createNode(bank));
+    for (const bank of books.keys()) this.#addNode(bank);
     this.world = new World({
       nodes: books.map((_, bank) => this.nodes.get(bank) ?? SILENT_NODE),
       network,
@@ -65,29 +75,18 @@ export class MatchingSimulation {
     });
   }
 
-  #createNode(index: number): MatchingNode {
-    const {
-      consortium,
-      suite,
-      books,
-      byzantine,
-      crashes = [],
-      mayCrash,
-      attacks = () => true,
-      observe,
-    } = this.options;
+  #addNode(index: number): void {
+    const { consortium, suite, books, byzantine, crashes = [], mayCrash, observe } = this.options;
     const random = this.options.random.fork(`bank/${index}`);
     const book = books[index]!;
-    const adversary = byzantine.get(index);
-    if (adversary && adversary !== 'silent') {
-      const names = books.map(({ bank }) => bank);
-      const reopen = () => this.nodes.get(index)!.reopen();
-      this.strategies.set(
-        index,
-        createStrategy(adversary, { names, book, random: random.fork('strategy'), attacks, reopen }),
-      );
-    }
-    return new MatchingNode({
+    const hostileFilter = byzantine.get(index)?.filterFor({
+      names: books.map(({ bank }) => bank),
+      book,
+      random: random.fork('strategy'),
+      reopen: () => this.nodes.get(index)!.reopen(),
+    });
+    if (hostileFilter === null) return;
+    const node = new MatchingNode({
       bank: {
         manifest: consortium.manifest,
         suite,
@@ -95,11 +94,12 @@ export class MatchingSimulation {
         book,
         conclusions: this.options.conclusions,
       },
-      filter: this.strategies.get(index)?.filter ?? observe?.(index) ?? ((_, step) => step()),
+      filter: hostileFilter ?? observe?.(index) ?? ((_, step) => step()),
       random,
       crashes: crashes.filter(({ bank }) => bank === index),
       mayCrash,
     });
+    this.nodes.set(index, node);
   }
 
   /** Tells a bank that its book has changed. */

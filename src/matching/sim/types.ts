@@ -1,31 +1,9 @@
-/** The strategies of Byzantine parties in matching, and the result of a simulated period. */
+/** The result of a simulated period. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import type { Book } from '../core/book/book.js';
 import type { CoSignedPair } from '../core/pair/result.js';
-
-/** The names of all strategies of a Byzantine party. */
-export const MATCHING_ADVERSARIES = [
-  'silent',
-  'change-rows',
-  'flood',
-  'withhold-signature',
-  'two-results',
-  'withdraw-all',
-] as const;
-
-/**
- * The strategy of a Byzantine party in bilateral matching.
- *
- * - `silent` sends nothing.
- * - `change-rows` commits to its rows, and then exchanges others.
- * - `flood` sends its counterparties noise, repetitions and oversized messages.
- * - `withhold-signature` takes its counterparty's signature of the result, and keeps its own.
- * - `two-results` does the same, and then asks for a second result with the same parent.
- * - `withdraw-all` withdraws every standing match, and matches that never were.
- */
-export type MatchingAdversary = (typeof MATCHING_ADVERSARIES)[number];
 
 /** One party's view of a simulated period. */
 export interface SimulatedParty {

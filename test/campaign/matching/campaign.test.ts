@@ -2,7 +2,7 @@ import { deflateRawSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { MATCHING_ADVERSARIES } from '../../../src/matching/sim/types.js';
+import { MATCHING_ADVERSARIES } from './adversaries.js';
 import { PrivacyChecker } from './privacy.js';
 import { MatchingCampaign } from './run.js';
 import { drawMatchingScenario } from './scenario.js';

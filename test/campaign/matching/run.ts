@@ -18,6 +18,7 @@ import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import { consensusConsortium } from '../consensus/consortium.js';
 import { simulatedSuite } from '../consensus/signatures.js';
+import { Adversary } from './adversaries.js';
 import { amountOf, BackOffice, CAMPAIGN_SCHEMA, FIELD, History } from './books.js';
 import { Observer } from './observer.js';
 import type { MatchingScenario } from './scenario.js';
@@ -87,6 +88,7 @@ class Run {
   readonly #offices: BackOffice[];
   readonly #history: History;
   readonly #observer: Observer;
+  readonly #adversaries: readonly Adversary[];
   readonly #simulation: MatchingSimulation;
   #day = 0;
 
@@ -109,14 +111,14 @@ class Run {
     );
     this.#history = new History(this.#offices, random.fork('books'));
     this.#observer = new Observer(this.#offices);
+    this.#adversaries = adversaries.map((name) => new Adversary(name, () => this.#day >= firstAttack));
     this.#simulation = new MatchingSimulation({
       consortium,
       suite,
       network: drawNetwork(scenario, honest, random.fork('links')),
       random,
       books: this.#offices.map(({ book }) => book),
-      byzantine: new Map(adversaries.map((adversary, i) => [places[i]!, adversary])),
-      attacks: () => this.#day >= firstAttack,
+      byzantine: new Map(this.#adversaries.map((adversary, i) => [places[i]!, adversary])),
       crashes: drawCrashes(scenario, honest, random.fork('crashes')),
       mayCrash: () => this.#day <= days,
       observe: this.#observer.observe,
@@ -125,7 +127,7 @@ class Run {
   }
 
   verdict(): Verdict {
-    const { nodes, strategies, options } = this.#simulation;
+    const { nodes, options } = this.#simulation;
     const { violations, results, privacy } = this.#observer;
     try {
       for (this.#day = 1; this.#day <= this.scenario.days; this.#day++) this.#runDay(this.#day);
@@ -137,11 +139,11 @@ class Run {
       violations.add('signatures: a result does not verify');
     const leaks = this.#checkPrivacy();
     const outcomes = results.map(({ outcome }) => outcome);
-    const acted = [...options.byzantine].filter(([bank]) => strategies.get(bank)?.hasActed ?? true);
+    const acted = this.#adversaries.filter(({ hasActed }) => hasActed);
     return {
       violations: [...violations, ...leaks],
       strategies: new Set(this.scenario.adversaries),
-      acted: new Set(acted.map(([, name]) => name)),
+      acted: new Set(acted.map(({ name }) => name)),
       coverage: {
         'two parties': this.scenario.banks === 2,
         'a crash and restart': [...nodes.values()].some(({ crashes }) => crashes > 0),

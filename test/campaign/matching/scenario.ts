@@ -1,6 +1,7 @@
 /** The scenarios of the matching campaign. */
-import { MATCHING_ADVERSARIES, type MatchingAdversary } from '../../../src/matching/sim/types.js';
+
 import { Random } from '../../../src/protocol/local/random.js';
+import { MATCHING_ADVERSARIES, type MatchingAdversary } from './adversaries.js';
 
 /** The parameters of one run. Everything else follows from the seed. */
 export interface MatchingScenario {

@@ -5,6 +5,7 @@ import type { BookRow } from '../../../src/matching/core/types.js';
 import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';
 import { type MatchBooksOptions, matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
+import { Adversary } from '../../campaign/matching/adversaries.js';
 
 const TEXT = { type: 'string', maxLength: 4000 };
 const DAY = 20_000n;
@@ -101,7 +102,7 @@ describe('the files of a party', () => {
   });
 
   it('leave all rows open, and name the counterparty, if it has prevented a result', async () => {
-    const files = textsOf(await periodOf('a', A, B, [], new Map([[1, 'change-rows']])));
+    const files = textsOf(await periodOf('a', A, B, [], new Map([[1, new Adversary('change-rows')]])));
     expect(files['breaks.csv']!.match(/,unconfirmed,/g)).toHaveLength(A.length);
     expect(files['report.html']).toContain('No result is confirmed with b');
   });

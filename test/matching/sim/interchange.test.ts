@@ -5,8 +5,9 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
-import { MATCHING_ADVERSARIES, type SimulatedMatching } from '../../../src/matching/sim/types.js';
+import type { SimulatedMatching } from '../../../src/matching/sim/types.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
+import { Adversary, MATCHING_ADVERSARIES } from '../../campaign/matching/adversaries.js';
 import { describeWithExternalData, externalPath } from '../../external-data.js';
 
 const schema = parseSchema({
@@ -90,7 +91,9 @@ describeWithExternalData('one period among 62 grid operators', () => {
   it('gives the honest pairs the same counts beside 20 Byzantine parties', { timeout: 600_000 }, async () => {
     const strategies = MATCHING_ADVERSARIES;
     const indexes = [...[...all].keys()].filter((i) => i % 3 === 2);
-    const byzantine = new Map(indexes.map((party, i) => [party, strategies[i % strategies.length]!]));
+    const byzantine = new Map(
+      indexes.map((party, i) => [party, new Adversary(strategies[i % strategies.length]!)]),
+    );
     const honest = new Set([...all].filter((_, i) => !byzantine.has(i)));
     const result = await matchBooks(booksOf(schema, books), 0, { schema, byzantine, seed: 1 });
     expect(byzantine.size).toBe(result.manifest.faults);

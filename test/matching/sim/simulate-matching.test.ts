@@ -5,6 +5,7 @@ import { type MatchBooksOptions, resultsOf, runPeriod } from '../../../src/match
 import { Random } from '../../../src/protocol/local/random.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
+import { Adversary } from '../../campaign/matching/adversaries.js';
 
 /** Runs a period among parties that are named by one letter each. */
 async function period(banks: string, options: Omit<MatchBooksOptions, 'schema'> = {}) {
@@ -40,7 +41,7 @@ describe('a simulated period', () => {
     ['withhold-signature', 'PAIR_SIGNATURE_AWAITED'],
     ['two-results', 'PAIR_SIGNATURE_AWAITED'],
   ] as const)('lets a party with the strategy %s spoil only its own pairs', async (strategy, reason) => {
-    const result = await period('dbca', { byzantine: new Map([[1, strategy]]), seed: 1 });
+    const result = await period('dbca', { byzantine: new Map([[1, new Adversary(strategy)]]), seed: 1 });
     expect(result).toMatchObject({
       agreement: true,
       violations: [],
@@ -52,7 +53,7 @@ describe('a simulated period', () => {
   });
 
   it('lets two of four parties match while the other two are down', async () => {
-    const byzantine = new Map([1, 2].map((bank) => [bank, 'silent'] as const));
+    const byzantine = new Map([1, 2].map((bank) => [bank, new Adversary('silent')]));
     const result = await period('abcd', { byzantine, seed: 1 });
     expect(result).toMatchObject({ agreement: true, pairs: { confirmed: 1, unconfirmed: 5 } });
   });

@@ -1,32 +1,51 @@
 /** The strategies of Byzantine parties. Each runs the honest state machine, and changes what it gets and sends. */
 
-import { toHex } from '../../crypto/encoding/bytes.js';
-import { decode, encode } from '../../crypto/encoding/encoding.js';
-import type { Random } from '../../protocol/local/random.js';
-import type { MatchingEffects, MatchingInput } from '../core/bank.js';
-import type { Book } from '../core/book/book.js';
-import { canonicalRows, rowCommitmentCodec } from '../core/exchange/row-codec.js';
-import { RowExchange } from '../core/exchange/row-exchange.js';
-import { chainsIn } from '../core/pair/chain.js';
-import { type PairMessage, pairMessageCodec, readPairMessage, revealCodec } from '../core/pair/messages.js';
-import { bothSides } from '../core/rows.js';
-import { NO_EFFECTS, type StepFilter } from './matching-node.js';
-import type { MatchingAdversary } from './types.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import type { MatchingEffects, MatchingInput } from '../../../src/matching/core/bank.js';
+import { canonicalRows, rowCommitmentCodec } from '../../../src/matching/core/exchange/row-codec.js';
+import { RowExchange } from '../../../src/matching/core/exchange/row-exchange.js';
+import { chainsIn } from '../../../src/matching/core/pair/chain.js';
+import {
+  type PairMessage,
+  pairMessageCodec,
+  readPairMessage,
+  revealCodec,
+} from '../../../src/matching/core/pair/messages.js';
+import { bothSides } from '../../../src/matching/core/rows.js';
+import { NO_EFFECTS, type StepFilter } from '../../../src/matching/sim/matching-node.js';
+import type { ByzantineParty, PartyContext } from '../../../src/matching/sim/simulation.js';
+
+/** The names of all strategies of a Byzantine party. */
+export const MATCHING_ADVERSARIES = [
+  'silent',
+  'change-rows',
+  'flood',
+  'withhold-signature',
+  'two-results',
+  'withdraw-all',
+] as const;
+
+/**
+ * The strategy of a Byzantine party in bilateral matching.
+ *
+ * - `silent` sends nothing.
+ * - `change-rows` commits to its rows, and then exchanges others.
+ * - `flood` sends its counterparties noise, repetitions and oversized messages.
+ * - `withhold-signature` takes its counterparty's signature of the result, and keeps its own.
+ * - `two-results` does the same, and then asks for a second result with the same parent.
+ * - `withdraw-all` withdraws every standing match, and matches that never were.
+ */
+export type MatchingAdversary = (typeof MATCHING_ADVERSARIES)[number];
 
 /** All that a Byzantine party knows and can do. */
-interface StrategyContext {
-  /** The names of all parties, in the order of the manifest. */
-  readonly names: readonly string[];
-  readonly book: Book;
-  readonly random: Random;
+interface StrategyContext extends PartyContext {
   /** Returns whether the party attacks now. Otherwise it is honest. */
   attacks(): boolean;
-  /** Starts the honest state machine again from the store. */
-  reopen(): void;
 }
 
 /** The base class of all strategies. By default it is honest. */
-export class Strategy {
+class Strategy {
   /** Whether the party has departed from the protocol. */
   hasActed = false;
   readonly #send: MatchingEffects['send'][number][] = [];
@@ -214,8 +233,24 @@ const STRATEGIES = {
   'withdraw-all': WithdrawAll,
 };
 
-/** Creates a party's strategy. A silent party needs none, because it does not run. */
-export const createStrategy = (
-  name: Exclude<MatchingAdversary, 'silent'>,
-  context: StrategyContext,
-): Strategy => new STRATEGIES[name](context);
+/** A Byzantine party with one of the named strategies. */
+export class Adversary implements ByzantineParty {
+  #strategy: Strategy | null = null;
+
+  /** @param attacks returns whether the party attacks now; by default it always does */
+  constructor(
+    readonly name: MatchingAdversary,
+    private readonly attacks = () => true,
+  ) {}
+
+  /** Whether the party has departed from the protocol. A silent one always has. */
+  get hasActed(): boolean {
+    return this.#strategy?.hasActed ?? true;
+  }
+
+  filterFor(context: PartyContext): StepFilter | null {
+    if (this.name === 'silent') return null;
+    this.#strategy = new STRATEGIES[this.name]({ ...context, attacks: this.attacks });
+    return this.#strategy.filter;
+  }
+}
