@@ -2,10 +2,7 @@
 
 import type { ProvenKey } from '../../crypto/bls/bls.js';
 
-/**
- * The banks that vote, as far as they are needed to verify certificates.
- * @internal
- */
+/** The banks that vote, as far as they are needed to verify certificates. */
 export interface Voters {
   /** The digest that identifies the consortium. Every signed statement includes it. */
   readonly consortiumId: Uint8Array;
