@@ -42,7 +42,7 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   if (/^[-+]?[0-9]+([.,][0-9]+)?[eE][-+]?[0-9]+$/.test(text))
     return 'it is the short form of a spreadsheet, which may have lost digits: export the column in full';
   const found = otherNumbers(field, text, dialect);
-  if (found.length > 0) return `in a dialect, ${found.join(', ')}`;
+  if (found.length > 0) return `${scaleHint(field, text, dialect)}in a dialect, ${found.join(', ')}`;
   if (directionSuffix(text) !== null)
     return 'a number may have one sign only; in a dialect, "negative": ["DR"] or ["CR"] names the suffix that is a minus';
   if (/^\d+[{}A-Rp-y]$/.test(text) && (dialect.fixedWidth || !DIRECTION_WORD.test(text.at(-1)!)))
@@ -54,6 +54,17 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   return DIRECTION_WORD.test(text.replace(bare, '').trim())
     ? 'its letters may be its sign: in a dialect, a "replace" under "normalise" can turn those of debits into a minus'
     : 'in a dialect, a "replace" under "normalise" can remove the non-numeric characters';
+}
+
+/**
+ * Returns the start of a hint for a number that is right as it stands but has too many decimals, or else an empty text.
+ * It comes before any other reading, because those make the number a thousand times as large.
+ */
+function scaleHint(field: NumberField, text: string, dialect: Dialect): string {
+  const plain = plainNumber(dialect, text);
+  const scale = plain?.split('.')[1]?.replace(/0+$/, '').length ?? 0;
+  if (scale <= scaleOf(field)) return '';
+  return `if it means ${plain}, the schema needs a decimal with "scale": ${scale}; otherwise, `;
 }
 
 /**

@@ -45,7 +45,6 @@ describe('a refused cell', () => {
     ['decimal', "1'234", `"thousands": "'" makes it 1234.00`],
     ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
     ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
-    ['decimal', '12.505', '"decimal": "," with "thousands": "." makes it 12505.00'],
     ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove the non-numeric characters'],
     [
       'date',
@@ -66,6 +65,19 @@ describe('a refused cell', () => {
     ['boolean', 'wahr', 'a "map" under "normalise" can translate it'],
   ])('of type %s, %j, is told with what would make a value of it', (type, text, said) =>
     expect(remedy(type, text)).toBe(`in a dialect, ${said}`),
+  );
+
+  it.each<[Type, string, Dialect, string, number, string]>([
+    ['decimal', '1.005', PLAIN_DIALECT, '1.005', 3, '1005.00'],
+    ['decimal', '-12,505', defineDialect({ decimal: ',' }), '-12.505', 3, '-12505.00'],
+    ['integer', '1.250', PLAIN_DIALECT, '1.250', 2, '1250'],
+  ])(
+    'of type %s, %j, is offered a wider scale before a reading a thousand times as large',
+    (type, text, dialect, plain, scale, other) => {
+      const [first, second] = remedy(type, text, dialect)!.split('; ');
+      expect(first).toBe(`if it means ${plain}, the schema needs a decimal with "scale": ${scale}`);
+      expect(second).toMatch(new RegExp(`^otherwise, in a dialect, .* makes it ${other}$`));
+    },
   );
 
   it('that is a date with a time of day needs consent to drop the time', () =>
