@@ -232,6 +232,10 @@ const KEYS: Area = {
       'Check that the token is connected, and that no other has its label. If it has lost the keys, [enrol the backup again](../guides/hardware-token.md#if-something-goes-wrong).',
     TOKEN_KEY_EXPOSED:
       'Assume that the key was read: create new keys with `concordat token enrol --new`, and [rotate to them](../guides/rotate-keys.md).',
+    TOKEN_UNSUPPORTED:
+      "Enable the mechanisms with the vendor's tools, or use another token. Nothing was put into this one.",
+    TOKEN_KEYS_LEFT:
+      "Delete the keys with the vendor's tools, or repair the cause and enrol the same keystore again.",
     TOKEN_FAILED:
       "Look up `reason` in the token's manual. Repair the token or correct `module` in the token keystore, and start the node again.",
     TOKEN_PIN_REFUSED:

@@ -77,10 +77,13 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
     const pin = await findPin(flags.pinFile, keystoreTerminal);
     // After a wrong PIN, only a typed one is tried. A script that repeats this command would otherwise lock the token.
     const isTyped = flags.pinFile === undefined && !process.env[PIN_VARIABLE];
-    const text = jsonText(await enrolInToken(secrets, { module, label, pin, force: isTyped }));
-    // The backup is durable first, because a token cannot give the keys back.
-    writeNewFiles([{ path: backup, text: created?.text ?? jsonText(readJson(keystore)), mode: SECRET_FILE }]);
-    replaceFile(keystore, text, { mode: SECRET_FILE });
+    await enrolInToken(secrets, { module, label, pin, force: isTyped }, (enrolled) => {
+      // The backup is durable first, because a token cannot give the keys back.
+      writeNewFiles([
+        { path: backup, text: created?.text ?? jsonText(readJson(keystore)), mode: SECRET_FILE },
+      ]);
+      replaceFile(keystore, jsonText(enrolled), { mode: SECRET_FILE });
+    });
   } finally {
     secrets.erase();
   }

@@ -59,16 +59,30 @@ export async function openTokenKeystore(
 
 /**
  * Puts a bank's keys under a token, and returns their token keystore once the token has shown that it can open it.
- * @throws `TokenError`
+ * If any step fails, the keys that it has created in the token are removed.
+ * @param save stores the keystore, as the last step
+ * @throws `TokenError`, or the error of `save`
  */
-export async function enrolInToken(secrets: BankSecrets, options: TokenOptions): Promise<TokenKeystore> {
+export async function enrolInToken(
+  secrets: BankSecrets,
+  options: TokenOptions,
+  save?: (keystore: TokenKeystore) => void,
+): Promise<TokenKeystore> {
   const { module, label } = options;
   const token = await Token.open(options);
+  let unwrapped: BankSecrets | undefined;
   try {
     const wrapped = token.enrol(secrets);
-    token.unwrap(wrapped).erase();
-    return { format: FORMAT, version: 1, module, label, wrapped: toHex(wrapped) };
+    unwrapped = token.unwrap(wrapped);
+    const keystore = { format: FORMAT, version: 1, module, label, wrapped: toHex(wrapped) } as const;
+    save?.(keystore);
+    return keystore;
+  } catch (error) {
+    token.undoEnrolment(secrets.publicIdentity(), error);
+    throw error;
   } finally {
+    // Erasing ends the session, so it comes after the removal.
+    unwrapped?.erase();
     token.close();
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { createHash, randomBytes } from 'node:crypto';
-import { eraseBytes, joinBytes } from '../../crypto/encoding/bytes.js';
+import { eraseBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
@@ -21,6 +21,10 @@ export type TokenError =
   | { readonly code: 'TOKEN_PIN_REFUSED'; readonly reason: string }
   /** The PIN was not tried, because the last one was wrong and further wrong ones would lock the token. */
   | { readonly code: 'TOKEN_PIN_NOT_TRIED' }
+  /** The token lacks these mechanisms of PKCS #11, such as `CKM_EDDSA`. */
+  | { readonly code: 'TOKEN_UNSUPPORTED'; readonly mechanisms: readonly string[] }
+  /** An enrolment failed, and the keys that it had created are still in the token, with this `CKA_ID` in hexadecimal. */
+  | { readonly code: 'TOKEN_KEYS_LEFT'; readonly id: string }
   /** The token refused an operation. `reason` is its own error, such as `CKR_DEVICE_REMOVED`. */
   | { readonly code: 'TOKEN_FAILED'; readonly operation: string; readonly reason: string };
 
@@ -49,11 +53,13 @@ interface Library {
   C_Initialize(options: { flags: number }): void;
   C_GetSlotList(present: boolean): Handle[];
   C_GetTokenInfo(slot: Handle): { label: string; flags: number };
+  C_GetMechanismList(slot: Handle): number[];
   C_OpenSession(slot: Handle, flags: number): Handle;
   C_CloseSession(session: Handle): void;
   C_Login(session: Handle, user: number, pin: string): void;
   C_CreateObject(session: Handle, template: Template): Handle;
   C_GenerateKey(session: Handle, mechanism: object, template: Template): Handle;
+  C_DestroyObject(session: Handle, object: Handle): void;
   C_GetAttributeValue(session: Handle, object: Handle, template: Template): { value: Uint8Array }[];
   C_FindObjectsInit(session: Handle, template: Template): void;
   C_FindObjects(session: Handle, most: number): Handle[];
@@ -89,7 +95,7 @@ const CKA = {
   curve: 0x180,
 } as const;
 const CKO = { privateKey: 3, secretKey: 4 } as const;
-const CKM = { eddsa: 0x1057, aesKeyGen: 0x1080, aesGcm: 0x1087 } as const;
+const MECHANISMS = { CKM_EDDSA: 0x1057, CKM_AES_KEY_GEN: 0x1080, CKM_AES_GCM: 0x1087 } as const;
 const CKK_EC_EDWARDS = 0x40;
 const CKU_USER = 1;
 const CKF = { readWrite: 2, serial: 4, osLocking: 2, userPinCountLow: 0x1_0000 } as const;
@@ -191,9 +197,12 @@ export class Token {
   /** The first failure to sign. A session in an unknown state is not used again. */
   #failure: unknown = null;
   #isClosed = false;
+  /** The keys that this session has put into the token. */
+  readonly #created: Handle[] = [];
 
   private constructor(
     private readonly library: Library,
+    private readonly slot: Handle,
     private readonly session: Handle,
     private readonly gcmType: number,
     private readonly onFailure: TokenOptions['onFailure'],
@@ -217,7 +226,7 @@ export class Token {
           `${module} has ${found} tokens called "${label}"`,
         );
       const session = library.C_OpenSession(slots[0]!, CKF.serial | CKF.readWrite);
-      const token = new Token(library, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);
+      const token = new Token(library, slots[0]!, session, binding.CK_PARAMS_AES_GCM_v240, options.onFailure);
       try {
         logIn(library, slots[0]!, session, options);
       } catch (error) {
@@ -231,7 +240,7 @@ export class Token {
   /**
    * Imports the identity key into the token, and encrypts the other keys under an AES-256 key that the token
    * generates. Neither token key can be read back. Existing token keys of this bank are reused; the call
-   * fails if they are extractable or do not sign as the bank.
+   * fails if they are extractable or do not sign as the bank. After any failure, call {@link Token.undoEnrolment}.
    * @returns 188 bytes for {@link Token.unwrap}: public identity key, nonce, ciphertext
    */
   enrol(secrets: BankSecrets): Uint8Array {
@@ -249,6 +258,7 @@ export class Token {
     const plain = new Uint8Array(WRAPPED.length * KEY);
     try {
       return tokenOperation('take the keys', () => {
+        this.#expectMechanisms();
         const signing = {
           ...kept,
           class: CKO.privateKey,
@@ -258,13 +268,15 @@ export class Token {
         };
         if (this.#find(CKO.privateKey, id).length === 0)
           secrets.use('identity', (key) =>
-            library.C_CreateObject(session, template({ ...signing, value: view(key) })),
+            this.#created.push(library.C_CreateObject(session, template({ ...signing, value: view(key) }))),
           );
         // Tests the imported key now, while the operator still has the keystore. The signature is discarded.
         this.#sign(this.#key(CKO.privateKey, id), id, randomBytes(KEY));
         const wrapping = template({ ...kept, valueLength: KEY, encrypt: true, decrypt: true, wrap: false });
         if (this.#find(CKO.secretKey, id).length === 0)
-          library.C_GenerateKey(session, { mechanism: CKM.aesKeyGen }, wrapping);
+          this.#created.push(
+            library.C_GenerateKey(session, { mechanism: MECHANISMS.CKM_AES_KEY_GEN }, wrapping),
+          );
         for (const [i, purpose] of WRAPPED.entries()) secrets.use(purpose, (key) => plain.set(key, i * KEY));
         const nonce = randomBytes(NONCE);
         library.C_EncryptInit(session, this.#gcm(nonce, id), this.#key(CKO.secretKey, id));
@@ -272,6 +284,24 @@ export class Token {
       });
     } finally {
       eraseBytes(plain);
+    }
+  }
+
+  /**
+   * Removes the keys that {@link Token.enrol} has created, and no key that the token had before.
+   * @param id the bank's public identity key
+   * @param cause the failure of the enrolment
+   * @throws `TOKEN_KEYS_LEFT`, which also states that failure
+   */
+  undoEnrolment(id: Uint8Array, cause: unknown): void {
+    try {
+      for (const key of this.#created.splice(0)) this.library.C_DestroyObject(this.session, key);
+    } catch (error) {
+      fail(
+        { code: 'TOKEN_KEYS_LEFT', id: toHex(id) },
+        `${reasonOf(cause)}; the token still has the keys with CKA_ID ${toHex(id)} (${reasonOf(error)}): delete them with the vendor's tools`,
+        cause,
+      );
     }
   }
 
@@ -315,6 +345,15 @@ export class Token {
     }
   }
 
+  #expectMechanisms(): void {
+    const offered = this.library.C_GetMechanismList(this.slot);
+    const mechanisms = Object.entries(MECHANISMS)
+      .filter(([, mechanism]) => !offered.includes(mechanism))
+      .map(([name]) => name);
+    if (mechanisms.length > 0)
+      fail({ code: 'TOKEN_UNSUPPORTED', mechanisms }, `the token lacks ${mechanisms.join(' and ')}`);
+  }
+
   #signOrStop(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
     if (this.#failure) throw this.#failure;
     try {
@@ -329,7 +368,7 @@ export class Token {
   #sign(key: Handle, id: Uint8Array, message: Uint8Array): Uint8Array {
     const { library, session } = this;
     return tokenOperation('sign', () => {
-      library.C_SignInit(session, { mechanism: CKM.eddsa }, key);
+      library.C_SignInit(session, { mechanism: MECHANISMS.CKM_EDDSA }, key);
       const signature = new Uint8Array(library.C_Sign(session, view(message), Buffer.alloc(64)));
       // A faulty Ed25519 signature, together with the correct one, can reveal the key.
       if (!identity.verify(id, message, signature)) throw new Error('its signature does not verify');
@@ -339,7 +378,7 @@ export class Token {
 
   #gcm(iv: Uint8Array, aad: Uint8Array): object {
     return {
-      mechanism: CKM.aesGcm,
+      mechanism: MECHANISMS.CKM_AES_GCM,
       parameter: { type: this.gcmType, iv, aad, ivBits: 8 * NONCE, tagBits: 8 * TAG },
     };
   }

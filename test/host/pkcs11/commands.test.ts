@@ -61,7 +61,7 @@ beforeAll(() => {
   const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
   world.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
   world.write('export.csv', 'account,balance\n1,10\n2,20\n');
-  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script']);
+  if (hasSoftHsm) createTokens(world, ['north', 'central', 'steps', 'script', 'limited']);
 });
 
 afterAll(() => {
@@ -85,6 +85,20 @@ it.each(['absent.so', 'pin/absent.so'])(
   async (module) => {
     const line = ENROL_NEW.replace('$MODULE', module);
     expect(refusal(await concordat(world.path, ...wordsOf(line, 'x')), 2)).toContain('no such file');
+  },
+);
+
+it.skipIf(!hasSoftHsm)(
+  'an enrolment names the mechanisms that the token lacks, and writes nothing',
+  async () => {
+    const ordinary = process.env.SOFTHSM2_CONF!;
+    const limited = `${world.text('softhsm.conf')}slots.mechanisms = CKM_EDDSA\n`;
+    vi.stubEnv('SOFTHSM2_CONF', world.write('limited.conf', limited));
+    const run = start(`${ENROL_NEW} --kdf-cost 10`, 'limited');
+    vi.stubEnv('SOFTHSM2_CONF', ordinary);
+    expect(await run.ended, run.output).toBe(2);
+    expect(run.output).toContain('the token lacks CKM_AES_KEY_GEN and CKM_AES_GCM');
+    expect(existsSync(world.at('limited.backup.json'))).toBe(false);
   },
 );
 

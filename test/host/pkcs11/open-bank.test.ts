@@ -40,6 +40,18 @@ async function replaceInLibrary(name: string, replacement: (real: Call, ...args:
   install((...args) => replacement(real, ...args));
   restorers.push(() => install(real));
 }
+
+/** Returns the number of objects in a token, up to ten. */
+async function countObjects(label: string): Promise<number> {
+  const token = await Token.open(options(label));
+  const library = Reflect.get(token, 'library');
+  const session = Reflect.get(token, 'session');
+  library.C_FindObjectsInit(session, []);
+  const { length } = library.C_FindObjects(session, 10);
+  token.close();
+  return length;
+}
+
 type Call = (...args: unknown[]) => unknown;
 const restorers: (() => void)[] = [];
 afterEach(() => {
@@ -48,7 +60,7 @@ afterEach(() => {
 
 beforeAll(async () => {
   if (!hasSoftHsm) return;
-  createTokens(folder, ['a', 'other', 'guessed']);
+  createTokens(folder, ['a', 'other', 'guessed', 'stuck']);
   keystore = await enrolInToken(secrets, options('a'));
 });
 
@@ -87,6 +99,44 @@ describe.skipIf(!hasSoftHsm)('a token keystore', () => {
       ),
     );
     await expect(enrolInToken(KEYS[bank]!.secrets, options('other'))).rejects.toMatchObject({ code });
+    expect(await countObjects('other')).toBe(0);
+  });
+});
+
+describe.skipIf(!hasSoftHsm)('an enrolment that fails', () => {
+  const refuse = (): never => {
+    throw new Error('CKR_DEVICE_ERROR');
+  };
+
+  it.each(['C_Sign', 'C_GenerateKey', 'C_Encrypt', 'C_Decrypt'])(
+    'in %s leaves no key behind',
+    async (name) => {
+      await replaceInLibrary(name, refuse);
+      await expect(enrolInToken(secrets, options('other'))).rejects.toMatchObject({ code: 'TOKEN_FAILED' });
+      expect(await countObjects('other')).toBe(0);
+    },
+  );
+
+  it('while its keystore is saved leaves no key behind', async () => {
+    await expect(enrolInToken(secrets, options('other'), refuse)).rejects.toThrow('CKR_DEVICE_ERROR');
+    expect(await countObjects('other')).toBe(0);
+  });
+
+  it('keeps the keys of an earlier enrolment', async () => {
+    await expect(enrolInToken(secrets, options('a'), refuse)).rejects.toThrow('CKR_DEVICE_ERROR');
+    expect(await countObjects('a')).toBe(2);
+    (await openTokenKeystore(keystore, { pin: PIN })).erase();
+  });
+
+  it('names the keys that it cannot remove, and its own cause', async () => {
+    await replaceInLibrary('C_DestroyObject', refuse);
+    const fullDisk = (): never => {
+      throw new Error('the disk is full');
+    };
+    await expect(enrolInToken(secrets, options('stuck'), fullDisk)).rejects.toMatchObject({
+      detail: { code: 'TOKEN_KEYS_LEFT', id: toHex(secrets.publicIdentity()) },
+      message: expect.stringMatching(/^the disk is full; the token still has the keys/),
+    });
   });
 });
 
