@@ -1,15 +1,12 @@
 // Runs one epoch among honest banks in one process: a dry run. It creates a consortium with every bank's keys, obtains OPRF
-// outputs under the `private` profile, runs each bank in the same `Host` as a node does, and passes messages through an
-// in-memory queue on a virtual clock.
+// outputs under the `private` profile, and runs each bank's `EpochMachine` on a virtual network, as the simulator does.
 //
-// There are no adversaries, crashes, stores or invariant checks here. The simulator in `src/sim` adds those. The parts that
-// both use are in `src/protocol/local`.
+// There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those.
 
-import { EventQueue } from '../consortium/machine/event-queue.js';
+import { genesisChain } from '../consortium/manifest/chain.js';
 import { countingSuite, type SignatureCounts } from '../consortium/signing/counting-suite.js';
 import { decode } from '../crypto/encoding/encoding.js';
 import { siblingBases } from '../data/base/base-store.js';
-import type { Dataset } from '../data/records/dataset.js';
 import { nextTurn } from '../data/records/row-loader.js';
 import { Bank } from '../protocol/bank.js';
 import {
@@ -25,7 +22,6 @@ import {
   countsAsDelay,
   type EpochRecord,
   endRecord,
-  type RunningEpoch,
   recordDelivery,
   recordOutput,
 } from '../protocol/local/epoch-record.js';
@@ -33,25 +29,17 @@ import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import type { BankDataset, DryRunSetup } from '../protocol/local/options.js';
 import { dryRunProofTerms, ProofHost } from '../protocol/local/proof-host.js';
 import { Random } from '../protocol/local/random.js';
-import { type Reconcile, reconcileFunctionOf } from '../protocol/local/result-rules.js';
-import { TrafficMeter } from '../protocol/local/traffic.js';
-import type { Effects, Input, Output } from '../protocol/wire/effects.js';
+import { reconcileFunctionOf } from '../protocol/local/result-rules.js';
 import { messageCodec, messageTypeOf } from '../protocol/wire/message-codec.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
 import { evaluateLocally } from './local-oprf.js';
-import { type VolatileHost, volatileHost } from './volatile-host.js';
+import { BankProcess } from '../virtual/bank-process.js';
+import { gather } from '../virtual/gather.js';
+import { synchronousNetwork } from '../virtual/network.js';
+import { World } from '../virtual/world.js';
 
-/**
- * The virtual links between local banks. They equal the simulator's `synchronous` network, so that one seed gives the same order
- * of messages, and therefore the same signers and the same seal, with and without the simulator.
- */
-export const LOCAL_NETWORK = {
-  name: 'local',
-  latencyMinMs: 25,
-  latencyMaxMs: 50,
-  jitterMs: 5,
-  deltaMs: 101,
-} as const;
+/** The virtual links between local banks. They are the simulator's default, so that one seed gives the same seal in both. */
+export const LOCAL_NETWORK = synchronousNetwork(50);
 
 /** The time after which an unsealed epoch is given up, in units of Δ plus the proving time. */
 const TIME_LIMIT_DELTAS = 2000;
@@ -115,6 +103,7 @@ export async function runLocally(
   control: DryRunControl,
 ): Promise<{ readonly consortium: Consortium; readonly record: EpochRecord }> {
   const { schema, faults, prover } = setup;
+  const { deltaMs } = LOCAL_NETWORK;
   const pause = pacer(control);
   const report = (stage: ReconcileProgress['stage'], messages: number): void =>
     control.onProgress?.({ stage, banks: banks.length, messages });
@@ -138,10 +127,10 @@ export async function runLocally(
     schema,
     suite,
     random: founding,
-    parameters: { delta: LOCAL_NETWORK.deltaMs, ...setup.manifestParameters },
+    parameters: { delta: deltaMs, ...setup.manifestParameters },
     keys,
     oprf: setup.oprfLimits,
-    proofs: proofs && dryRunProofTerms(proofs, schema, LOCAL_NETWORK.deltaMs),
+    proofs: proofs && dryRunProofTerms(proofs, schema, deltaMs),
   });
   const { manifest, secrets } = consortium;
   const plain = banks.map(({ dataset }) => dataset);
@@ -154,187 +143,67 @@ export async function runLocally(
   const work = banks.map((): SignatureCounts => ({ signatures: 0, verifications: 0 }));
   const incarnations = random.fork('lives');
   const createBases = siblingBases(manifest);
-  const cores = secrets.map(
+  const running = beginRecord({ epoch: 0, ...inputs, before: null, work });
+  const proofHost = new ProofHost(manifest, proofs, random.fork('proofs'));
+  let stage: ReconcileProgress['stage'] = 'agreement';
+  let delivered = 0;
+  const processes = secrets.map(
     (secret, index) =>
-      new Bank({
+      new BankProcess({
+        create: (stored) =>
+          new Bank({
+            ...stored,
+            manifest,
+            index,
+            secrets: secret,
+            suite: countingSuite(suite, work[index]!),
+            incarnation: incarnations.bytes(INCARNATION_LENGTH),
+          }),
         manifest,
-        index,
-        secrets: secret,
+        chain: genesisChain(manifest),
         bases: createBases(),
-        suite: countingSuite(suite, work[index]!),
-        incarnation: incarnations.bytes(INCARNATION_LENGTH),
+        dataset: inputs.datasets[index]!,
+        reconcile: reconcileFunctionOf(setup.rules),
+        prove: (request) => proofHost.answer(index, request, running.proofCosts[index]!),
+        onOutput(bank, output) {
+          recordOutput(running, { bank, isHonest: true, delays: world.depthOf(bank) }, output);
+          if (output.type !== 'agreed' || stage !== 'agreement') return;
+          stage = 'result';
+          report(stage, delivered);
+        },
       }),
   );
-  const running = beginRecord({ epoch: 0, ...inputs, before: null, work });
-  const scheduler = new Scheduler({
-    banks: cores,
-    running,
+  const codec = messageCodec(banks.length);
+  const world: World = new World({
+    nodes: processes,
+    network: LOCAL_NETWORK,
     random: random.fork('network'),
-    reconcile: reconcileFunctionOf(setup.rules),
-    proofHost: new ProofHost(manifest, proofs, random.fork('proofs')),
-    pause,
-    report,
+    label: messageTypeOf,
+    countsAsDelay,
+    onTrace(event) {
+      if (event.kind !== 'deliver') return;
+      const { from, label, bytes } = event;
+      const proposes = ['draft', 'proposal', 'reproposal'].includes(label);
+      recordDelivery(running, { from, isToHonest: true }, proposes ? decode(codec, bytes) : null);
+      if (label === 'proof') running.proofCosts[from]!.bytes = bytes.length;
+      if (++delivered % PROGRESS_EVERY === 0) report(stage, delivered);
+    },
   });
-  const isSealed = () => running.finished.size === banks.length;
   report('agreement', 0);
-  scheduler.start(inputs.datasets);
-  await scheduler.run(
-    TIME_LIMIT_DELTAS * (LOCAL_NETWORK.deltaMs + (manifest.proofs?.provingTime ?? 0)),
-    isSealed,
-  );
-  const tookMs = scheduler.now;
-  await scheduler.run(tookMs + DRAIN_DELTAS * LOCAL_NETWORK.deltaMs);
-  if (isSealed()) report('sealed', scheduler.delivered);
+  running.barrier = gather(processes, inputs.datasets, LOCAL_NETWORK, random.fork('barrier/0'));
+  const until = () => running.finished.size === banks.length;
+  const maxTimeMs = TIME_LIMIT_DELTAS * (deltaMs + (manifest.proofs?.provingTime ?? 0));
+  while (world.run({ until, maxTimeMs, maxEvents: 1 }) === 'events') await pause();
+  const tookMs = world.now;
+  while (world.run({ maxTimeMs: tookMs + DRAIN_DELTAS * deltaMs, maxEvents: 1 }) === 'events') await pause();
+  if (until()) report('sealed', delivered);
   control.signal?.throwIfAborted();
   const record = endRecord(running, {
-    complete: isSealed(),
+    complete: until(),
     tookMs,
-    traffic: scheduler.meter.snapshot(),
+    traffic: world.traffic,
     work,
-    evidence: cores.map(({ evidence }) => [...evidence]),
+    evidence: processes.map(({ bank }) => [...bank.evidence]),
   });
   return { consortium, record };
-}
-
-interface SchedulerOptions {
-  readonly banks: readonly Bank[];
-  /** Collects what the banks report. */
-  readonly running: RunningEpoch;
-  /** Draws the delays of messages. */
-  readonly random: Random;
-  readonly reconcile: Reconcile;
-  readonly proofHost: ProofHost;
-  readonly pause: () => Promise<void>;
-  readonly report: (stage: ReconcileProgress['stage'], messages: number) => void;
-}
-
-/** An input that waits in the queue for its time. */
-interface PendingInput {
-  readonly bank: number;
-  readonly input: Input;
-  /** The length of the chain of messages that ends in this one. Only messages have it. */
-  readonly delays?: number;
-}
-
-/** Delivers the messages of the banks' hosts and lets their timers expire, in the order of virtual time. */
-class Scheduler {
-  readonly meter: TrafficMeter;
-  /** Virtual milliseconds since the start. */
-  now = 0;
-  /** The number of messages delivered. */
-  delivered = 0;
-  readonly #hosts: VolatileHost<Input, Effects>[];
-  readonly #queue = new EventQueue<PendingInput>();
-  /** The current event of each timer, by bank and timer id. A queued timer that is not here was replaced or cancelled. */
-  readonly #timers: Map<string, PendingInput>[];
-  /** The latest arrival on each link, by sender and receiver. Links deliver in order. */
-  readonly #lastArrival: number[][];
-  /** The longest chain of messages that has reached each bank. */
-  readonly #delays: number[];
-  readonly #codec: ReturnType<typeof messageCodec>;
-  #stage: 'agreement' | 'result' = 'agreement';
-
-  constructor(private readonly options: SchedulerOptions) {
-    const { banks } = options;
-    this.meter = new TrafficMeter(banks.length);
-    this.#hosts = banks.map((core, bank) =>
-      volatileHost<Input, Effects>(
-        (input) => core.step(input),
-        ({ output }) => {
-          for (const each of output) this.#onOutput(bank, each);
-        },
-      ),
-    );
-    this.#timers = banks.map(() => new Map());
-    this.#lastArrival = banks.map(() => banks.map(() => 0));
-    this.#delays = banks.map(() => 0);
-    this.#codec = messageCodec(banks.length);
-  }
-
-  start(datasets: readonly Dataset[]): void {
-    for (const [bank, dataset] of datasets.entries())
-      this.#queue.add(0, { bank, input: { type: 'start', dataset } });
-  }
-
-  /** Handles inputs until `isDone` holds, the queue is empty, or the next input is later than `untilMs`. */
-  async run(untilMs: number, isDone = () => false): Promise<void> {
-    for (
-      let at = this.#queue.nextAt;
-      at !== undefined && at <= untilMs && !isDone();
-      at = this.#queue.nextAt
-    ) {
-      const event = this.#queue.take()!;
-      const { bank, input, delays = 0 } = event;
-      if (input.type === 'timer' && this.#timers[bank]!.get(input.id) !== event) continue;
-      await this.options.pause();
-      this.now = at;
-      if (input.type === 'message') this.#recordDelivery(input.from, bank, input.bytes, delays);
-      this.#deliver(bank, input);
-    }
-  }
-
-  /** Runs a bank's host on an input until it is idle, and schedules its messages and timers. */
-  #deliver(bank: number, input: Input): void {
-    const { host, environment } = this.#hosts[bank]!;
-    if (input.type === 'timer') environment.expire(input.id);
-    else host.add(input);
-    environment.run();
-    const { send, timers } = environment.take();
-    for (const { to, bytes } of send) this.#send(bank, to, bytes);
-    for (const { id, after } of timers) {
-      const event: PendingInput = { bank, input: { type: 'timer', id } };
-      this.#timers[bank]!.set(id, event);
-      if (after !== null) this.#queue.add(this.now + after, event);
-    }
-  }
-
-  /** Records an output, and answers it if it requests a result or a proof. */
-  #onOutput(bank: number, output: Output): void {
-    const { running, reconcile, proofHost, report } = this.options;
-    const { host } = this.#hosts[bank]!;
-    recordOutput(running, { bank, isHonest: true, delays: this.#delays[bank]! }, output);
-    if (output.type === 'agreed' && this.#stage === 'agreement') {
-      this.#stage = 'result';
-      report(this.#stage, this.delivered);
-    }
-    if (output.type === 'reconcile')
-      host.add({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
-    if (output.type === 'prove' || output.type === 'verify') {
-      const { answer, after } = proofHost.answer(bank, output, running.proofCosts[bank]!);
-      host.setTimer(output.job, after, answer);
-    }
-  }
-
-  #send(from: number, to: number, bytes: Uint8Array): void {
-    const type = messageTypeOf(bytes);
-    this.meter.sent(from, type, bytes.length);
-    if (type === 'proof') this.options.running.proofCosts[from]!.bytes = bytes.length;
-    const at = Math.max(this.#lastArrival[from]![to]!, this.now + this.#drawDelay());
-    this.#lastArrival[from]![to] = at;
-    const delays = countsAsDelay(type) ? this.#delays[from]! + 1 : 0;
-    this.#queue.add(at, { bank: to, input: { type: 'message', from, bytes }, delays });
-  }
-
-  /**
-   * Draws the delay of one message. It discards three more draws, which the simulator spends on loss,
-   * reordering and duplication, so that one seed gives the same delays in both.
-   */
-  #drawDelay(): number {
-    const { random } = this.options;
-    const { latencyMinMs, latencyMaxMs, jitterMs } = LOCAL_NETWORK;
-    random.next();
-    const delay = latencyMinMs + random.int(latencyMaxMs - latencyMinMs + 1) + random.int(jitterMs + 1);
-    random.next();
-    random.next();
-    return delay;
-  }
-
-  #recordDelivery(from: number, to: number, bytes: Uint8Array, delays: number): void {
-    const { running, report } = this.options;
-    this.meter.received(to, bytes.length);
-    this.#delays[to] = Math.max(this.#delays[to]!, delays);
-    const proposes = ['draft', 'proposal', 'reproposal'].includes(messageTypeOf(bytes));
-    recordDelivery(running, { from, isToHonest: true }, proposes ? decode(this.#codec, bytes) : null);
-    if (++this.delivered % PROGRESS_EVERY === 0) report(this.#stage, this.delivered);
-  }
 }

@@ -104,8 +104,9 @@ export class Host<Input, Step extends HostedStep> {
   }
 
   /** Returns the receiver for a set of links to `size` peers, each of which gets a bounded queue. */
-  connect(size: number, inputOf: (from: number, bytes: Uint8Array) => Input): Receiver {
-    const receive = this.#inbox.connect(size, (from, bytes) => inputOf(from, this.environment.retain(bytes)));
+  connect(size: number, inputOf: (from: number, bytes: Uint8Array) => Input, maxQueued?: number): Receiver {
+    const retained = (from: number, bytes: Uint8Array) => inputOf(from, this.environment.retain(bytes));
+    const receive = this.#inbox.connect(size, retained, maxQueued);
     return (from, bytes) => {
       if (this.#stopped) return 'dropped';
       const result = receive(from, bytes);

@@ -19,14 +19,11 @@ export interface InboxLimits {
    * timers and the other peers.
    */
   readonly batchMessagesPerPeer: number;
-  /** The most messages that are queued for one peer, within {@link MAX_QUEUED_BYTES}. */
-  readonly queuedMessages: number;
 }
 
 const DEFAULT_LIMITS: InboxLimits = {
   batchInputs: Infinity,
   batchMessagesPerPeer: 8,
-  queuedMessages: Infinity,
 };
 
 /**
@@ -82,8 +79,9 @@ export class Inbox<Input> {
   /**
    * Creates a queue for each of `size` peers. The links under each manifest need their own, because one index
    * may name a Byzantine bank under one manifest and an honest bank under the next.
+   * @param maxQueued the most messages that are queued for one peer, within {@link MAX_QUEUED_BYTES}
    */
-  connect(size: number, inputOf: (from: number, bytes: Uint8Array) => Input): Receiver {
+  connect(size: number, inputOf: (from: number, bytes: Uint8Array) => Input, maxQueued = Infinity): Receiver {
     const peers = Array.from(
       { length: size },
       (): Peer => ({ queue: this.#queues++, cost: 0, overflowed: false }),
@@ -92,7 +90,7 @@ export class Inbox<Input> {
       const peer = peers[from];
       if (!peer) return 'dropped';
       const cost = bytes.length + MESSAGE_COST;
-      const hasTooMany = this.#messages.lengthOf(peer.queue) >= this.#limits.queuedMessages;
+      const hasTooMany = this.#messages.lengthOf(peer.queue) >= maxQueued;
       if (hasTooMany || peer.cost + cost > MAX_QUEUED_BYTES) {
         const isFirst = !peer.overflowed;
         peer.overflowed = true;

@@ -53,7 +53,7 @@ export {
 } from './adversaries/adversary.js';
 export type { ProtocolMessage, ProtocolMessageType } from './adversaries/protocol-message.js';
 export type { PaymentsSchema } from './datasets/generate.js';
-export type { Instability, NetworkModel, Partition } from './network/network.js';
+export type { Instability, NetworkModel, Partition } from '../virtual/network.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
 export { type GenerateDatasetsOptions, generateDatasets } from './simulate/generate-datasets.js';
 export type { DataOptions, GeneratedOptions } from './simulate/generated-plan.js';

@@ -163,7 +163,8 @@ describe('a host', () => {
   });
 
   it('bounds the queue of each peer, separately for each set of links', () => {
-    const { host, environment, receive, reported } = hosted({ limits: { queuedMessages: 2 } });
+    const { host, environment, reported } = hosted();
+    const receive = host.connect(4, (from) => ({ id: `from ${from}` }), 2);
     expect([1, 1, 1, 1, 2].map((from) => receive(from, BYTES))).toEqual([
       'taken',
       'taken',

@@ -1,4 +1,4 @@
-import { Node } from '../../src/node/epochs/node.js';
+import { CalledNode } from './called-node.js';
 import { consortium, sampleDataset } from '../protocol/fixtures/network.js';
 
 /** What the process of a bank says to the one that started it. */
@@ -27,7 +27,7 @@ export async function main(directory: string, bank: number, log: 'new' | 'existi
   };
   const failed = (error: unknown): void => say({ type: 'failed', what: String(error) });
   const { manifest, secrets, suite } = await founded();
-  const node = await Node.open({
+  const node = await CalledNode.open({
     directory,
     manifest,
     bank: manifest.banks[bank]!.id,

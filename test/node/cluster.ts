@@ -4,7 +4,8 @@ import type { Clock } from '../../src/host/clock.js';
 import type { ProcessIdentity } from '../../src/host/storage/processes.js';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
-import { Node, type NodeOptions } from '../../src/node/epochs/node.js';
+import type { NodeOptions } from '../../src/node/epochs/node.js';
+import { CalledNode } from './called-node.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
@@ -20,7 +21,7 @@ interface Event {
 
 /** Real nodes on a clock that jumps from event to event, with links in memory. A machine's load changes nothing. */
 export class Cluster {
-  readonly nodes: (Node | null)[];
+  readonly nodes: (CalledNode | null)[];
   readonly outputs: Output[][];
   readonly letters: Packet[] = [];
   /** Sees each message before it leaves; returns what leaves in its place. */
@@ -40,11 +41,11 @@ export class Cluster {
   }
 
   /** Starts a bank's process. */
-  async open(bank: number, options: Partial<NodeOptions> = {}): Promise<Node> {
+  async open(bank: number, options: Partial<NodeOptions> = {}): Promise<CalledNode> {
     const { manifest, secrets, suite } = this.fixture;
     const pid = ++this.#processes;
     this.#running.add(pid);
-    const node = await Node.open({
+    const node = await CalledNode.open({
       ...this.disk(bank),
       manifest,
       bank: manifest.banks[bank]!.id,

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
-import { Node } from '../../src/node/epochs/node.js';
+import { CalledNode } from './called-node.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { Random } from '../../src/protocol/local/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
@@ -46,7 +46,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 /** Three banks in this process, and one in processes of its own that are killed. */
 class Consortium {
-  readonly nodes = new Map<number, Node>();
+  readonly nodes = new Map<number, CalledNode>();
   /** What must not have happened. */
   readonly failures: string[] = [];
   /** Signatures of the bank in its own process, so far. */
@@ -65,7 +65,7 @@ class Consortium {
     const { manifest, secrets, suite } = fixture;
     for (const [bank, { id }] of manifest.banks.entries()) {
       if (bank === this.apart) continue;
-      const node = await Node.open({
+      const node = await CalledNode.open({
         directory: join(folder, id),
         manifest,
         bank: id,

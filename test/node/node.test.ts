@@ -7,7 +7,7 @@ import { REPEATABLE } from '../../src/consortium/signing/statement.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { Node } from '../../src/node/epochs/node.js';
+import { CalledNode } from './called-node.js';
 import { BankStore } from '../../src/node/storage/store.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { ConfigurationHistory } from '../../src/protocol/seal/configuration-history.js';
@@ -89,9 +89,9 @@ describe('nodes with files', () => {
     };
     const transport = { start: () => {}, send: () => {}, stop: () => {} };
     const processes = { self: { host: 'here', pid: 99, started: '' }, isRunning: () => true };
-    expect(await codeOf(Node.open({ ...second, transport, processes }))).toBe('LOG_LOCKED');
+    expect(await codeOf(CalledNode.open({ ...second, transport, processes }))).toBe('LOG_LOCKED');
     await cluster.close();
-    const again = await Node.open({ ...second, transport });
+    const again = await CalledNode.open({ ...second, transport });
     expect(again.epoch).toBe(3);
     await again.close();
   });
@@ -103,14 +103,14 @@ describe('a node', () => {
     const transport = { start: () => {}, send: () => {}, stop: () => {} };
     const options = { directory: '/bank', fileSystem: new Disk(), manifest, suite, transport };
     const bank0 = { ...options, bank: 'bank-0', secrets: secrets[0]! };
-    expect(await codeOf(Node.open(bank0))).toBe('LOG_MISSING');
-    expect(await codeOf(Node.open({ ...bank0, secrets: secrets[1]! }))).toBe('NODE_KEYS_MISMATCH');
-    expect(await codeOf(Node.open({ ...bank0, bank: 'nobody' }))).toBe('NODE_BANK_UNKNOWN');
-    const node = await Node.open({ ...bank0, log: 'new' });
+    expect(await codeOf(CalledNode.open(bank0))).toBe('LOG_MISSING');
+    expect(await codeOf(CalledNode.open({ ...bank0, secrets: secrets[1]! }))).toBe('NODE_KEYS_MISMATCH');
+    expect(await codeOf(CalledNode.open({ ...bank0, bank: 'nobody' }))).toBe('NODE_BANK_UNKNOWN');
+    const node = await CalledNode.open({ ...bank0, log: 'new' });
     await node.close();
     expect(await codeOf(node.reconcile(sampleDataset()))).toBe('NODE_CLOSED');
-    expect(await codeOf(Node.open({ ...bank0, log: 'new' }))).toBe('LOG_EXISTS');
-    expect(await codeOf(Node.open(bank0))).toBe('none');
+    expect(await codeOf(CalledNode.open({ ...bank0, log: 'new' }))).toBe('LOG_EXISTS');
+    expect(await codeOf(CalledNode.open(bank0))).toBe('none');
   });
 
   it('sends no signature before its statement is on the disk', async () => {
@@ -276,18 +276,12 @@ describe('a node', () => {
     expect(await codeOf(cluster.open(3))).toBe('LOG_MISSING');
     const from = cluster.letters.length;
     const lost = await cluster.open(3, { log: 'lost' });
-    let sealed: SealedOutput | null = null;
-    lost.reconcile(datasets(2)(3)).then(
-      (output) => {
-        sealed = output;
-      },
-      () => {},
-    );
     await third;
-    await cluster.run(() => sealed !== null);
+    await cluster.run(() => cluster.output(3, 'recovered').length > 0);
+    if (lost.next.epoch === 2) await cluster.epoch(datasets(2), [3]);
     const through = cluster.output(3, 'recovered')[0]!.through;
     expect(through).toBeGreaterThanOrEqual(4);
-    for (let epoch = lost.epoch + 1; epoch <= through; epoch++) {
+    for (let epoch = lost.next.epoch; epoch <= through; epoch++) {
       // Nobody waits for it: the three others are a quorum, and it learns the result with them.
       const results = await cluster.epoch(datasets(epoch));
       expect(results.length).toBe(4);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
-import { Node } from '../../src/node/epochs/node.js';
+import { CalledNode } from './called-node.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { Disk } from '../host/storage/disk.js';
@@ -17,7 +17,7 @@ it('a node begins no epoch that its host did not ask for', async () => {
   let receive!: (from: number, bytes: Uint8Array) => void;
   const sent: { to: number; bytes: Uint8Array }[] = [];
   const outputs: Output[] = [];
-  const node = await Node.open({
+  const node = await CalledNode.open({
     directory: '/bank',
     fileSystem: new Disk(),
     log: 'new',

@@ -1,7 +1,8 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import { claimsOf } from '../../src/data/base/claims.js';
+import type { EpochRun } from '../../src/protocol/machine/effects.js';
+import { type Claims, claimsOf } from '../../src/data/base/claims.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { StateFile } from '../../src/host/storage/state-file.js';
@@ -53,12 +54,7 @@ async function opened() {
     fileSystem: disks[bank]!,
     runs: stores[bank]!,
   })).openAll();
-  const startAt = (bank: number, run: number) => {
-    const node = cluster.nodes[bank]!;
-    const claims = claimsOf(node.bases.empty, exportOf(run));
-    stores[bank]!.store({ epoch: 0, run }, claims, node.neededRuns(0));
-    return endOf(node.reconcile(claims, { epoch: 0, run }));
-  };
+  const startAt = (bank: number, run: number) => endOf(cluster.nodes[bank]!.reconcile(exportOf(run), { run }));
   const start = (run: number, banks = ALL) => Promise.all(banks.map((bank) => startAt(bank, run)));
   const untilSealed = () => cluster.run(() => ALL.every((bank) => cluster.output(bank, 'sealed').length > 0));
   /** Locks a value of run 1, and kills all banks before any has decided it. */
@@ -76,17 +72,14 @@ async function opened() {
 describe('a node that is moved to a later run', () => {
   it('seals the later records, says so in the seal, and stores few runs until then', async () => {
     const { cluster, states, start, untilSealed } = await opened();
-    const replaced = [];
     for (let run = 1; run < 7; run++) {
-      replaced.push(start(run, [0, 1]));
+      void start(run, [0, 1]);
       await cluster.run(undefined, 20 * DELTA);
     }
     expect(claimsIn(states[0]!).length).toBeLessThanOrEqual(3);
-    expect(await start(6, [0])).toEqual(['NODE_BUSY']);
     const last = start(7);
     await untilSealed();
     expect(await last).toEqual(ALL.map(() => [7, 7n]));
-    expect(new Set((await Promise.all(replaced)).flat())).toEqual(new Set(['NODE_RUN_REPLACED']));
 
     const { manifest, suite } = fixture;
     const document = sealDocument(manifest, cluster.output(0, 'sealed')[0]!.seal);
@@ -97,7 +90,6 @@ describe('a node that is moved to a later run', () => {
       { run: 7 },
     ]);
     expect(() => readSeal({ ...document, run: 8 }, manifest)).toThrow(/"run"/);
-    expect(cluster.nodes[0]!.neededRuns(0)).toBeNull();
     await cluster.close();
   });
 
@@ -132,6 +124,8 @@ describe('a node that is moved to a later run', () => {
 });
 
 describe('the stored runs', () => {
+  const store = (runs: RunStore, run: EpochRun, claims: Claims, needed: number[] | null) =>
+    runs.save(undefined, { type: 'store', ...run, claims, plain: claims, needed });
   const contents = (dataset: Dataset | null) =>
     dataset?.entries.map(({ digest, oprfElements }) => [digest, oprfElements]);
 
@@ -140,7 +134,7 @@ describe('the stored runs', () => {
     const runs = new RunStore(state, fixture.manifest);
     const dataset = sampleDataset({}, 50_000);
     const bases = memoryBases(fixture.manifest);
-    runs.store({ epoch: 3, run: 5 }, claimsOf(bases.empty, dataset), []);
+    store(runs, { epoch: 3, run: 5 }, claimsOf(bases.empty, dataset), []);
     state.close();
     expect([...state.pieces(claimsIn(state)[0]!)].length).toBeGreaterThan(2);
     expect(runs.load(runs.latest!, bases)?.records.size).toBe(dataset.size);
@@ -151,7 +145,7 @@ describe('the stored runs', () => {
     const state = newState();
     const claims = claimsOf(memoryBases(fixture.manifest).empty, exportOf(1));
     const countAfter = (epoch: number, run: number, needed: number[] | null) => {
-      new RunStore(state, fixture.manifest).store({ epoch, run }, claims, needed);
+      store(new RunStore(state, fixture.manifest), { epoch, run }, claims, needed);
       return claimsIn(state).length;
     };
     expect(countAfter(0, 1, [])).toBe(1);
@@ -167,11 +161,7 @@ describe('the stored runs', () => {
     const runs = new RunStore(newState(), manifest);
     const bases = memoryBases(manifest);
     const run = { epoch: 0, run: 1 };
-    runs.storeEvaluated(run, claimsOf(bases.empty, dataset), false);
-    // Claims to which the bank has committed are not replaced.
-    runs.storeEvaluated(run, claimsOf(bases.empty, withOutputs(datasetsOf(['4444'])[0]!)), true);
-    expect(contents(runs.load(run, bases, manifest.oprf!.commitments[0])!.records)).toEqual(
-      contents(dataset),
-    );
+    store(runs, run, claimsOf(bases.empty, dataset), []);
+    expect(contents(runs.load(run, bases)!.records)).toEqual(contents(dataset));
   });
 });

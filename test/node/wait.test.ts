@@ -33,12 +33,11 @@ it('a node stays up for a message longer than a bank waits that learns that the 
 });
 
 describe('a wait for an epoch', () => {
-  it('lasts while too few take part, keeps the node busy, and ends with the seal when they do', async () => {
+  it('lasts while too few take part, and ends with the seal when they do', async () => {
     const cluster = await opened();
     const node = cluster.nodes[0]!;
     const end = endOf(node.reconcile(datasetOf(0)));
     expect(await cluster.run(() => node.next.epoch > 0, 5000)).toBe(false);
-    expect(await endOf(node.reconcile(datasetOf(0)))).toEqual({ code: 'NODE_BUSY', epoch: 0 });
     expect((await cluster.epoch(datasetOf, [1, 2, 3])).length).toBe(3);
     await cluster.run(() => node.next.epoch > 0);
     expect(await end).toBe(0);

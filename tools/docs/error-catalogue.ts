@@ -157,11 +157,6 @@ const BANK: Area = {
       "Use this bank's keystore for this manifest. After a key rotation, that is the new one.",
     NODE_PROVER_UNFIT: 'Set `proofKeys` to the `proving.zkey` of the ceremony that the manifest names.',
     NODE_CLOSED: 'Open the node again, and repeat the call. It resumes from its write-ahead log.',
-    NODE_BUSY: 'Wait for the result of the epoch that is in progress.',
-    NODE_EPOCH_OTHER: 'Ask for epoch `next`, with the records that belong to it.',
-    NODE_EPOCH_SKIPPED:
-      'Continue at `next`, and ask another bank to run `concordat export` for the missing epochs.',
-    NODE_RUN_REPLACED: 'Take the result from the later call.',
     NODE_RECONCILE_FAILED:
       'Correct [the function](../guides/custom-rules.md), whose exception is `error.cause`, and restart.',
     NODE_LISTENER_FAILED: 'Correct the listener, whose exception is `error.cause`, and open the node again.',
@@ -603,10 +598,6 @@ const LOGGED: Area = {
     },
     NODE_INBOX_FULL: {
       cause: "The queue of a peer's messages is full, so one was dropped.",
-      remedy: FLOODING,
-    },
-    OPRF_INBOX_FULL: {
-      cause: "The queue of a peer's OPRF messages is full, so one was dropped.",
       remedy: FLOODING,
     },
     OPRF_TOO_LONG: {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
-import { Node } from '../../src/node/epochs/node.js';
+import { CalledNode } from '../../test/node/called-node.js';
 import { verifyStore } from '../../src/node/storage/verify-store.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
@@ -33,7 +33,7 @@ const { manifest, secrets } = createConsortium({
 });
 const root = mkdtempSync(join(tmpdir(), 'concordat-longevity-'));
 const storeOf = (bank: string) => ({ directory: join(root, bank), manifest, bank, keepEpochs });
-const nodes: Node[] = [];
+const nodes: CalledNode[] = [];
 const receivers: (((from: number, bytes: Uint8Array) => void) | null)[] = [];
 const timers = new Set<{ at: number; callback: () => void }>();
 /** The ranges of epochs that a bank skipped by resuming from a checkpoint. */
@@ -42,7 +42,7 @@ let now = 0;
 let sent = 0;
 
 const open = (index: number) =>
-  Node.open({
+  CalledNode.open({
     ...storeOf(ids[index]!),
     secrets: secrets[index]!,
     suite,

@@ -6,8 +6,8 @@ import {
   HostedProcess,
   type InputBatch,
   type SimulatedStep,
-} from '../../sim/hosts/process.js';
-import type { NodeEffects } from '../../sim/network/world.js';
+} from '../../virtual/process.js';
+import type { NodeEffects } from '../../virtual/world.js';
 import { MatchingBank, type MatchingEffects, type MatchingInput } from '../core/bank.js';
 import type { ChainOptions } from '../core/pair/chain.js';
 

@@ -11,15 +11,7 @@ export type NodeError =
   | { readonly code: 'NODE_KEYS_MISMATCH'; readonly bank: string }
   /** The node was closed. */
   | { readonly code: 'NODE_CLOSED' }
-  /** The caller named an epoch other than the next one. */
-  | { readonly code: 'NODE_EPOCH_OTHER'; readonly epoch: number; readonly next: number }
-  /** An epoch is already in progress, and the call does not move it to a later run. */
-  | { readonly code: 'NODE_BUSY'; readonly epoch: number }
-  /** The other banks have already pruned the epoch. The node continues at `next`. */
-  | { readonly code: 'NODE_EPOCH_SKIPPED'; readonly epoch: number; readonly next: number }
-  /** A call of `reconcile` for the later run `run` has replaced this one. The epoch continues. */
-  | { readonly code: 'NODE_RUN_REPLACED'; readonly epoch: number; readonly run: number }
-  /** The `reconcile` function threw while computing a result. The node keeps serving the other banks. */
+  /** The `reconcile` function threw while computing a result. The node has stopped. */
   | { readonly code: 'NODE_RECONCILE_FAILED'; readonly epoch: number }
   /** The `onOutput` listener threw. The node has stopped, because outputs may have been lost. */
   | { readonly code: 'NODE_LISTENER_FAILED'; readonly output: Output['type'] };
@@ -28,10 +20,3 @@ export type NodeError =
 export function nodeError(detail: NodeError, message: string, cause?: unknown): ConcordatError<NodeError> {
   return new ConcordatError<NodeError>(detail, message, { cause });
 }
-
-/** Creates the error for a caller that waits for an epoch which the bank has skipped. */
-export const skippedError = (epoch: number, next: number): ConcordatError<NodeError> =>
-  nodeError(
-    { code: 'NODE_EPOCH_SKIPPED', epoch, next },
-    `the others have pruned epoch ${epoch}; the next one is ${next}`,
-  );

@@ -7,6 +7,8 @@ import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Clock } from '../../host/clock.js';
 import type { Channel } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
+import type { Instant } from '../../protocol/barrier/time.js';
+import type { MachineParts, StartOutput } from '../../protocol/machine/effects.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { OprfOptions } from '../oprf/types.js';
 import type { RunStore } from '../storage/run-store.js';
@@ -19,14 +21,18 @@ export interface NodeOptions extends StoreOptions {
   readonly secrets: BankSecrets;
   /** Authenticated links to the other banks. */
   readonly transport: Transport;
-  /** The receivers of the transport's other channels, which the caller serves. */
-  readonly receivers?: Partial<Record<Channel, (from: number, message: Uint8Array) => void>>;
-  /** The claims of the epoch's runs. A caller that names runs to `Node.reconcile` stores them here first. */
+  /** The caller's receivers for channels of the transport, beside the node's own. */
+  readonly listeners?: Partial<Record<Channel, (from: number, message: Uint8Array) => void>>;
+  /** The start barrier. Without it, the caller begins each run by providing its records. */
+  readonly barrier?: MachineParts['barrier'];
+  /** The store of the barrier's entry and of the claims of the epoch's runs. */
   readonly runs?: RunStore;
   /** Brings the open store up to date with the caller's own state, before the bank is restored from it. */
   readonly recover?: (store: BankStore) => Promise<void>;
   /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
+  /** Returns the time; by default that of the process. */
+  readonly now?: () => Instant;
   /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */
   readonly suite?: Suite;
   /**
@@ -45,7 +51,9 @@ export interface NodeOptions extends StoreOptions {
    * built-in rules.
    */
   readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
-  /** Receives each output, after the step that caused it is durable. */
+  /** Receives the outputs of each step that concerns the start of an epoch, once it is durable. */
+  readonly onStart?: (outputs: readonly StartOutput[]) => void;
+  /** Receives each output of the bank, after the step that caused it is durable. */
   readonly onOutput?: (output: Output) => void;
   /** Called once, with the cause, if the node stops by itself. */
   readonly onFailure?: (failure: unknown) => void;

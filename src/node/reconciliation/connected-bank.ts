@@ -7,38 +7,57 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { setAsidePath } from '../../host/storage/base-store.js';
 import { withStateFile } from '../../host/storage/state-file.js';
-import { encodeFrame } from '../../host/transport/channels.js';
 import type { PeerTransport } from '../../host/transport/types.js';
+import type { Schedule } from '../../protocol/barrier/time.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { existsSync } from '../../system/files.js';
-import { Node } from '../epochs/node.js';
+import { Node, type NodeOptions } from '../epochs/node.js';
 import type { OprfEvent, OprfOptions } from '../oprf/types.js';
 import type { NodeConfig } from '../service/config.js';
 import { hasLog, storeFolder } from '../service/config.js';
-import type { NodeSetup, OpenJobOptions } from '../service/job.js';
+import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { openForwarding, tableEpochOf } from '../service/reconfiguration.js';
 import { RunStore } from '../storage/run-store.js';
 import { BankStore, basesPath, type LogState, type StoreOptions } from '../storage/store.js';
-import { progressIn } from './result-writer.js';
+import { progressIn, type ResultWriter } from './result-writer.js';
 import { RootSignatureCollector } from './root-signature-collector.js';
-import type { Session } from './session.js';
-import type { ConnectedBank, SessionDependencies } from './types.js';
 
-/** Opens the bank's store and starts its transport. If that fails, nothing is left open. */
+/** The parts of the service and of its main job that a session uses. They outlive the session. */
+export interface SessionDependencies extends ServiceCalls {
+  readonly results: ResultWriter;
+  readonly schedule: Schedule;
+}
+
+/** An open bank with its links. */
+export interface ConnectedBank {
+  readonly node: Node;
+  /** The collector of the signatures that receipts need. */
+  readonly collector: RootSignatureCollector;
+  /** Closes the links under the previous manifest. */
+  stopForwarding(): Promise<void>;
+}
+
+/** The ways in which a bank reaches its session. */
+interface SessionCalls extends Required<Pick<NodeOptions, 'barrier' | 'runs' | 'recover' | 'onOutput' | 'onStart'>> {
+  onOprf(event: OprfEvent): void;
+  /** Returns whether a bank that writes under the previous manifest is to be sent the reconfiguration now. */
+  mayForwardTo(from: number): boolean;
+}
+
+/** Opens the bank's stores, and the links under the previous manifest. If that fails, nothing is left open. */
 export async function openConnectedBank(
   setup: NodeSetup,
-  session: Session,
+  { consortium, secrets, links, transport, bankLog: log }: OpenJobOptions,
   dependencies: SessionDependencies,
-  { secrets, links, transport, bankLog: log }: OpenJobOptions,
+  session: SessionCalls,
 ): Promise<ConnectedBank> {
   const { config } = dependencies;
   const { bank, keepEpochs } = config;
-  const { manifest, chain } = session.consortium;
-  const linked = () => links.linked();
+  const { manifest, chain } = consortium;
   const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
   const index = manifest.indexOf(bank);
   const collector = new RootSignatureCollector({
@@ -49,7 +68,7 @@ export async function openConnectedBank(
     sign: (seal) => signRoot(manifest, seal, index, secrets, setup.suite),
     firstEpoch: chain.epoch,
     history,
-    linked,
+    linked: () => links.linked(),
     send: transport.send,
     wake: dependencies.wake,
     onRefused: (from, code) => session.onOutput({ type: 'refused', from, code }),
@@ -63,14 +82,12 @@ export async function openConnectedBank(
     log,
     keepEpochs,
   };
-  const onOprf = (event: OprfEvent): void =>
-    event.type === 'refused' ? session.onOutput(event) : session.oprf!.onEvent(event);
   const oprf = manifest.oprf
-    ? { ...(await oprfOptionsOf(setup, session.consortium, dependencies)), onEvent: onOprf }
+    ? { ...(await oprfOptionsOf(setup, consortium, dependencies)), onEvent: session.onOprf }
     : undefined;
-  const receiveForwarded = session.connect('forwarded');
-  const basesDirectory = storeFolder(config.directory, tableEpochOf(session.consortium));
+  const basesDirectory = storeFolder(config.directory, tableEpochOf(consortium));
   const node = await Node.open({
+    ...session,
     ...store,
     basesDirectory,
     ...setup.proving,
@@ -79,31 +96,28 @@ export async function openConnectedBank(
     secrets,
     oprf,
     transport,
-    receivers: {
+    listeners: {
       receipts: (from, bytes) => collector.receive(from, bytes),
-      'start-barrier': session.connect('message'),
-      succession: (from, bytes) => {
-        collector.onDeparted(from);
-        receiveForwarded(from, bytes);
-      },
+      succession: (from) => collector.onDeparted(from),
     },
-    runs: session.runs,
-    recover: (opened) => recoverStore(opened, store, dependencies, setup.suite),
-    onOutput: (event) => session.onOutput(event),
+    recover: async (opened) => {
+      await recoverStore(opened, store, dependencies, setup.suite);
+      await session.recover(opened);
+    },
     onFailure: dependencies.fail,
   }).finally(() => oprf?.share?.fill(0));
   const damaged = setAsidePath(basesPath(basesDirectory), 1);
   if (existsSync(damaged)) dependencies.log.write('warn', 'damaged bases set aside', { file: damaged });
-  const { previous } = session.consortium;
+  const { previous } = consortium;
   let forwarding: PeerTransport | undefined;
   try {
     if (previous && previous.manifest.indexOf(bank) >= 0)
       forwarding = await openForwarding(
         links.linksFor,
-        session.consortium,
+        consortium,
         await setup.keyring.secretsOf(previous),
         config,
-        (from) => session.mayForwardTo(from),
+        session.mayForwardTo,
         (event) => links.report(event),
       );
   } catch (error) {
@@ -114,13 +128,7 @@ export async function openConnectedBank(
     ending ??= forwarding?.stop();
     await ending;
   };
-  return {
-    node,
-    collector,
-    stopForwarding,
-    linked,
-    announce: (to, status) => transport.send(to, encodeFrame('start-barrier', status)),
-  };
+  return { node, collector, stopForwarding };
 }
 
 async function oprfOptionsOf(
@@ -140,6 +148,7 @@ async function oprfOptionsOf(
       before.indexOf(config.bank) < 0 ||
       before.oprf?.version !== consortium.manifest.oprf!.version,
     threads: config.oprfThreads,
+    evaluationMs: config.epochs.evaluationMs,
   };
 }
 

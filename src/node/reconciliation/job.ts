@@ -1,7 +1,6 @@
 /**
- * The job that reconciles a table in epochs. For each manifest it opens the bank (`connected-bank.ts`) and a
- * `Session`, which waits at the start barrier, reads the bank's records and hands them to the bank. The job writes the
- * sealed results, and collects the signatures that follow a seal. A node without records runs it too, to follow the
+ * The job that reconciles a table in epochs. For each manifest it opens a `Session`, which runs the bank's
+ * `EpochMachine` and reads its records. The job writes the sealed results. A node without records runs it too, to follow the
  * seals and to forward reconfigurations.
  */
 
@@ -12,7 +11,6 @@ import { statSync } from '../../system/files.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
-import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
 import type {
@@ -30,13 +28,12 @@ import {
 } from '../service/reconfiguration.js';
 import { cronSchedule } from '../service/schedule.js';
 import { basesPath, type LogState } from '../storage/store.js';
-import { logStateOf, openConnectedBank } from './connected-bank.js';
+import { logStateOf } from './connected-bank.js';
 import type { EpochDetails } from './epoch-metrics.js';
 import { epochsPanel } from './epochs-panel.js';
 import type { RecordReader } from './record-reader.js';
 import { ResultWriter } from './result-writer.js';
 import { Session } from './session.js';
-import type { ConnectedBank } from './types.js';
 
 /** The default of `keepResults`. */
 const KEEP_RESULTS = 1000;
@@ -52,7 +49,9 @@ export class ReconciliationJob implements MainJob {
   #config: NodeConfig;
   /** The latest session, which is kept after its end for the status. */
   #session: Session | null = null;
-  #bank: ConnectedBank | null = null;
+  #isOpen = false;
+  /** The epoch and the modification time of the successor's file to which the session has consented. */
+  #proposal: { readonly epoch: number; readonly modifiedAt: number } | null = null;
   /** The feed of a program that has called `apply`. */
   #feed: ProgramFeed | null = null;
   /** The first epoch of each manifest's table, up to the manifest in force. */
@@ -96,7 +95,7 @@ export class ReconciliationJob implements MainJob {
   }
 
   get mayLeave(): boolean {
-    return this.#session!.mayLeave && !this.#isCollecting;
+    return this.#session!.mayLeave;
   }
 
   get notReadyReason(): string | null {
@@ -108,11 +107,7 @@ export class ReconciliationJob implements MainJob {
   /** The state that the page and the metrics show. */
   get details(): EpochDetails {
     const session = this.#session;
-    return session ? { oprf: session.oprf, feed: session.reader.feed, evidence: session.evidence } : {};
-  }
-
-  get #isCollecting(): boolean {
-    return this.#bank!.collector.isPending(this.#session!.epoch);
+    return session ? { oprf: session.oprf, feed: session.reader.feed, evidence: session.node?.machine.parts.bank.evidence ?? [] } : {};
   }
 
   /**
@@ -131,9 +126,9 @@ export class ReconciliationJob implements MainJob {
    * @throws an error of the OPRF host, or the error that stopped the node
    */
   async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
-    if (!this.#bank) throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
+    if (!this.#isOpen) throw oprfHostError('OPRF_UNAVAILABLE', 'the node is starting or stopping');
     this.context.log.write('info', 'transcript requested');
-    return expectOprf(this.#bank.node.oprf).transcript(keyDigest);
+    return this.#session!.node!.transcript(keyDigest);
   }
 
   expectedLog(consortium: ConsortiumConfiguration): Promise<LogState> {
@@ -145,25 +140,23 @@ export class ReconciliationJob implements MainJob {
     const { consortium, service } = options;
     const { config } = service;
     const dependencies = { ...service, results: this.#results, schedule: this.schedule };
-    const session = new Session(consortium, dependencies, setup.suite);
+    const session = new Session(setup, options, dependencies);
+    this.#proposal = null;
     this.#config = config;
     this.#session = session;
     this.#tableEpochs = configurationsUpTo(consortium).map(tableEpochOf);
     if (this.#feed) session.reader.follow(this.#feed);
     else if (config.data?.publication && !setup.records)
       session.reader.follow(new PostgresFeed(config, consortium.manifest.schema));
-    this.#bank = await openConnectedBank(setup, session, dependencies, options);
-    if (this.#previousReader) session.reader.takeOver(this.#previousReader, this.#bank.node.bases);
+    await session.open(this.#previousReader);
     this.#previousReader = null;
+    this.#isOpen = true;
   }
 
-  async resume(): Promise<void> {
-    await this.#session!.resume(this.#bank!.node);
-    this.#results.save();
-  }
+  async resume(): Promise<void> {}
 
   resend(): void {
-    this.#session?.step({ type: 'resend' });
+    this.#session?.node?.add({ type: 'resend' });
   }
 
   /** Looks for the mark that a read of the records, of a result or of a receipt leaves, in any process. */
@@ -173,11 +166,8 @@ export class ReconciliationJob implements MainJob {
     return isDamaged ? 'the store of bases is damaged, so the table is fetched again' : null;
   }
 
-  async tick({ isStopping, isPrepared }: Tick): Promise<void> {
-    const session = this.#session!;
-    const bank = this.#bank!;
-    await session.grantClearance(bank, isPrepared && !isStopping);
-    await bank.collector.tick(session.epoch);
+  tick({ isStopping, isPrepared }: Tick): Promise<void> {
+    return this.#session!.tick(isPrepared && !isStopping);
   }
 
   publish(onWritten: () => void): void {
@@ -186,14 +176,15 @@ export class ReconciliationJob implements MainJob {
       this.context.log.write('info', 'results written', { epoch, folder });
     });
     // The last results are written after the session has ended.
-    if (!this.#bank) this.#results.state.close();
+    if (!this.#isOpen) this.#results.state.close();
   }
 
   prune(): void {
-    const { base } = this.#session!;
+    const node = this.#session!.node!;
+    const { base } = node.machine.state;
     this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
-    this.#results.pruneBases(this.#tableEpochs, base?.summary.root ?? null, (root) =>
-      this.#bank!.node.pruneBases(root),
+    this.#results.pruneBases(this.#tableEpochs, base.name === 'held' ? base.base.summary.root : null, (before) =>
+      node.add({ type: 'prune-bases', before }),
     );
   }
 
@@ -207,18 +198,21 @@ export class ReconciliationJob implements MainJob {
 
   isNeeded(awaitsAll: boolean): boolean {
     const session = this.#session!;
-    return this.#isCollecting || session.isNeeded || (awaitsAll && session.isAnyBankBehind);
+    return session.isNeeded || (awaitsAll && session.isAnyBankBehind);
   }
 
   async propose(read: ReadSuccessor): Promise<void> {
     const session = this.#session!;
-    const { epoch, consortium, proposal, successorFile: file } = session;
+    const { epoch, consortium, successorFile: file } = session;
+    const proposal = this.#proposal;
     const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
     // The consent to a manifest ends when its file is removed or replaced.
-    if (proposal) session.propose(null);
+    this.#proposal = null;
+    if (proposal) await session.consent(null);
     if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
-    session.propose({ epoch, manifest: await read(file, epoch), modifiedAt });
+    await session.consent(await read(file, epoch));
+    this.#proposal = { epoch, modifiedAt };
   }
 
   onSwitched({ manifest, chain }: ConsortiumConfiguration): void {
@@ -228,14 +222,8 @@ export class ReconciliationJob implements MainJob {
   }
 
   async close(): Promise<void> {
-    const bank = this.#bank;
-    this.#bank = null;
-    const stopping = this.#session?.close();
-    const closing = bank?.node.close().finally(bank.stopForwarding);
-    const reader = this.#session?.reader;
-    const keepsExport = reader === this.#previousReader;
-    await Promise.all([reader?.close({ keepsExport }), stopping, closing]).finally(() =>
-      this.#results.state.close(),
-    );
+    const session = this.#session;
+    this.#isOpen = false;
+    await session?.close(session.reader === this.#previousReader).finally(() => this.#results.state.close());
   }
 }

@@ -1,30 +1,27 @@
+/**
+ * A node's reconciliation under one manifest, for as long as its stores and links are open. The `EpochMachine` takes all
+ * decisions. The session does the work that the machine asks for and that needs the node's settings: it reads the
+ * records, queues the results, and keeps the files of reconfigurations.
+ */
+
 import { join } from 'node:path';
-import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { statementDigest } from '../../consortium/signing/statement.js';
-import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
-import type { Base } from '../../data/base/base.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
-import { Host, type TimerInput } from '../../host/host.js';
-import { realEnvironment } from '../../host/real-environment.js';
-import type { BarrierInput, BarrierOutput, BarrierTick, Stall } from '../../protocol/barrier/effects.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
-import type { Instant } from '../../protocol/barrier/time.js';
-import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
+import type { HostFacts, StartOutput } from '../../protocol/machine/effects.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { existsSync, statSync } from '../../system/files.js';
-import { monotonicTime, wallTime } from '../../system/time.js';
-import type { Node } from '../epochs/node.js';
-import { bankError } from '../service/bank-error.js';
-import { storeFolder } from '../service/config.js';
+import { statSync } from '../../system/files.js';
+import { monotonicTime } from '../../system/time.js';
+import { type Node, now } from '../epochs/node.js';
+import type { NodeSetup, OpenJobOptions } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import {
   type ConsortiumConfiguration,
@@ -33,127 +30,64 @@ import {
   tableEpochOf,
 } from '../service/reconfiguration.js';
 import { PAUSE_MS, TICK_MS } from '../service/schedule.js';
-import { type EpochRun, RunStore } from '../storage/run-store.js';
-import { basesPath } from '../storage/store.js';
-import { describeWait, OprfStatusTracker } from './oprf-status.js';
+import { RunStore } from '../storage/run-store.js';
+import type { BankStore } from '../storage/store.js';
+import { type ConnectedBank, openConnectedBank, type SessionDependencies } from './connected-bank.js';
+import { EpochReporter } from './epoch-reporter.js';
+import { OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
-import { describeStall } from './stall-text.js';
-import type { ConnectedBank, SessionDependencies } from './types.js';
 
-/** The errors of `reconcile` that say only that the epoch goes on in another way. */
-const OVERTAKEN = ['NODE_BUSY', 'NODE_RUN_REPLACED', 'NODE_EPOCH_OTHER', 'NODE_EPOCH_SKIPPED'];
+type OutputOf<Type> = Extract<StartOutput, { type: Type }>;
 
-/** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
-const MIN_READ_INTERVAL_MS = 200;
-
-/** The claims of one run. */
-interface RunRecords extends EpochRun {
-  readonly claims: Claims;
-  /** The details of the read. They are unknown after a restart. */
-  readonly info?: EpochInfo;
-}
-
-type ReconfigurationTask = Extract<BarrierOutput, { type: 'sign' | 'assemble' }>;
-type BeginOutput = Extract<BarrierOutput, { type: 'begin' }>;
-
-/** A successor manifest that the operator has placed, and under which this node could run. */
-interface Proposal {
+/** The service's findings about one epoch. They hold until the epoch is sealed or the successor's file changes. */
+interface Findings extends Omit<HostFacts, 'linked'> {
   readonly epoch: number;
-  readonly manifest: Manifest;
-  /** The modification time of its file. */
-  readonly modifiedAt: number;
+  /** The modification time of the successor's file, if there is one. */
+  readonly modifiedAt: number | undefined;
 }
 
-type PeerInput = Extract<BarrierInput, { type: 'message' | 'forwarded' }>;
-type BarrierStep = StepEffects<BarrierOutput>;
-
-/** The service's findings on which the barrier's decisions rest. They hold for one epoch and one successor file. */
-interface Clearance {
+/** The run that the bank began last, for the details of its result. */
+interface BegunRun {
   readonly epoch: number;
-  /** The modification time of the successor's file, or null if there is none. */
-  readonly modifiedAt: number | null;
-  readonly mayEnter: boolean;
-  readonly isRequested: boolean;
+  readonly run: number;
+  readonly info: EpochInfo;
+  readonly wasLate: boolean;
+  /** The start of the epoch's first run, on the monotonic clock. */
+  readonly at: number;
 }
 
-const now = (): Instant => ({ elapsed: monotonicTime(), wall: wallTime() });
-
-/**
- * Runs the start barrier in a {@link Host} under one manifest, for as long as the bank's store and links are open. The
- * barrier takes all decisions; the session reads and writes its state, calls the bank, and reports to the operator.
- */
 export class Session {
+  readonly consortium: ConsortiumConfiguration;
   readonly barrier: StartBarrier;
   /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
   readonly reader: RecordReader;
-  readonly runs: RunStore;
-  proposal: Proposal | null = null;
-  evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
-  readonly #host = new Host<PeerInput | TimerInput, BarrierStep>(
-    {
-      step: (inputs) => this.#stepBatch(inputs),
-      write: (steps) => {
-        for (const step of steps) this.#persist(step);
-      },
-      report: (step) => this.#act(step),
-      onFailure: (failure) => this.dependencies.fail(failure),
-    },
-    realEnvironment((to, status) => this.#connected.announce(to, status)),
-  );
-  /** The bank, which is known from the first clearance on. */
-  #connected!: ConnectedBank;
-  /** The last clearance, or null while the barrier waits for the next. */
-  #clearance: Clearance | null = null;
-  #isDecisionDue = false;
-  /** Whether a reconfiguration is being signed or stored. The barrier decides nothing meanwhile. */
-  #isReconfiguring = false;
-  /** The records that were last read. */
-  #read: (RunRecords & { readonly isCurrent: () => boolean }) | null = null;
-  /** The name of the barrier's entry in the state file. */
-  readonly #barrierName: string;
-  /** The claims that were stored last, or null if an earlier process stored them. */
-  #stored: RunRecords | null = null;
-  /** The base of the current epoch, or null until the bank has it. */
-  #base: Base | null = null;
-  /** Whether the bank lacked that base when it was last asked. */
-  #lacksBase = false;
-  /** The problem and its remedy, if the other banks have failed to supply that base. */
-  #baseProblem: string | null = null;
-  /** Whether the bank's votes would let it give up the epoch, as of when it last had a reason to. */
-  #mayAbandon = false;
-  /** The run that the bank is to begin as soon as it has its base. */
-  #toBegin: BeginOutput | null = null;
-  /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
-  #begun: { run: number; info: EpochInfo; wasLate: boolean; at: number } | null = null;
-  /** The code of the error with which the last read failed. */
-  #unreadable: string | null = null;
-  /** The read for whose answer the barrier waits. */
-  #reading: { readonly run: number; readonly since: number } | null = null;
-  /** Whether a run of the current epoch has ended without agreement. */
-  #hasFailedRun = false;
-  #abstains = false;
-  #statusEpoch = -1;
+  readonly #runs: RunStore;
+  /** The bank and its reporter, from {@link Session.open} on. */
+  #opened: (ConnectedBank & { readonly reporter: EpochReporter }) | null = null;
+  #findings: Findings | null = null;
+  /** The notices and skipped rows of the last read, and of the read whose claims were stored last. */
+  readonly #reads: { last?: Partial<EpochInfo>; stored?: Partial<EpochInfo> | undefined } = {};
+  #begun: BegunRun | null = null;
+  /** The storing of a reconfiguration, while it is in progress. */
+  #assembling: Promise<void> | null = null;
 
   /** @throws `INPUT_UNREADABLE` if the state file is damaged */
   constructor(
-    readonly consortium: ConsortiumConfiguration,
+    private readonly setup: NodeSetup,
+    private readonly options: OpenJobOptions,
     private readonly dependencies: SessionDependencies,
-    private readonly suite: Suite,
   ) {
-    const { manifest, chain } = consortium;
+    const { manifest, chain } = options.consortium;
     const { config, schedule, results } = dependencies;
-    const { state } = results;
-    this.oprf =
-      manifest.oprf && new OprfStatusTracker(manifest, { ...dependencies, wake: () => this.#wake() });
+    this.consortium = options.consortium;
+    this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
-    this.runs = new RunStore(state, manifest);
-    this.#barrierName = `barrier/${toHex(manifest.consortiumId)}`;
-    const stored = this.runs.latest ?? undefined;
-    const [saved] = state.pieces(this.#barrierName);
+    this.#runs = new RunStore(results.state, manifest);
+    const { latest, barrierEntry: saved } = this.#runs;
     const create = () =>
       new StartBarrier({
         thresholds: manifest,
@@ -171,12 +105,17 @@ export class Session {
         verify: (bank, epoch, consortiumId, signature) => {
           const statement = reconfigurationStatement(epoch, { consortiumId });
           const digest = statementDigest(manifest.consortiumId, statement);
-          return suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
+          return setup.suite.identity.verify(manifest.banks[bank]!.identity, digest, signature);
         },
         saved,
-        stored,
+        stored: latest ?? undefined,
       });
-    this.barrier = saved ? (unlessRefused(create) ?? state.throwDamaged()) : create();
+    this.barrier = saved ? (unlessRefused(create) ?? results.state.throwDamaged()) : create();
+  }
+
+  /** The bank's node, or null unless it has been opened. */
+  get node(): Node | null {
+    return this.#opened?.node ?? null;
   }
 
   /** The first epoch not known to be sealed. */
@@ -184,14 +123,9 @@ export class Session {
     return this.barrier.epoch;
   }
 
-  /** The base of that epoch, or null until the bank has it. */
-  get base(): Base | null {
-    return this.#base;
-  }
-
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
-    return this.#isReconfiguring || this.barrier.isNeeded(now());
+    return this.#isBusy || this.barrier.isNeeded(now());
   }
 
   /** Whether some bank, linked or not, has yet to announce that it has the last seal. */
@@ -200,55 +134,18 @@ export class Session {
     return this.consortium.manifest.banks.some((_, bank) => (statuses.get(bank)?.epoch ?? 0) < this.epoch);
   }
 
-  /** Whether the handshake allows the node to close its links under this manifest. */
+  /** Whether the node may close its links under this manifest. */
   get mayLeave(): boolean {
-    return !this.#isReconfiguring && this.barrier.mayLeave(now());
+    return !this.#isBusy && this.barrier.mayLeave(now());
   }
 
   /** This bank's own problem, followed by the state of all banks if a due epoch has not begun, or null. */
   get notReadyReason(): string | null {
-    const stall = this.barrier.stall(now());
-    const delay = stall ? this.#describe(stall) : this.#retryProblem;
+    if (!this.#opened) return 'it is starting';
+    const { ownProblem, delay } = this.#opened.reporter;
     const { feed } = this.reader;
     const feedProblem = feed?.isBypassed ? null : feed?.problem;
-    const reasons = [feedProblem ?? this.#ownProblem, delay];
-    return reasons.filter((reason) => reason !== null).join('; ') || null;
-  }
-
-  /** The problem of an epoch that begins again and again, as when too many banks are ready but sign nothing, or null. */
-  get #retryProblem(): string | null {
-    if (!this.#hasFailedRun) return null;
-    return `epoch ${this.epoch} was not agreed in time and is being retried; check that a quorum of banks can sign`;
-  }
-
-  /** The reason why this bank could not take part in an epoch now, or null. */
-  get #ownProblem(): string | null {
-    if (this.#statusEpoch < 0) return 'it is starting';
-    if (this.#abstains) return 'it has lost its log, and follows without signing';
-    if (this.#lacksBase && !this.barrier.isCatchingUp)
-      return this.#baseProblem ?? 'it is fetching the sealed table from the other banks';
-    if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
-    if (this.oprf?.wait) return describeWait(this.oprf.wait);
-    return this.barrier.isCatchingUp ? 'it is catching up' : null;
-  }
-
-  get #proposesEmptyStart(): boolean {
-    return this.proposal !== null && !keepsTable(this.consortium.manifest.body, this.proposal.manifest.body);
-  }
-
-  /**
-   * Whether another bank has signed the proposed empty start, and so cannot return to the epoch, and the linked banks
-   * that do not consent are no quorum. The signature is not verified, because a Byzantine bank could make a valid one.
-   */
-  get #isDeserted(): boolean {
-    if (!this.#proposesEmptyStart) return false;
-    const { board } = this.barrier;
-    const { manifest } = this.consortium;
-    const consents = board.consentsTo(this.epoch, this.proposal!.manifest.consortiumId);
-    consents.delete(manifest.indexOf(this.dependencies.config.bank));
-    const isSigned = board.present.some((bank) => consents.get(bank)?.signature);
-    const remaining = board.present.filter((bank) => !consents.has(bank));
-    return isSigned && remaining.length < manifest.quorum;
+    return [feedProblem ?? ownProblem, delay].filter((reason) => reason !== null).join('; ') || null;
   }
 
   /** The file in which the operator places a successor for the current epoch. */
@@ -256,451 +153,201 @@ export class Session {
     return join(this.dependencies.config.successors, `${this.epoch}.manifest.json`);
   }
 
-  get #successorModifiedAt(): number | null {
-    const file = this.successorFile;
-    return existsSync(file) ? (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? null) : null;
+  get #successorModifiedAt(): number | undefined {
+    return statSync(this.successorFile, { throwIfNoEntry: false })?.mtimeMs;
   }
 
-  /** Returns the receiver of the peers' statuses, or of the reconfigurations that they forward. */
-  connect(type: PeerInput['type']): (from: number, bytes: Uint8Array) => void {
-    const receive = this.#host.connect(this.consortium.manifest.size, (from, bytes) => ({
-      type,
-      from,
-      bytes,
-    }));
-    return (from, bytes) => {
-      if (receive(from, bytes) === 'full') this.onOutput({ type: 'refused', from, code: 'NODE_INBOX_FULL' });
-    };
+  /** Whether a reconfiguration is being stored, or signatures on a result are being collected. */
+  get #isBusy(): boolean {
+    return this.#assembling !== null || this.#opened!.collector.isPending(this.epoch);
   }
 
   /**
-   * Passes an event to the barrier, which acts on it at its next decision. An event neither persists nor sends, so local
-   * ones skip the inbox: the run of a seal must be recorded even if the host has stopped.
+   * Opens the bank's stores, and starts its transport. Call {@link Session.close} even if this throws.
+   * @param previous the closed reader of the previous manifest, whose copy of the last export is taken over
    */
-  step(input: Exclude<BarrierInput, BarrierTick>): void {
-    for (const output of this.barrier.step(input, now()).output) this.#report(output);
-    this.#wake();
-  }
-
-  /** Asks for an early decision. A pending timer is not restarted, or a flooding peer could postpone it forever. */
-  #wake(): void {
-    if (!this.#isDecisionDue) this.#host.setTimer('event', PAUSE_MS);
-    this.#isDecisionDue = true;
-    this.dependencies.wake();
-  }
-
-  /** Returns whether a bank that writes under the previous manifest is to be sent the reconfiguration now. */
-  mayForwardTo(from: number): boolean {
-    return this.barrier.step({ type: 'left-behind', from }, now()).output.length > 0;
+  async open(previous: RecordReader | null): Promise<void> {
+    const { barrier, consortium, dependencies } = this;
+    const connected = await openConnectedBank(this.setup, this.options, dependencies, {
+      barrier: { core: barrier, pauseMs: PAUSE_MS, facts: (epoch) => this.#facts(epoch) },
+      runs: this.#runs,
+      recover: (store) => this.#resume(store),
+      onOutput: (event) => this.#onOutput(event),
+      onStart: (outputs) => this.#onStart(outputs),
+      onOprf: (event) => this.oprf!.onEvent(event),
+      mayForwardTo: (from) => barrier.step({ type: 'left-behind', from }, now()).output.length > 0,
+    });
+    const { node } = connected;
+    this.#opened = { ...connected, reporter: new EpochReporter(consortium, dependencies, node.machine, barrier) };
+    if (previous) this.reader.takeOver(previous, node.bases);
+    await node.start();
   }
 
   /** Gives the operator's consent to a successor manifest or, with null, withdraws it. */
-  propose(proposal: Proposal | null): void {
-    const { log, monitor } = this.dependencies;
-    const { epoch = this.epoch, manifest } = proposal ?? {};
-    this.proposal = proposal;
-    const isStranded = this.#baseProblem !== null || this.#isDeserted;
-    const abandons = isStranded && this.#mayAbandon && this.#proposesEmptyStart;
-    this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null, abandons });
-    const { consent } = this.barrier.status;
-    if (!manifest || !consent || !equalBytes(consent.successor, manifest.consortiumId)) return;
-    monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
-    log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
+  consent(successor: Manifest | null): Promise<void> {
+    return this.node!.call({ type: 'consent', epoch: this.epoch, successor });
   }
 
-  onOutput(event: Output): void {
-    const { log, monitor } = this.dependencies;
-    monitor.output(event);
-    if (event.type === 'sealed') this.#onSealed(event);
-    else if (event.type === 'agreed') this.step({ type: 'agreed', epoch: event.epoch });
-    else if (event.type === 'base-unavailable') this.#reportUnavailableBase(event.lacking);
-    else if (event.type === 'base-fetched') {
-      log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
-      this.#wake();
-    } else if (event.type === 'skipped') {
-      const { since } = event;
-      const next = event.chain.epoch;
-      log.write('warn', 'epochs skipped', { since, next });
-      monitor.notice(
-        'warn',
-        `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`,
-      );
-      this.#advanceTo(next, 0);
-    } else if (event.type === 'view')
-      log.write(event.view > 0 ? 'info' : 'debug', 'view', { epoch: event.epoch, view: event.view });
-    else if (event.type === 'refused')
-      log.throttled('info', 'message refused', { peer: this.#name(event.from), code: event.code });
-    else if (event.type === 'evidence')
-      log.write('error', 'evidence', {
-        peer: this.#name(event.evidence.accused),
-        kind: evidenceName(event.evidence),
-      });
-    else if (event.type === 'suspected' || event.type === 'too-different')
-      log.throttled('warn', event.type, { epoch: event.epoch, peer: this.#name(event.bank) });
-    else if (event.type === 'amnesia' || event.type === 'recovered') {
-      this.#abstains = true;
-      log.write('warn', event.type, { epoch: event.epoch });
-    }
+  /**
+   * Passes on the service's findings, once it has written its results and looked for a successor. The barrier acts on a
+   * change at once, so that a node that stops has announced its last status.
+   * @param mayEnter whether the bank may move towards a run for which it has not yet announced `go`
+   * @throws the errors of the store and the file system
+   */
+  async tick(mayEnter: boolean): Promise<void> {
+    const { epoch, oprf } = this;
+    const { node, collector } = this.#opened!;
+    const isRequested = this.dependencies.isRequested(epoch);
+    const last = this.#findings;
+    this.#findings = { epoch, mayEnter, isRequested, modifiedAt: this.#successorModifiedAt };
+    if (last?.epoch !== epoch || last.mayEnter !== mayEnter || last.isRequested !== isRequested)
+      await node.call({ type: 'decide' });
+    const { base } = node.machine.state;
+    oprf?.tick(node);
+    if (oprf && mayEnter && node.machine.isIdle && base.name === 'held')
+      oprf
+        .prefetch(node, () => this.reader.readAhead(this.epoch, this.barrier.status.wish, base.base))
+        .catch(this.dependencies.fail);
+    await collector.tick(this.epoch);
   }
 
-  /** Recovers after a restart: queues the seals whose results were not written, and moves to the bank's epoch. */
-  async resume(node: Node): Promise<void> {
+  /** Closes whatever is open. With `keepsExport`, the reader keeps the last export for the next manifest. */
+  async close(keepsExport: boolean): Promise<void> {
+    this.#findings = null;
+    const closing = this.#opened?.node.close().finally(this.#opened.stopForwarding);
+    await Promise.all([this.reader.close({ keepsExport }), this.#assembling, closing]);
+  }
+
+  #facts(epoch: number): HostFacts | null {
+    const findings = this.#findings;
+    // The bank must not enter an epoch for which the operator has just placed a successor.
+    if (findings?.epoch === epoch && findings.modifiedAt === this.#successorModifiedAt)
+      return { mayEnter: findings.mayEnter, isRequested: findings.isRequested, linked: this.options.links.linked() };
+    this.#findings = null;
+    this.dependencies.wake();
+    return null;
+  }
+
+  /** Recovers after a restart: queues the seals whose results were not written, and moves the barrier to the log's epoch. */
+  async #resume(store: BankStore): Promise<void> {
     const { manifest, chain } = this.consortium;
     const { results } = this.dependencies;
-    const { next } = node;
+    const next = store.chain.epoch;
     let run = 0;
-    for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next.epoch; ) {
-      const page = (await node.history(epoch)) ?? [];
-      for (const bytes of page.slice(0, next.epoch - epoch)) {
+    for (let epoch = Math.max(chain.epoch, results.progress.published); epoch < next; ) {
+      const page = (await store.page(epoch)) ?? [];
+      for (const bytes of page.slice(0, next - epoch)) {
         const sealed = missedEpochOutput(decode(sealedEpochCodec(manifest.size), bytes).seal) as SealedOutput;
         this.#addResult(sealed, null);
         run = runOf(sealed.seal.header);
       }
       epoch += Math.max(1, page.length);
     }
-    this.#advanceTo(next.epoch, run);
+    for (const output of this.barrier.step({ type: 'sealed', next, run }, now()).output)
+      if (output.type === 'served') this.#onServed(output);
+    results.save();
   }
 
-  /**
-   * Gives the barrier a clearance, once the service has written its results and looked for a successor. A changed
-   * clearance is acted on at once, so that a node that stops has announced its last status.
-   * @param mayEnter whether the bank may move towards a run for which it has not yet announced `go`
-   * @throws the errors of the store and the file system
-   */
-  async grantClearance(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
-    const { epoch } = this;
-    const modifiedAt = this.#successorModifiedAt;
-    const isRequested = this.dependencies.isRequested(epoch);
-    if (connected.node.oprf) await this.oprf!.poll(connected.node.oprf);
-    const last = this.#clearance;
-    this.#connected = connected;
-    this.#clearance = { epoch, modifiedAt, mayEnter, isRequested };
-    if (last?.epoch === epoch && last.mayEnter === mayEnter && last.isRequested === isRequested) return;
-    await this.#host.call({ type: 'timer', id: 'event' });
+  #onOutput(event: Output): void {
+    this.#opened?.reporter.onOutput(event);
+    if (event.type === 'sealed') this.#onSealed(event);
   }
 
-  /** Stops the barrier's host, and resolves once no reconfiguration is being signed or stored. */
-  close(): Promise<void> {
-    this.#host.stop();
-    return this.#host.settled();
-  }
-
-  /** Takes in the peers' messages, and lets the barrier decide if a timer has expired. */
-  #stepBatch(inputs: readonly (PeerInput | TimerInput)[]): BarrierStep[] {
-    for (const input of inputs) if (input.type !== 'timer') this.step(input);
-    if (!inputs.some(({ type }) => type === 'timer')) return [];
-    this.#isDecisionDue = false;
-    if (this.#isReconfiguring) return [];
-    if (this.#clearance && this.#isCurrent(this.#clearance)) return [this.#decide(this.#clearance)];
-    this.#clearance = null;
+  #onStart(outputs: readonly StartOutput[]): void {
+    const { reporter } = this.#opened!;
+    reporter.onProgress();
+    for (const output of outputs) {
+      reporter.onStart(output);
+      this.#perform(output);
+    }
     this.dependencies.wake();
-    return [];
   }
 
-  #isCurrent({ epoch, modifiedAt }: Clearance): boolean {
-    if (epoch !== this.epoch || this.oprf?.isPollDue) return false;
-    // The bank must not enter an epoch for which the operator has just placed a successor.
-    return modifiedAt === this.#successorModifiedAt;
-  }
-
-  #decide(clearance: Clearance): BarrierStep {
-    const { epoch, barrier } = this;
-    const { node } = this.#connected;
-    if (this.#statusEpoch < epoch) {
-      this.#statusEpoch = epoch;
-      ({ abstains: this.#abstains, evidence: this.evidence } = node);
-    }
-    if (!this.#base) this.#takeBase(node);
-    if (!barrier.status.consent && this.#isDeserted && node.mayAbandon) {
-      this.#mayAbandon = true;
-      this.propose(this.proposal);
-    }
-    return barrier.step(this.#facts(clearance), now());
-  }
-
-  /** Carries out a decision that is durable and announced. */
-  #act({ output }: BarrierStep): void {
-    const { epoch, barrier } = this;
-    const { node } = this.#connected;
-    this.#reportProgress();
-    this.#abandonSupersededRead();
-    for (const each of output) this.#perform(each, this.#connected);
-    const tasks = output.filter((each) => each.type === 'sign' || each.type === 'assemble');
-    if (tasks.length > 0) this.#host.track(this.#reconfigureInOrder(tasks, node));
-    if (this.#toBegin && this.#base) this.#begin(this.#toBegin, node);
-    const base = this.#base;
-    const isIdle =
-      this.#clearance?.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
-    if (node.oprf && isIdle && base)
-      this.oprf!.prefetch(node.oprf, epoch, () =>
-        this.reader.readAhead(epoch, barrier.status.wish, base),
-      ).catch(this.dependencies.fail);
-  }
-
-  /** Makes the barrier's entry and the records of its run durable, in one transaction. */
-  #persist({ persist, output }: BarrierStep): void {
-    const { node } = this.#connected;
-    const entry = persist.at(-1);
-    const records = output.some(({ type }) => type === 'store') ? this.#read : null;
-    if (!entry && !records) return;
-    const { state } = this.dependencies.results;
-    state.transaction(() => {
-      if (records) this.runs.store(records, records.claims, node.neededRuns(records.epoch));
-      if (entry) state.setPieces(this.#barrierName, [entry]);
-    });
-    if (records) this.#stored = records;
-  }
-
-  /** Looks for the base of the current epoch. The reader gets it at once, so that the next read need not wait. */
-  #takeBase(node: Node): void {
-    const base = node.next.epoch === this.epoch ? node.base : null;
-    this.#lacksBase = !base;
-    this.#mayAbandon = node.mayAbandon;
-    if (!base) return;
-    // A consent that abandons the epoch must not outlast its reason. The job offers the manifest again.
-    if (this.#baseProblem && this.proposal && !this.#isDeserted) this.propose(null);
-    this.#baseProblem = null;
-    this.#base = base;
-    this.reader.rebase(base);
-  }
-
-  #reportUnavailableBase(lacking: readonly number[]): void {
-    // The bank also fetches the table of an epoch that is not sealed yet, to which the remedy does not apply.
-    if (!this.#lacksBase) return;
-    const { epoch } = this;
-    const { config, log } = this.dependencies;
-    const silent = this.consortium.manifest.banks
-      .filter(({ id }, bank) => id !== config.bank && !lacking.includes(bank))
-      .map(({ id }) => id);
-    const remedy = this.#remedyForLostBase();
-    this.#baseProblem =
-      silent.length === 0
-        ? `no bank has the sealed table: ${remedy}`
-        : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
-    log.alert('error', 'sealed table unavailable', { epoch, reason: this.#baseProblem });
-    // An empty start that was passed over, because the bank had begun the epoch, may be possible now.
-    if (this.proposal && !this.barrier.status.consent) this.propose(this.proposal);
-  }
-
-  #remedyForLostBase(): string {
-    const { epoch } = this;
-    const { manifest, chain } = this.consortium;
-    const file = basesPath(storeFolder(this.dependencies.config.directory, tableEpochOf(this.consortium)));
-    const lastResort =
-      `stop one bank's node and put back its file of bases (here ${file}) as it was after epoch ${epoch - 1}, ` +
-      'or create a new consortium in empty folders (`concordat node init`)';
-    if (epoch === chain.epoch)
-      return `${lastResort}, because a manifest cannot be replaced before its first seal`;
-    return (
-      `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`). ` +
-      `That needs ${manifest.quorum} banks that have not voted to commit the epoch, and this bank ` +
-      `${this.#mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
-    );
-  }
-
-  #facts({ mayEnter, isRequested }: Clearance): BarrierTick {
-    const { node } = this.#connected;
-    const { barrier, epoch, oprf } = this;
-    const linked = this.#connected.linked();
-    const records = barrier.hasRecords ? this.#read : null;
-    let evaluation: BarrierTick['evaluation'] = 'ready';
-    if (records && node.oprf && !oprf!.ensureOutputs(node.oprf, records.claims))
-      evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
-    const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
-    return {
-      type: 'tick',
-      linked,
-      mayEnter: mayEnter && this.#base !== null,
-      isRequested,
-      isExportChanged: records !== null && !records.isCurrent(),
-      evaluation,
-      allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((bank) => linked.includes(bank))) ?? 0,
-    };
-  }
-
-  #perform(output: BarrierOutput, { node, stopForwarding }: ConnectedBank): void {
+  #perform(output: StartOutput): void {
+    const { fail, results } = this.dependencies;
     switch (output.type) {
+      case 'base':
+        this.reader.rebase(output.base);
+        return;
       case 'read':
-        // The read may take long, and the bank must serve the others meanwhile.
-        if (this.#base) this.#readFor(output, this.#base).catch(this.dependencies.fail);
-        else this.step({ type: 'read-abandoned' });
+        this.#read(output).catch(fail);
         return;
-      case 'begin':
-        this.#toBegin = output;
-        if (this.#base) this.#begin(output, node);
+      case 'read-cancelled':
+        this.reader.abort(output.reason);
         return;
-      case 'withdraw':
-        this.#hasFailedRun = true;
-        this.dependencies.log.alert('warn', 'records withdrawn', {
-          epoch: output.epoch,
-          ...runFields(output.run),
+      case 'store':
+        this.#reads.stored = this.#reads.last;
+        return;
+      case 'begun':
+        this.#onBegun(output);
+        return;
+      case 'run-lost':
+        return results.state.throwDamaged();
+      case 'served':
+        this.#onServed(output);
+        return;
+      case 'assemble':
+        this.#assembling ??= this.#assemble(output).finally(() => {
+          this.#assembling = null;
         });
-        node.withdraw(output.epoch, output.run);
-        return;
-      case 'catch-up':
-        node.catchUp();
         return;
       case 'check-forwarded':
         this.#checkForwarded(output);
         return;
       case 'stop-forwarding':
-        stopForwarding().catch(this.dependencies.fail);
-        return;
-      default:
-        this.#report(output);
+        this.#opened!.stopForwarding().catch(fail);
     }
   }
 
-  /** Handles the outputs that need no bank. */
-  #report(output: BarrierOutput): void {
-    const { log, results } = this.dependencies;
-    if (output.type === 'refused') this.onOutput(output);
-    else if (output.type === 'passed-over')
-      log.alert('error', 'successor passed over', { epoch: output.epoch });
-    else if (output.type === 'stalled')
-      log.alert('warn', 'epoch not begun', {
-        epoch: output.epoch,
-        waitedMs: Math.round(output.waitedMs),
-        reason: this.#describe(output),
-      });
-    else if (output.type === 'served') {
-      results.progress.served = output.run;
-      results.progress.since = output.since ?? results.progress.since;
-    }
-  }
-
-  #reportProgress(): void {
-    const { barrier } = this;
-    const { monitor, log } = this.dependencies;
-    const { epoch, wish, stage } = barrier.status;
-    if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
-    if (stage !== 'ready') return;
-    const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');
-    log.throttled('info', 'waiting', {
-      epoch,
-      for: barrier.awaited().map((bank) => this.#name(bank)),
-      ...(short.length > 0 && { outOfOprfBudget: short.map((bank) => this.#name(bank)) }),
-    });
-  }
-
-  async #readFor({ epoch, run }: EpochRun, base: Base): Promise<void> {
-    const { log, report, records } = this.dependencies;
-    this.#reading = { run, since: monotonicTime() };
+  async #read({ epoch, run, base }: OutputOf<'read'>): Promise<void> {
+    const { node, reporter } = this.#opened!;
     try {
-      const read = await this.reader.read(epoch, run, base);
-      if (!read || epoch !== this.epoch) return;
-      const { isCurrent, expiresAt, notices, skipped } = read;
-      const before = this.#read?.claims;
-      const claims = before && this.oprf && areEqualClaims(before, read.claims) ? before : read.claims;
-      this.#read = { epoch, run, claims, isCurrent, info: { ...countsOf(claims), notices, skipped } };
-      this.#reading = null;
-      this.#unreadable = null;
-      if (skipped > 0) log.alert('warn', 'rows left out', { epoch, rows: skipped });
-      this.step({ type: 'records', expiresAt });
+      const snapshot = await this.reader.read(epoch, run, base);
+      if (!snapshot) return;
+      this.#reads.last = { notices: snapshot.notices, skipped: snapshot.skipped };
+      reporter.onRead(epoch, snapshot);
+      node.provide({ type: 'records', epoch, run, snapshot });
     } catch (error) {
       if (epoch !== this.epoch) return;
-      this.#reading = null;
-      const { code } = errorFields(error);
-      this.#unreadable = code;
-      // The error's message is not logged, because it may quote a cell.
-      const reason = records ? 'the option onError receives the cause' : '`concordat node check` says why';
-      log.alert('error', 'records unreadable', { epoch, code, reason });
-      report(error);
-      this.step({ type: 'unreadable' });
+      reporter.onRead(epoch, { error });
+      node.provide({ type: 'records', epoch, run, snapshot: null });
     }
   }
 
-  /** Gives up a read for a run that the bank has left, so that a read that hangs does not block the next run. */
-  #abandonSupersededRead(): void {
-    if (!this.#reading) return;
-    const { run, since } = this.#reading;
-    const elapsed = monotonicTime() - since;
-    if (run === this.barrier.status.run || elapsed < MIN_READ_INTERVAL_MS) return;
-    if (elapsed > this.consortium.manifest.parameters.delta) this.#reportLateRecords();
-    this.#reading = null;
-    this.reader.abort('its run is superseded');
-    this.step({ type: 'read-abandoned' });
+  #onBegun({ epoch, run, claims, isLate }: OutputOf<'begun'>): void {
+    const counts = countsOf(claims);
+    const at = this.#begun?.epoch === epoch ? this.#begun.at : monotonicTime();
+    this.#begun = { epoch, run, info: { ...counts, ...this.#reads.stored }, wasLate: isLate, at };
+    this.dependencies.log.write('info', 'epoch begun', { epoch, ...counts, ...runFields(run) });
   }
 
-  #reportLateRecords(): void {
-    const { epoch } = this;
-    const reason = `the banks moved on before this bank had read its records for epoch ${epoch}`;
-    this.dependencies.log.alert('warn', 'records late', { epoch, reason });
-    this.dependencies.report(bankError({ code: 'RECORDS_LATE', epoch }, reason));
+  #onServed({ run, since }: OutputOf<'served'>): void {
+    const { progress } = this.dependencies.results;
+    progress.served = run;
+    progress.since = since ?? progress.since;
   }
 
-  #begin({ epoch, run, isLate }: BeginOutput, node: Node): void {
-    const { log, fail, results } = this.dependencies;
-    // A vote to commit would keep the bank from signing the empty start to which it consents.
-    if (this.barrier.status.consent && this.#proposesEmptyStart && !isLate) return;
-    this.#toBegin = null;
-    this.#stored ??= {
-      epoch,
-      run,
-      claims: this.runs.load({ epoch, run }, node.bases) ?? results.state.throwDamaged(),
-    };
-    const { claims, info = countsOf(claims) } = this.#stored;
-    this.#begun = { run, info, wasLate: isLate, at: this.#begun?.at ?? monotonicTime() };
-    log.write('info', 'epoch begun', {
-      epoch,
-      records: info.records,
-      claims: info.claims,
-      ...runFields(run),
-    });
-    // The seal arrives as an output.
-    node.reconcile(claims, { epoch, run }).catch((error) => {
-      if (isConcordatError(error, 'WAL_CONFLICT'))
-        log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
-      else if (!OVERTAKEN.includes(errorFields(error).code)) fail(error);
-    });
-  }
-
-  async #reconfigureInOrder(tasks: readonly ReconfigurationTask[], node: Node): Promise<null> {
-    this.#isReconfiguring = true;
-    for (const task of tasks) if (task.epoch === this.epoch) await this.#reconfigure(task, node);
-    this.#isReconfiguring = false;
-    this.#wake();
-    return null;
-  }
-
-  /** Signs or stores a reconfiguration. A failure is only logged, because the barrier repeats the task. */
-  async #reconfigure(task: ReconfigurationTask, node: Node): Promise<void> {
+  /** Stores a reconfiguration. A failure is only logged, because the barrier repeats the task. */
+  async #assemble(task: OutputOf<'assemble'>): Promise<void> {
     const { config, log } = this.dependencies;
-    const { epoch } = task;
-    const successor = this.proposal?.manifest;
-    let signature: Uint8Array | null = null;
+    const { node } = this.#opened!;
     try {
-      // A bank whose file was removed after it signed gets the reconfiguration from the others.
-      if (!successor || !equalBytes(successor.consortiumId, task.successor)) return;
-      if (task.type === 'sign')
-        ({ signature } = await node.signReconfiguration(successor, epoch, this.#proposesEmptyStart));
-      else if (
-        await storeAssembled(
-          this.consortium.manifest,
-          { ...task, successor },
-          node,
-          config.successors,
-          this.suite,
-        )
-      )
-        this.step({ type: 'assembled', epoch });
+      if (await storeAssembled(this.consortium.manifest, task, node, config.successors, this.setup.suite))
+        await node.call({ type: 'assembled', epoch: task.epoch });
     } catch (error) {
-      // A bank that is still fetching the table signs as soon as it has it.
-      if (this.#baseProblem || !isConcordatError(error, 'RECONFIGURATION_BASE_MISSING'))
-        log.alert('error', 'successor not taken', errorFields(error));
-    } finally {
-      if (task.type === 'sign') this.step({ type: 'signed', epoch, signature });
+      if (!node.failure) log.alert('error', 'successor not taken', errorFields(error));
     }
   }
 
-  #checkForwarded({ from, bytes }: { readonly from: number; readonly bytes: Uint8Array }): void {
+  #checkForwarded({ from, bytes }: OutputOf<'check-forwarded'>): void {
     const { config, log } = this.dependencies;
+    const { node, reporter } = this.#opened!;
     try {
-      storeForwarded(this.consortium, bytes, config.successors, this.suite);
-      this.step({ type: 'forwarded-checked', isValid: true });
+      storeForwarded(this.consortium, bytes, config.successors, this.setup.suite);
+      node.add({ type: 'forwarded-checked', isValid: true });
     } catch (error) {
-      log.alert('warn', 'reconfiguration refused', { peer: this.#name(from), code: errorFields(error).code });
-      this.step({ type: 'forwarded-checked', isValid: false });
+      log.alert('warn', 'reconfiguration refused', { peer: reporter.nameOf(from), code: errorFields(error).code });
+      node.add({ type: 'forwarded-checked', isValid: false });
     }
   }
 
@@ -708,7 +355,7 @@ export class Session {
     const { epoch, seal } = sealed;
     const { log } = this.dependencies;
     const run = runOf(seal.header);
-    const begun = epoch === this.epoch ? this.#begun : null;
+    const begun = this.#begun?.epoch === epoch ? this.#begun : null;
     const ownInfo = begun && {
       // An earlier run is sealed if its value may have been decided before the bank moved on.
       ...(begun.run === run && begun.info),
@@ -722,13 +369,14 @@ export class Session {
       ...runFields(run),
       state,
       root: toHex(seal.root),
-      inputs: sealed.inputs.map((bank) => this.#name(bank)),
+      inputs: sealed.inputs.map((bank) => this.consortium.manifest.banks[bank]!.id),
       durationMs: ownInfo?.durationMs,
     });
     if (state === 'differs') log.alert('error', 'result differs from the seal', { epoch });
-    if (begun) this.last = { wasLate: begun.wasLate, isComplete: state === 'complete' };
     if (sealed.outcome) this.reader.onBreaks(sealed.outcome.breaks);
-    this.#advanceTo(epoch + 1, run);
+    if (!begun) return;
+    this.last = { wasLate: begun.wasLate, isComplete: state === 'complete' };
+    this.#begun = null;
   }
 
   #addResult(sealed: SealedOutput, info: EpochInfo | null): void {
@@ -737,46 +385,10 @@ export class Session {
     const tableEpoch = tableEpochOf(this.consortium);
     results.add({ manifest, bank: config.bank, sealed, tableEpoch }, info);
   }
-
-  #advanceTo(next: number, run: number): void {
-    if (next > this.epoch) {
-      this.oprf?.onEpochSealed();
-      if (this.#stored && this.#stored.epoch < next) this.#stored = null;
-      this.#base = null;
-      this.#baseProblem = null;
-      this.#toBegin = null;
-      this.#read = null;
-      this.#begun = null;
-      this.#hasFailedRun = false;
-      this.#unreadable = null;
-      if (this.#reading) this.#reportLateRecords();
-      this.#reading = null;
-      this.reader.abort('its epoch is sealed');
-    }
-    this.step({ type: 'sealed', next, run });
-  }
-
-  #describe(stall: Stall): string {
-    return describeStall(stall, (bank) => this.#name(bank));
-  }
-
-  #name(bank: number): string {
-    return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
-  }
-}
-
-/** Returns whether two claims against one base are equal. The OPRF evaluation of the first then need not start over. */
-function areEqualClaims(a: Claims, b: Claims): boolean {
-  if (a.records.size !== b.records.size || a.removed.length !== b.removed.length) return false;
-  const bytesAt = ({ records }: Claims, i: number) => records.store.bytes(records.rows[i]!);
-  return (
-    a.removed.every((number, i) => number === b.removed[i]) &&
-    a.records.rows.every((_, i) => equalBytes(bytesAt(a, i), bytesAt(b, i)))
-  );
 }
 
 /** Counts the records of a bank's whole table, and its claims. */
-const countsOf = (claims: Claims): EpochInfo => ({
+const countsOf = (claims: Claims) => ({
   records: tableSize(claims),
   claims: claims.records.size + claims.removed.length,
 });

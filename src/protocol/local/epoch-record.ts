@@ -64,6 +64,23 @@ export interface EpochRecord {
   readonly proofCosts?: readonly ProofCost[];
   /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
   readonly oprf?: OprfRecord;
+  /** The cost of the start barrier. It is absent if the scenario, and not the barrier, has said when each bank starts. */
+  readonly barrier?: BarrierRecord;
+}
+
+/**
+ * The cost of the start barrier, at which the honest banks agree to begin an epoch. It is not part of the epoch's traffic.
+ *
+ * @category Reports
+ * @stable
+ */
+export interface BarrierRecord {
+  /** The number of messages. */
+  readonly messages: number;
+  /** The bytes of these messages. */
+  readonly bytes: number;
+  /** The length of the longest chain of messages after which a bank began. */
+  readonly delays: number;
 }
 
 /** One bank's suspicion of another. It proves nothing. */
@@ -157,6 +174,7 @@ export interface RunningEpoch {
   readonly caughtUp: Set<number>;
   readonly proofCosts: readonly ProofCost[];
   readonly oprf?: OprfRecord;
+  barrier?: BarrierRecord;
   /** The banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
   /** The traffic before this epoch, or null for the first epoch. */

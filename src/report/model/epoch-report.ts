@@ -58,6 +58,7 @@ export function epochReport(
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
       (proven && totalsWithheldByProofs(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
+    ...(record.barrier && { barrier: record.barrier }),
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),

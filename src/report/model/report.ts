@@ -3,6 +3,7 @@
 
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { Totals } from '../../data/outcome/outcome.js';
+import type { BarrierRecord } from '../../protocol/local/epoch-record.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
@@ -195,6 +196,8 @@ export interface EpochReport {
    * Each input's proof of its statistics. Present if proofs are required and an honest bank has the result.
    */
   readonly proofs?: readonly ProofReport[];
+  /** The start barrier that preceded the epoch. It is absent for naive broadcast, and where crashes are simulated. */
+  readonly barrier?: BarrierRecord;
   /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
   /** The suspicions of honest banks, sorted by suspect and reason. */

@@ -358,10 +358,16 @@ function processorFacts({ processorTime, perBank }: Report): Fact[] {
   ];
 }
 
-/** Returns the facts about the certificate, privacy, statistics and accuracy. */
+/** Returns the facts about the start barrier, the certificate, privacy, statistics and accuracy. */
 function otherFacts(report: Report): Fact[] {
-  const { certificateBytes, cryptography, disclosed } = report;
+  const { barrier, certificateBytes, cryptography, disclosed } = report;
   return [
+    [
+      'Barrier',
+      barrier
+        ? `${byteSize(barrier.bytes)} in ${counted(barrier.messages, 'message')} and ${counted(barrier.delays, 'message delay')} to start the epoch, not counted above`
+        : null,
+    ],
     [
       'Certificate',
       certificateBytes > 0 ? `${byteSize(certificateBytes)}, signatures by ${backend(cryptography)}` : null,

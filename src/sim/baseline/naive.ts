@@ -8,8 +8,8 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import type { Random } from '../../protocol/local/random.js';
 import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
-import type { NetworkModel } from '../network/network.js';
-import type { TraceEvent } from '../network/trace.js';
+import type { NetworkModel } from '../../virtual/network.js';
+import type { TraceEvent } from '../../virtual/trace.js';
 import {
   NO_EFFECTS,
   type NodeEffects,
@@ -17,7 +17,7 @@ import {
   type SimNode,
   type StopReason,
   World,
-} from '../network/world.js';
+} from '../../virtual/world.js';
 import { NaiveMessages } from './naive-messages.js';
 import { NaiveUnion } from './naive-union.js';
 

@@ -13,9 +13,9 @@ import { defaultPatienceMs, OprfPollTimer, OprfRetryTimer } from '../../protocol
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import type { NodeEffects } from '../network/world.js';
+import type { NodeEffects } from '../../virtual/world.js';
 import type { OprfCrashPoint } from './consortium-options.js';
-import { completedBeforeCrash, HostedProcess, type InputBatch, type SimulatedStep } from './process.js';
+import { completedBeforeCrash, HostedProcess, type InputBatch, type SimulatedStep } from '../../virtual/process.js';
 
 /** The OPRF state that a bank's host persists. */
 export interface OprfStorage {

@@ -14,9 +14,9 @@ import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/op
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
 import { OprfChecker, type OprfDemand } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import { healedAtMs, type NetworkModel } from '../network/network.js';
-import type { TraceEvent } from '../network/trace.js';
-import { type NodeEffects, observeNode, SILENT_NODE, World } from '../network/world.js';
+import { healedAtMs, type NetworkModel } from '../../virtual/network.js';
+import type { TraceEvent } from '../../virtual/trace.js';
+import { type NodeEffects, observeNode, SILENT_NODE, World } from '../../virtual/world.js';
 import type { SimulatedOprfOptions } from './consortium-options.js';
 import { OprfNode, type OprfNodeOptions, type OprfStorage } from './oprf-node.js';
 

@@ -33,13 +33,17 @@ import { checkedRecords, createAttackTools } from '../adversaries/adversary.js';
 import type { PrivacyFacts } from '../invariants/facts.js';
 import { InvariantChecker } from '../invariants/invariant-checker.js';
 import { createMessageReader } from '../network/message-reader.js';
-import { healedAtMs, isTimely } from '../network/network.js';
-import { TraceDigest } from '../network/trace.js';
-import { type NodeEffects, observeNode, World, type WorldLimits } from '../network/world.js';
-import { BankNode } from './bank-node.js';
+import { healedAtMs, isTimely } from '../../virtual/network.js';
+import { TraceDigest } from '../../virtual/trace.js';
+import { type NodeEffects, observeNode, World, type WorldLimits } from '../../virtual/world.js';
+import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process.js';
+import { gather } from '../../virtual/gather.js';
+import { ByzantineProcess } from './byzantine-process.js';
+import { recordsRoot } from '../../data/records/records-root.js';
+import type { ProcessorMeter } from '../metrics/processor-meter.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
 import { OprfRounds } from './oprf-rounds.js';
-import type { CrashPoint } from './process.js';
+import type { CrashPoint } from '../../virtual/process.js';
 import { withSecretSharing, withVoteRoute } from './routes.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */
@@ -57,7 +61,7 @@ export class SimulatedConsortium {
   readonly consortium: Consortium;
   /** The invariant checker, which collects the violations of this run. */
   readonly checker: InvariantChecker;
-  readonly #nodes: readonly BankNode[];
+  readonly #nodes: readonly BankProcess[];
   readonly #world: World;
   readonly #work: readonly SignatureCounts[];
   readonly #trace = new TraceDigest();
@@ -180,9 +184,10 @@ export class SimulatedConsortium {
     const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     const createBases = siblingBases(manifest, meter?.shared);
+    const startsLater = this.#runs.length > 0 || this.#fetchesFirst;
     this.#nodes = secrets.map((secret, index) => {
-      const adversary = adversaries.get(index) ?? null;
-      return new BankNode({
+      const adversary = adversaries.get(index);
+      const process: BankProcessOptions = {
         create: (restart) => create(index, restart),
         manifest,
         chain,
@@ -190,30 +195,30 @@ export class SimulatedConsortium {
         bases: inherited?.basesOf(banks[index]!.id) ?? createBases(),
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
         mayCrash: () => this.#crashesEnabled,
-        dataset: this.#current.datasets[index]!,
-        sitsOut: this.#sittingOut.includes(index) || this.#runs.length > 0 || this.#fetchesFirst,
-        adversary,
+        dataset: startsLater || this.#sittingOut.includes(index) ? null : this.#current.datasets[index]!,
         reconcile: (request) => {
           const outcome = meter ? meter.charge(index, () => reconcile(request)) : reconcile(request);
           this.checker.onComputed(index, outcome);
           return outcome;
         },
         prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
-        tools: adversary && {
-          index,
-          manifest,
-          secrets: secret,
-          suite,
-          accomplices: [...adversaries.keys()],
-          random: this.#random.fork(`attack/${index}`),
-          ...createAttackTools(manifest, secret, suite),
-        },
-        meter,
-        now: () => this.#world.now,
+        measure: meter && measureWith(meter),
         onOutput: (from, output) => this.#onOutput(from, output),
         onStart: (epoch, run) => this.checker.onStart(index, epoch, run),
         onCrash: (crash, torn) => this.#onCrash(crash, torn),
-      });
+      };
+      if (!adversary) return new BankProcess(process);
+      const tools = {
+        index,
+        manifest,
+        secrets: secret,
+        suite,
+        accomplices: [...adversaries.keys()],
+        random: this.#random.fork(`attack/${index}`),
+        ...createAttackTools(manifest, secret, suite),
+      };
+      const dataset = this.#current.datasets[index]!;
+      return new ByzantineProcess(process, { adversary, tools, dataset, now: () => this.#world.now });
     });
     this.#world = new World({
       nodes: this.#nodes.map((node, index) => observeNode(node, (effects) => this.#observe(index, effects))),
@@ -251,6 +256,7 @@ export class SimulatedConsortium {
   runEpoch(datasets?: readonly Dataset[]): EpochRecord {
     if (datasets) this.#beginEpoch(datasets);
     else if (this.#fetchesFirst) this.#fetchInheritedBase();
+    this.#gather();
     if (datasets || this.#fetchesFirst) {
       this.#world.resetDepths();
       if (this.#runs.length === 0)
@@ -320,8 +326,29 @@ export class SimulatedConsortium {
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#awaitBase(bank);
     this.#reconfigurationSignature = null;
-    this.#inject(bank, this.#nodes[bank]!.signReconfiguration(successor, epoch));
+    this.#inject(bank, this.#nodes[bank]!.enqueue({ type: 'reconfigure', successor, epoch }));
     return this.#reconfigurationSignature;
+  }
+
+  /**
+   * Takes the honest banks that are ready for the epoch through the start barrier. Scenarios with crashes or several runs
+   * say themselves when each bank starts.
+   */
+  #gather(): void {
+    const { adversaries, crashes = [], network } = this.options;
+    const away = new Set([...adversaries.keys(), ...this.#absent(1), ...this.#sittingOut]);
+    const isReady = ({ bank }: BankProcess, index: number) =>
+      !away.has(index) && !this.#world.isDown(index) && bank.next.epoch === this.#epoch && bank.base !== null;
+    const ready = this.#nodes.map((node, index) => (isReady(node, index) ? node : null));
+    if (crashes.length > 0 || this.#runs.length > 0) return;
+    if (ready.filter(Boolean).length < this.consortium.manifest.quorum) return;
+    const random = this.#random.fork(`barrier/${this.#epoch}`);
+    this.#current.barrier = gather(ready, this.#current.datasets, network, random);
+  }
+
+  /** Makes a bank ask the others for their seals, as a node does when the start barrier shows a later epoch. */
+  #catchUp(bank: number): void {
+    this.#inject(bank, this.#nodes[bank]!.enqueue({ type: 'catch-up' }));
   }
 
   /** Runs until a bank has the base of its next epoch. */
@@ -335,7 +362,7 @@ export class SimulatedConsortium {
   #fetchInheritedBase(): void {
     this.#runWorld({ maxTimeMs: Math.max(0, ...(this.options.startsMs ?? [])) });
     for (const bank of this.#honest().filter((each) => !this.#nodes[each]!.bank.base)) {
-      this.#inject(bank, this.#nodes[bank]!.catchUp());
+      this.#catchUp(bank);
       this.#awaitBase(bank);
     }
     const absent = new Set([...this.#absent(), ...this.#sittingOut]);
@@ -442,7 +469,7 @@ export class SimulatedConsortium {
   #followSeal(maxTimeMs: number): void {
     const banks = this.#sittingOut;
     if (banks.length === 0) return;
-    for (const bank of banks) if (!this.#world.isDown(bank)) this.#inject(bank, this.#nodes[bank]!.catchUp());
+    for (const bank of banks) if (!this.#world.isDown(bank)) this.#catchUp(bank);
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
     this.#runWorld({ until, maxTimeMs });
   }
@@ -529,6 +556,18 @@ export class SimulatedConsortium {
       message?.type === 'vote' && message.phase === 'commit' && message.slot.view < undecidedViews;
     return { ...effects, send: effects.send.filter(({ bytes }) => !isLost(this.#read(bytes))) };
   }
+}
+
+/** Returns a function that charges each step of a bank to the meter. */
+function measureWith(meter: ProcessorMeter): BankProcessOptions['measure'] {
+  return (input, bank, step) =>
+    meter.charge(bank.index, () => {
+      // Without a base, the core hashes all records into a tree, which banks with the same store share.
+      // Building that tree here lets the meter see it.
+      const dataset = input.type === 'start' && bank.base?.summary.rows === 0 && input.dataset;
+      if (dataset) meter.shared(dataset.store, () => recordsRoot(dataset.store, dataset.rows));
+      return step();
+    });
 }
 
 /** The facts for checking the promises of `private`, or undefined if the run is not held to them. */

@@ -1,5 +1,5 @@
 import type { Flow, Timeline } from '../../report/model/report.js';
-import type { TraceEvent } from '../network/trace.js';
+import type { TraceEvent } from '../../virtual/trace.js';
 
 /** The largest consortium whose timeline distinguishes receivers. Larger ones show only senders. */
 const MAX_LINKED_BANKS = 16;

@@ -5,7 +5,8 @@ import {
   networkError,
   type Partition,
   propagationBoundMs,
-} from './network.js';
+  synchronousNetwork,
+} from '../../virtual/network.js';
 
 /** The names of the built-in networks. */
 export const NETWORK_PRESETS = ['synchronous', 'wan', 'lossy', 'partition'] as const;
@@ -82,7 +83,7 @@ export function networkPreset(
     networkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);
   switch (name) {
     case 'synchronous':
-      return synchronous(latencyMs);
+      return synchronousNetwork(latencyMs);
     case 'wan':
       return wan(latencyMs);
     case 'lossy':
@@ -92,26 +93,9 @@ export function networkPreset(
   }
 }
 
-function synchronous(latencyMs: number): NetworkModel {
-  return {
-    name: 'synchronous',
-    latencyMs: { min: Math.ceil(latencyMs / 2), max: latencyMs },
-    regionsMs: [],
-    jitterMs: Math.floor(latencyMs / 10),
-    loss: 0,
-    duplicate: 0,
-    reorder: 0,
-    reorderMs: 0,
-    bandwidthBytesPerMs: Infinity,
-    retransmitMs: 2 * latencyMs + 1,
-    partitions: [],
-    deltaMs: 2 * latencyMs + 1,
-  };
-}
-
 function wan(latencyMs: number): NetworkModel {
   const model: NetworkModel = {
-    ...synchronous(latencyMs),
+    ...synchronousNetwork(latencyMs),
     name: 'wan',
     latencyMs: { min: 0, max: 0 },
     regionsMs: WAN_REGIONS.map((row) => row.map((percent) => Math.ceil((percent * latencyMs) / 100))),
@@ -122,7 +106,7 @@ function wan(latencyMs: number): NetworkModel {
 
 function lossy(latencyMs: number): NetworkModel {
   const model: NetworkModel = {
-    ...synchronous(latencyMs),
+    ...synchronousNetwork(latencyMs),
     name: 'lossy',
     loss: 0.05,
     duplicate: 0.02,
@@ -133,7 +117,7 @@ function lossy(latencyMs: number): NetworkModel {
 }
 
 function partition(latencyMs: number, banks: number): NetworkModel {
-  const model = synchronous(latencyMs);
+  const model = synchronousNetwork(latencyMs);
   const half = Math.floor(banks / 2);
   const all = Array.from({ length: banks }, (_, bank) => bank);
   // With f = 0, the larger half of an odd number of banks would be a quorum, so the odd bank is isolated.

@@ -26,7 +26,7 @@ import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
 import { ProcessorMeter } from '../metrics/processor-meter.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
-import type { NetworkModel } from '../network/network.js';
+import type { NetworkModel } from '../../virtual/network.js';
 import {
   describeNetwork,
   MAX_LATENCY_MS,

@@ -2,7 +2,7 @@
 
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import type { Instability, Partition } from '../../../src/sim/network/network.js';
+import type { Instability, Partition } from '../../../src/virtual/network.js';
 import { drawInstability } from '../instability.js';
 
 export const DELTA = 500;

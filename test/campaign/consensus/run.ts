@@ -10,10 +10,10 @@ import {
   HostedProcess,
   type InputBatch,
   type SimulatedStep,
-} from '../../../src/sim/hosts/process.js';
+} from '../../../src/virtual/process.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import { healedAtMs, type NetworkModel } from '../../../src/sim/network/network.js';
+import { healedAtMs, type NetworkModel } from '../../../src/virtual/network.js';
 import {
   NO_EFFECTS,
   type NodeEffects,
@@ -21,7 +21,7 @@ import {
   SILENT_NODE,
   type SimNode,
   World,
-} from '../../../src/sim/network/world.js';
+} from '../../../src/virtual/world.js';
 import { violationOf } from '../campaign.js';
 import { networkOf } from '../epochs/draw-scenario.js';
 import { Coalition, lie } from './byzantine-node.js';

@@ -4,7 +4,7 @@ import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
-import { Network } from '../../../src/sim/network/network.js';
+import { Network } from '../../../src/virtual/network.js';
 import { sweep } from '../../sweep.js';
 import { ConsensusCampaign } from '../consensus/run.js';
 import {

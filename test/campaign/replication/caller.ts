@@ -3,7 +3,7 @@ import type { SubmissionError } from '../../../src/replication/core/client/submi
 import type { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { payment, tally } from '../../../src/replication/sim/log/payments.js';
 import type { ReplicaNode, SubmissionResult } from '../../../src/replication/sim/log/replica-node.js';
-import type { World } from '../../../src/sim/network/world.js';
+import type { World } from '../../../src/virtual/world.js';
 import { ACCOUNTS, type History, type Request } from './history.js';
 import type { ReplicationScenario } from './scenario.js';
 

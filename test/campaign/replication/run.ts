@@ -5,7 +5,7 @@ import { type ReplicaBehavior, submittingBanks } from '../../../src/replication/
 import { ByzantineReplica } from '../../../src/replication/sim/log/byzantine-replica.js';
 import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js';
 import { ReplicaNode } from '../../../src/replication/sim/log/replica-node.js';
-import { World } from '../../../src/sim/network/world.js';
+import { World } from '../../../src/virtual/world.js';
 import { violationOf } from '../campaign.js';
 import { simulatedAuthenticators } from './authenticators.js';
 import { Caller } from './caller.js';

@@ -7,8 +7,8 @@ import type {
   ReplicaCluster,
 } from '../../../src/replication/sim/log/adversary.js';
 import type { CheckedEngine } from '../../../src/replication/sim/log/engine-checker.js';
-import type { CrashPoint } from '../../../src/sim/hosts/process.js';
-import type { Instability, NetworkModel, Partition } from '../../../src/sim/network/network.js';
+import type { CrashPoint } from '../../../src/virtual/process.js';
+import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { drawInstability } from '../instability.js';
 

@@ -5,7 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
 import type { ReplicaNode, StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
-import type { World } from '../../../src/sim/network/world.js';
+import type { World } from '../../../src/virtual/world.js';
 import type { ReconfiguringScenario } from './reconfiguration/scenario.js';
 import type { CampaignEngine, ReplicationScenario, StoreLoss } from './scenario.js';
 

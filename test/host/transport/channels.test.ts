@@ -1,7 +1,7 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { CHANNELS, decodeFrame, encodeFrame, shareTransport } from '../../../src/host/transport/channels.js';
 import type { Transport } from '../../../src/host/transport/transport.js';
-import { Node } from '../../../src/node/epochs/node.js';
+import { CalledNode } from '../../node/called-node.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 import { Disk } from '../storage/disk.js';
@@ -55,7 +55,7 @@ it('every channel keeps its byte, and carries any message unchanged', () => {
 it('a node answers on the channel of epochs only, and reports every other frame with its sender', async () => {
   const { transport, onOutput, sent, refusals, deliver } = wire();
   const { manifest, secrets, suite } = fixture;
-  const node = await Node.open({
+  const node = await CalledNode.open({
     directory: '/bank',
     fileSystem: new Disk(),
     log: 'new',

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { tlsTransport } from '../../../src/host/transport/tls.js';
-import { Node } from '../../../src/node/epochs/node.js';
+import { CalledNode } from '../../node/called-node.js';
 import { consortium } from '../../protocol/fixtures/network.js';
 
 it('four banks seal the same over TLS', async () => {
   const { manifest, secrets, suite, datasets } = await consortium(4, 1);
   const folder = mkdtempSync(join(tmpdir(), 'concordat-links-'));
-  const nodes: Node[] = [];
+  const nodes: CalledNode[] = [];
   onTestFinished(async () => {
     await Promise.all(nodes.map((node) => node.close()));
     rmSync(folder, { recursive: true });
@@ -22,7 +22,7 @@ it('four banks seal the same over TLS', async () => {
       bank,
       identity: own.secrets,
     });
-    nodes.push(await Node.open({ ...own, transport, log: 'new' }));
+    nodes.push(await CalledNode.open({ ...own, transport, log: 'new' }));
     peers[bank] = transport.status().listening!;
   }
   const sealed = await Promise.all(nodes.map((node, i) => node.reconcile(datasets[i]!)));

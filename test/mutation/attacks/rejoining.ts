@@ -6,7 +6,7 @@ import { ReplicationChecker } from '../../../src/replication/sim/log/checker.js'
 import { tally } from '../../../src/replication/sim/log/payments.js';
 import { ReplicaNode, type StoreBackup } from '../../../src/replication/sim/log/replica-node.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { World } from '../../../src/sim/network/world.js';
+import { World } from '../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../campaign/replication/authenticators.js';
 import { ENGINES } from '../../campaign/replication/engines.js';
 import { drawReplicationScenario } from '../../campaign/replication/scenario.js';

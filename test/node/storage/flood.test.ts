@@ -3,7 +3,7 @@ import { type ChainState, genesisChain } from '../../../src/consortium/manifest/
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import type { FileSystem } from '../../../src/host/storage/file-system.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
-import { Node } from '../../../src/node/epochs/node.js';
+import { CalledNode } from '../called-node.js';
 import { BankStore } from '../../../src/node/storage/store.js';
 import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { Disk } from '../../host/storage/disk.js';
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 
 interface Host {
-  readonly node: Node;
+  readonly node: CalledNode;
   readonly outputs: Output[];
   readonly sent: Packet[];
   deliver(from: number, bytes: Uint8Array): void;
@@ -31,7 +31,7 @@ async function host(options: { fileSystem?: FileSystem; chain?: ChainState } = {
   const sent: Packet[] = [];
   let deliver: Host['deliver'] = () => expect.unreachable();
   const { fileSystem = new Disk() } = options;
-  const node = await Node.open({
+  const node = await CalledNode.open({
     directory: '/bank',
     manifest,
     bank: 'bank-0',

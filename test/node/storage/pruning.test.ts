@@ -8,7 +8,6 @@ import { Cluster } from '../cluster.js';
 const disks = [0, 1, 2, 3].map(() => new Disk());
 let fixture: Fixture;
 let cluster: Cluster;
-let waited: unknown;
 
 /** Bank 3 is cut off in epoch 0 and until the others have pruned it; then bank 2 fails, so that they need it. */
 beforeAll(async () => {
@@ -17,14 +16,13 @@ beforeAll(async () => {
   for (const bank of disks.keys()) await cluster.open(bank, { log: 'new', keepEpochs: bank < 3 ? 2 : 9 });
   const dataset = sampleDataset({});
   cluster.tamper = (letter) => (letter.to === 3 || letter.from === 3 ? null : letter);
-  const waiting = cluster.nodes[3]!.reconcile(dataset).catch((error) => error.detail);
+  cluster.nodes[3]!.reconcile(dataset).catch(() => {});
   for (let epoch = 0; epoch < 4; epoch++) await cluster.epoch(() => dataset, [0, 1, 2]);
   cluster.kill(2);
   for (const bank of [0, 1]) cluster.nodes[bank]!.reconcile(dataset).catch(() => {});
   await cluster.settle();
   cluster.tamper = (letter) => letter;
   expect(await cluster.run(() => cluster.nodes[3]!.next.epoch === 4)).toBe(true);
-  waited = await waiting;
   await cluster.epoch(() => dataset, [3]);
   await cluster.close();
 }, 120_000);
@@ -41,7 +39,7 @@ const on = (fileSystem: Disk): StoreOptions => ({
 const verify = (disk: Disk) => verifyStore(on(disk), fixture.suite);
 
 it('a bank that was away for longer than seals are kept goes on at a checkpoint, says so, and makes a quorum', async () => {
-  expect(waited).toEqual({ code: 'NODE_EPOCH_SKIPPED', epoch: 0, next: 2 });
+  expect(cluster.output(3, 'skipped')).toMatchObject([{ since: 0, chain: { epoch: 2 } }]);
   expect(cluster.output(3, 'sealed').map(({ epoch }) => epoch)).toEqual([2, 3, 4]);
   expect(await verify(copy())).toMatchObject({ epoch: 5, first: 2, sealed: 3, faults: [] });
 });

@@ -8,7 +8,7 @@ import {
   Network,
   type NetworkModel,
   propagationBoundMs,
-} from '../../../src/sim/network/network.js';
+} from '../../../src/virtual/network.js';
 import { describeNetwork, NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
 
 const QUIET: NetworkModel = {

@@ -10,7 +10,7 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
-import type { NetworkModel } from '../../../src/sim/network/network.js';
+import type { NetworkModel } from '../../../src/virtual/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 

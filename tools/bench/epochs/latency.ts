@@ -1,7 +1,7 @@
 import type { ProtocolParameters } from '../../../src/consortium/manifest/parameters.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
-import type { TraceEvent } from '../../../src/sim/network/trace.js';
+import type { TraceEvent } from '../../../src/virtual/trace.js';
 import type { Build } from './build.js';
 
 /** The share of records that change between epochs, and of keys on which a bank has an error. */

@@ -32,10 +32,12 @@ import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { CheckpointOffer, Message } from '../../../src/protocol/wire/messages.js';
 import { INCARNATION_LENGTH } from '../../../src/protocol/wire/statements.js';
 import { type Adversary, createAttackTools } from '../../../src/sim/adversaries/adversary.js';
-import { BankNode } from '../../../src/sim/hosts/bank-node.js';
+import { ByzantineProcess } from '../../../src/sim/hosts/byzantine-process.js';
+import type { BankProcessOptions } from '../../../src/virtual/bank-process.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import type { NodeEffects } from '../../../src/sim/network/world.js';
+import type { NodeEffects } from '../../../src/virtual/world.js';
 
 /** The settings of an attack. */
 export interface AttackPlan {
@@ -73,7 +75,7 @@ export class AttackRun {
   readonly #epochs: AttackedEpoch[] = [];
   readonly #violations = new Set<string>();
   readonly #proven = new Map<string, string>();
-  #node: BankNode | null = null;
+  #node: ByzantineProcess | null = null;
   /** The epoch whose records have been read. `startedAt` is set once the start barrier has opened. */
   #round: { readonly epoch: number; readonly dataset: Dataset; run: number; startedAt?: number } | null =
     null;
@@ -209,12 +211,25 @@ export class AttackRun {
     const prover = proving.prover as DryRunProver | undefined;
     const proofs = new ProofHost(manifest, prover && { prover }, fork('proofs'));
     this.#timers.clear();
-    this.#node = new BankNode({
+    const process: BankProcessOptions = {
       manifest,
       chain,
       dataset,
-      adversary,
+      bases: memoryBases(manifest),
       create: (restart) => new Bank({ manifest, index, secrets, suite, chain, ...restart }),
+      reconcile: reconcileOutcome,
+      prove: (request) => ({
+        ...proofs.answer(index, request, { proofs: 0, bytes: 0, provingMs: 0, verifyingMs: 0 }),
+        after: 0,
+      }),
+      onOutput: (_, output) => {
+        if (output.type === 'sealed') this.#observer.onSeal(output.seal);
+        if (output.type === 'evidence') this.#onEvidence(output.evidence);
+      },
+    };
+    this.#node = new ByzantineProcess(process, {
+      adversary,
+      dataset,
       tools: {
         index,
         manifest,
@@ -224,19 +239,8 @@ export class AttackRun {
         random: fork(`attack/${epoch}/${index}`),
         ...createAttackTools(manifest, secrets, suite),
       },
-      reconcile: reconcileOutcome,
-      prove: (request) => ({
-        ...proofs.answer(index, request, { proofs: 0, bytes: 0, provingMs: 0, verifyingMs: 0 }),
-        after: 0,
-      }),
       now: () =>
         this.#firstStartedAt === undefined ? 0 : Math.round(performance.now() - this.#firstStartedAt),
-      onOutput: (_, output) => {
-        if (output.type === 'sealed') this.#observer.onSeal(output.seal);
-        if (output.type === 'evidence') this.#onEvidence(output.evidence);
-      },
-      crashes: [],
-      onCrash: () => {},
     });
   }
 
@@ -261,7 +265,7 @@ export class AttackRun {
     this.#step((node) => node.message(from, bytes));
   }
 
-  #step(act: (node: BankNode) => NodeEffects): void {
+  #step(act: (node: ByzantineProcess) => NodeEffects): void {
     if (!this.#node) return;
     try {
       const { send, timers } = act(this.#node);

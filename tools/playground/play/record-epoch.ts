@@ -13,7 +13,7 @@ import { runNaive } from '../../../src/sim/baseline/naive.js';
 import type { GeneratedDatasets } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { accuracyOf, measureEpoch } from '../../../src/sim/metrics/measure.js';
-import { type NetworkModel, propagationBoundMs } from '../../../src/sim/network/network.js';
+import { type NetworkModel, propagationBoundMs } from '../../../src/virtual/network.js';
 import { bankName, type RecordedTrace, TraceRecorder } from './recorded-trace.js';
 import { sampleOf } from './sample.js';
 

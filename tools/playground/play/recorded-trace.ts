@@ -2,8 +2,8 @@
 // back.
 
 import type { StepInfo } from '../../../src/report/html/phases.js';
-import type { Partition } from '../../../src/sim/network/network.js';
-import type { TraceEvent } from '../../../src/sim/network/trace.js';
+import type { Partition } from '../../../src/virtual/network.js';
+import type { TraceEvent } from '../../../src/virtual/trace.js';
 
 /** The state of one bank, as the page shows it. */
 export interface BankDisplay {

@@ -1,6 +1,6 @@
 import { encode } from '../../../crypto/encoding/encoding.js';
 import type { Random } from '../../../protocol/local/random.js';
-import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../sim/network/world.js';
+import { NO_EFFECTS, type NodeEffects, SILENT_NODE, type SimNode } from '../../../virtual/world.js';
 import { messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionContext, DecisionMessage, DecisionVote } from '../../core/decisions/votes.js';

@@ -7,9 +7,9 @@ import {
   HostedProcess,
   type InputBatch,
   type SimulatedStep,
-} from '../../../sim/hosts/process.js';
-import type { NetworkModel } from '../../../sim/network/network.js';
-import { NO_EFFECTS, type NodeEffects, World } from '../../../sim/network/world.js';
+} from '../../../virtual/process.js';
+import type { NetworkModel } from '../../../virtual/network.js';
+import { NO_EFFECTS, type NodeEffects, World } from '../../../virtual/world.js';
 import { type Decision, proposeDecision } from '../../core/decisions/decision.js';
 import { HandoverExchange, messageCodec } from '../../core/decisions/handover-exchange.js';
 import type { DecisionVoter } from '../../core/decisions/terms.js';

@@ -1,4 +1,4 @@
-import type { NodeEffects, SimNode } from '../../../sim/network/world.js';
+import type { NodeEffects, SimNode } from '../../../virtual/world.js';
 import type { EngineFactory } from '../../core/engine/engine.js';
 import type { OutboundMessage, ReplicaBehavior } from './adversary.js';
 

@@ -1,6 +1,6 @@
 import type { ConcordatError } from '../../../crypto/encoding/error.js';
-import { type CrashPoint, HostedProcess, type SimulatedStep } from '../../../sim/hosts/process.js';
-import type { NodeEffects } from '../../../sim/network/world.js';
+import { type CrashPoint, HostedProcess, type SimulatedStep } from '../../../virtual/process.js';
+import type { NodeEffects } from '../../../virtual/world.js';
 import type { Submission } from '../../core/client/submission.js';
 import {
   type HostEffects,

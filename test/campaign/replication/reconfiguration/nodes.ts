@@ -12,8 +12,8 @@ import { type AuditAnchor, anchorCodec } from '../../../../src/replication/core/
 import type { ReplicaBehavior } from '../../../../src/replication/sim/log/adversary.js';
 import type { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
 import { ReplicaNode, type ReplicaNodeOptions } from '../../../../src/replication/sim/log/replica-node.js';
-import type { CrashPoint } from '../../../../src/sim/hosts/process.js';
-import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/sim/network/world.js';
+import type { CrashPoint } from '../../../../src/virtual/process.js';
+import { NO_EFFECTS, type NodeEffects, type SimNode } from '../../../../src/virtual/world.js';
 import type { ManifestChecker } from './checker.js';
 
 /** One manifest of a run. */

@@ -6,7 +6,7 @@ import { type AuditAnchor, anchorOf } from '../../../../src/replication/core/sta
 import { ByzantineReplica } from '../../../../src/replication/sim/log/byzantine-replica.js';
 import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.js';
 import { EngineChecker } from '../../../../src/replication/sim/log/engine-checker.js';
-import { type SimNode, World } from '../../../../src/sim/network/world.js';
+import { type SimNode, World } from '../../../../src/virtual/world.js';
 import { violationOf } from '../../campaign.js';
 import { simulatedAuthenticators } from '../authenticators.js';
 import { Caller } from '../caller.js';

@@ -6,8 +6,8 @@ import type { StateMachine } from '../../../../src/replication/core/operations/s
 import { ReplicationChecker } from '../../../../src/replication/sim/log/checker.js';
 import { tally } from '../../../../src/replication/sim/log/payments.js';
 import { ReplicaNode } from '../../../../src/replication/sim/log/replica-node.js';
-import type { Partition } from '../../../../src/sim/network/network.js';
-import { World } from '../../../../src/sim/network/world.js';
+import type { Partition } from '../../../../src/virtual/network.js';
+import { World } from '../../../../src/virtual/world.js';
 import { simulatedAuthenticators } from '../../../campaign/replication/authenticators.js';
 import { calmWith } from '../../../campaign/replication/calm.mjs';
 import { ENGINES } from '../../../campaign/replication/engines.js';

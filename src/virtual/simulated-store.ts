@@ -1,13 +1,14 @@
-import type { ChainState } from '../../consortium/manifest/chain.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { BaseStore } from '../../data/base/base.js';
-import { memoryBases } from '../../data/base/base-store.js';
-import type { Dataset } from '../../data/records/dataset.js';
-import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
-import { historyResponse } from '../../protocol/sync/history-requests.js';
-import { encodeSealedEpoch, historyPageOf } from '../../protocol/sync/history-sync.js';
-import type { Effects, HistoryRequest, Input } from '../../protocol/wire/effects.js';
-import { compactLog, logEntryCodec, recoveryLog } from '../../protocol/wire/write-ahead-log.js';
+import type { ChainState } from '../consortium/manifest/chain.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import type { BaseStore } from '../data/base/base.js';
+import { memoryBases } from '../data/base/base-store.js';
+import type { Claims } from '../data/base/claims.js';
+import type { StartOutput } from '../protocol/machine/effects.js';
+import { checkpointsAt } from '../protocol/sync/checkpoints.js';
+import { historyResponse } from '../protocol/sync/history-requests.js';
+import { encodeSealedEpoch, historyPageOf } from '../protocol/sync/history-sync.js';
+import type { Effects, HistoryRequest, Input } from '../protocol/wire/effects.js';
+import { compactLog, logEntryCodec, recoveryLog } from '../protocol/wire/write-ahead-log.js';
 import type { DurableLog } from './durable-log.js';
 import type { CrashPoint } from './process.js';
 
@@ -19,7 +20,7 @@ import type { CrashPoint } from './process.js';
 export class SimulatedStore {
   readonly #sealed = new Map<number, Uint8Array>();
   /** The records of the current epoch's runs, by run. */
-  readonly #runs = new Map<number, Dataset>();
+  readonly #runs = new Map<number, Claims>();
   /** The root of the base that each sealed epoch left. */
   readonly #baseRoots = new Map<number, Uint8Array>();
   #bases: BaseStore;
@@ -69,13 +70,13 @@ export class SimulatedStore {
   }
 
   /** Stores the records of a run, and drops those of all runs that are not `needed`. */
-  storeRun(run: number, dataset: Dataset, needed: readonly number[]): void {
-    for (const stored of this.#runs.keys()) if (!needed.includes(stored)) this.#runs.delete(stored);
-    this.#runs.set(run, dataset);
+  storeRun({ run, claims, needed }: Extract<StartOutput, { type: 'store' }>): void {
+    for (const stored of this.#runs.keys()) if (needed && !needed.includes(stored)) this.#runs.delete(stored);
+    this.#runs.set(run, claims);
   }
 
   /** Returns the stored records of a run, if there are any. */
-  loadRun(run: number): Dataset | null {
+  loadRun(run: number): Claims | null {
     return this.#runs.get(run) ?? null;
   }
 

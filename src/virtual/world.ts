@@ -6,10 +6,10 @@
  * and `trace.ts` describes the events of a simulation.
  */
 
-import { EventQueue } from '../../consortium/machine/event-queue.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Random } from '../../protocol/local/random.js';
-import { type Traffic, TrafficMeter } from '../../protocol/local/traffic.js';
+import { EventQueue } from '../consortium/machine/event-queue.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import type { Random } from '../protocol/local/random.js';
+import { type Traffic, TrafficMeter } from '../protocol/local/traffic.js';
 import { Network, type NetworkModel } from './network.js';
 import type { TraceEvent } from './trace.js';
 

@@ -1,5 +1,5 @@
-import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
-import { hash } from '../../crypto/hashes/hash.js';
+import { concatBytes, equalBytes } from '../crypto/encoding/bytes.js';
+import { hash } from '../crypto/hashes/hash.js';
 
 const LENGTH_BYTES = 4;
 const CHECKSUM_BYTES = 8;

@@ -1,5 +1,5 @@
-import { utf8 } from '../../crypto/encoding/bytes.js';
-import { hash } from '../../crypto/hashes/hash.js';
+import { utf8 } from '../crypto/encoding/bytes.js';
+import { hash } from '../crypto/hashes/hash.js';
 
 /** An event at node `to`. `at` is the simulated time in milliseconds. */
 export type TraceEvent =

@@ -2,14 +2,14 @@
  * Simulated processes, which connect a `Host` in the deterministic environment to a simulated network and disk, and crash
  * where a scenario says so.
  *
- * `BankNode` and `OprfNode` in this folder run the reconciliation protocol, and `SimulatedConsortium` takes a consortium of
- * them through its epochs. The processes of the other jobs are in `replication/sim` and `matching/sim`.
+ * `BankProcess` and `OprfProcess` in this folder run the reconciliation protocol, for the dry run and for the simulator.
+ * The processes of the other jobs are in `replication/sim` and `matching/sim`.
  */
 
-import { DeterministicEnvironment } from '../../host/deterministic-environment.js';
-import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
-import type { Receiver } from '../../host/inbox.js';
-import type { NodeEffects, SimNode } from '../network/world.js';
+import { DeterministicEnvironment } from '../host/deterministic-environment.js';
+import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../host/host.js';
+import type { Receiver } from '../host/inbox.js';
+import type { NodeEffects, SimNode } from './world.js';
 import { DurableLog } from './durable-log.js';
 
 /** A crash of a host while it carries out the effects of one step. */

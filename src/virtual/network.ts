@@ -1,5 +1,5 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Random } from '../../protocol/local/random.js';
+import { ConcordatError } from '../crypto/encoding/error.js';
+import type { Random } from '../protocol/local/random.js';
 
 /** The error for an invalid network model. */
 export type NetworkError = {
@@ -104,6 +104,24 @@ export type Transmission =
   | { readonly kind: 'dropped' }
   /** The message arrives, twice if the link duplicated it. Each arrival counts as one transmission. */
   | { readonly kind: 'sent'; readonly arrivals: readonly number[] };
+
+/** Returns a network without faults, on which a message takes between half of `latencyMs` and all of it, plus jitter. */
+export function synchronousNetwork(latencyMs: number): NetworkModel {
+  return {
+    name: 'synchronous',
+    latencyMs: { min: Math.ceil(latencyMs / 2), max: latencyMs },
+    regionsMs: [],
+    jitterMs: Math.floor(latencyMs / 10),
+    loss: 0,
+    duplicate: 0,
+    reorder: 0,
+    reorderMs: 0,
+    bandwidthBytesPerMs: Infinity,
+    retransmitMs: 2 * latencyMs + 1,
+    partitions: [],
+    deltaMs: 2 * latencyMs + 1,
+  };
+}
 
 /** Returns the longest time from the end of a transmission to its arrival, in milliseconds. */
 export function propagationBoundMs(model: NetworkModel): number {

@@ -1,0 +1,205 @@
+/** Tells the operator what a node's `EpochMachine` does: in the log, on the page, and in the answer of `/ready`. */
+
+import { toHex } from '../../crypto/encoding/bytes.js';
+import type { Stall } from '../../protocol/barrier/effects.js';
+import type { StartBarrier } from '../../protocol/barrier/start-barrier.js';
+import { evidenceName } from '../../protocol/evidence/format.js';
+import type { StartOutput } from '../../protocol/machine/effects.js';
+import type { EpochMachine } from '../../protocol/machine/epoch-machine.js';
+import type { Output } from '../../protocol/wire/effects.js';
+import { now } from '../epochs/node.js';
+import { bankError } from '../service/bank-error.js';
+import { storeFolder } from '../service/config.js';
+import type { ServiceCalls } from '../service/job.js';
+import { errorFields } from '../service/logger.js';
+import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfiguration.js';
+import { basesPath } from '../storage/store.js';
+import { describeWait } from './oprf-status.js';
+import { runFields } from './result-writer.js';
+import { describeStall } from './stall-text.js';
+
+/** Reports the outputs and the state of one machine. It decides nothing. */
+export class EpochReporter {
+  /** The last epoch in which a run has ended without agreement. */
+  #retried = -1;
+  /** The epoch and the code of the error with which the last read failed, or null if it succeeded. */
+  #unreadable: { readonly epoch: number; readonly code: string } | null = null;
+
+  constructor(
+    private readonly consortium: ConsortiumConfiguration,
+    private readonly service: ServiceCalls,
+    private readonly machine: EpochMachine,
+    private readonly barrier: StartBarrier,
+  ) {}
+
+  /** The reason why this bank could not take part in an epoch now, or null. */
+  get ownProblem(): string | null {
+    const { bank, oprf } = this.machine.parts;
+    const { epoch, base } = this.machine.state;
+    const { isCatchingUp } = this.barrier;
+    if (bank.hasAmnesia || bank.abstains) return 'it has lost its log, and follows without signing';
+    if (base.name === 'fetching' && !isCatchingUp) return 'it is fetching the sealed table from the other banks';
+    if (base.name === 'unavailable' && !isCatchingUp) return this.#describeLostBase(base.lacking);
+    if (this.#unreadable?.epoch === epoch) return `its records cannot be read (${this.#unreadable.code})`;
+    if (oprf?.wait) return describeWait(oprf.wait);
+    return isCatchingUp ? 'it is catching up' : null;
+  }
+
+  /** The state of all banks if a due epoch has not begun, the problem of one that begins again and again, or null. */
+  get delay(): string | null {
+    const { epoch } = this.machine.state;
+    const stall = this.barrier.stall(now());
+    if (stall) return this.#describe(stall);
+    if (this.#retried !== epoch) return null;
+    return `epoch ${epoch} was not agreed in time and is being retried; check that a quorum of banks can sign`;
+  }
+
+  /** Reports the end of a read, with its error if it has failed. */
+  onRead(epoch: number, end: { readonly skipped: number } | { readonly error: unknown }): void {
+    const { log, report, records } = this.service;
+    if ('skipped' in end) {
+      this.#unreadable = null;
+      if (end.skipped > 0) log.alert('warn', 'rows left out', { epoch, rows: end.skipped });
+      return;
+    }
+    const { code } = errorFields(end.error);
+    this.#unreadable = { epoch, code };
+    // The error's message is not logged, because it may quote a cell.
+    const reason = records ? 'the option onError receives the cause' : '`concordat node check` says why';
+    log.alert('error', 'records unreadable', { epoch, code, reason });
+    report(end.error);
+  }
+
+  onOutput(event: Output): void {
+    const { log, monitor } = this.service;
+    monitor.output(event);
+    switch (event.type) {
+      case 'base-unavailable': {
+        const { epoch, base } = this.machine.state;
+        if (base.name !== 'unavailable') return;
+        log.alert('error', 'sealed table unavailable', { epoch, reason: this.#describeLostBase(base.lacking) });
+        return;
+      }
+      case 'base-fetched':
+        log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
+        return;
+      case 'skipped': {
+        const { since } = event;
+        const next = event.chain.epoch;
+        log.write('warn', 'epochs skipped', { since, next });
+        monitor.notice('warn', `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`);
+        return;
+      }
+      case 'view':
+        log.write(event.view > 0 ? 'info' : 'debug', 'view', { epoch: event.epoch, view: event.view });
+        return;
+      case 'refused':
+        log.throttled('info', 'message refused', { peer: this.nameOf(event.from), code: event.code });
+        return;
+      case 'evidence':
+        log.write('error', 'evidence', {
+          peer: this.nameOf(event.evidence.accused),
+          kind: evidenceName(event.evidence),
+        });
+        return;
+      case 'suspected':
+      case 'too-different':
+        log.throttled('warn', event.type, { epoch: event.epoch, peer: this.nameOf(event.bank) });
+        return;
+      case 'amnesia':
+      case 'recovered':
+        log.write('warn', event.type, { epoch: event.epoch });
+    }
+  }
+
+  onStart(output: StartOutput): void {
+    const { log, monitor, report } = this.service;
+    switch (output.type) {
+      case 'withdraw':
+        this.#retried = output.epoch;
+        log.alert('warn', 'records withdrawn', { epoch: output.epoch, ...runFields(output.run) });
+        return;
+      case 'stalled':
+        log.alert('warn', 'epoch not begun', {
+          epoch: output.epoch,
+          waitedMs: Math.round(output.waitedMs),
+          reason: this.#describe(output),
+        });
+        return;
+      case 'read-cancelled': {
+        const { epoch, isLate } = output;
+        if (!isLate) return;
+        const reason = `the banks moved on before this bank had read its records for epoch ${epoch}`;
+        log.alert('warn', 'records late', { epoch, reason });
+        report(bankError({ code: 'RECORDS_LATE', epoch }, reason));
+        return;
+      }
+      case 'declined': {
+        const { task, epoch, error } = output;
+        // A bank that is still fetching the table signs as soon as it has it.
+        const isEarly = error.code === 'RECONFIGURATION_BASE_MISSING' && this.machine.state.base.name === 'fetching';
+        if (task === 'start') log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
+        else if (!isEarly) log.alert('error', 'successor not taken', errorFields(error));
+        return;
+      }
+      case 'consented':
+        monitor.notice('info', `Epoch ${output.epoch} waits for a quorum to consent to its manifest.`);
+        log.write('info', 'successor consented to', {
+          epoch: output.epoch,
+          consortiumId: toHex(output.successor.consortiumId),
+        });
+        return;
+      case 'passed-over':
+        log.alert('error', 'successor passed over', { epoch: output.epoch });
+    }
+  }
+
+  /** Reports how far the banks are on their way into the epoch. */
+  onProgress(): void {
+    const { barrier } = this;
+    const { monitor, log } = this.service;
+    const { epoch, wish, stage } = barrier.status;
+    if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
+    if (stage !== 'ready') return;
+    const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');
+    log.throttled('info', 'waiting', {
+      epoch,
+      for: barrier.awaited().map((bank) => this.nameOf(bank)),
+      ...(short.length > 0 && { outOfOprfBudget: short.map((bank) => this.nameOf(bank)) }),
+    });
+  }
+
+  nameOf(bank: number): string {
+    return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
+  }
+
+  #describe(stall: Stall): string {
+    return describeStall(stall, (bank) => this.nameOf(bank));
+  }
+
+  #describeLostBase(lacking: readonly number[]): string {
+    const silent = this.consortium.manifest.banks
+      .filter(({ id }, bank) => id !== this.service.config.bank && !lacking.includes(bank))
+      .map(({ id }) => id);
+    const remedy = this.#remedyForLostBase();
+    return silent.length === 0
+      ? `no bank has the sealed table: ${remedy}`
+      : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
+  }
+
+  #remedyForLostBase(): string {
+    const { epoch } = this.machine.state;
+    const { manifest, chain } = this.consortium;
+    const file = basesPath(storeFolder(this.service.config.directory, tableEpochOf(this.consortium)));
+    const lastResort =
+      `stop one bank's node and put back its file of bases (here ${file}) as it was after epoch ${epoch - 1}, ` +
+      'or create a new consortium in empty folders (`concordat node init`)';
+    if (epoch === chain.epoch)
+      return `${lastResort}, because a manifest cannot be replaced before its first seal`;
+    return (
+      `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`). ` +
+      `That needs ${manifest.quorum} banks that have not voted to commit the epoch, and this bank ` +
+      `${this.machine.parts.bank.mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
+    );
+  }
+}

@@ -1,0 +1,85 @@
+import { claimsOf } from '../../data/base/claims.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import type { MachineInput } from '../../protocol/machine/effects.js';
+import type { Effects, Input } from '../../protocol/wire/effects.js';
+import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process.js';
+import { NO_EFFECTS, type NodeEffects } from '../../virtual/world.js';
+import type { AdversarialSend, Adversary, ByzantineCore } from '../adversaries/adversary.js';
+import { Attacker, type AttackTools } from '../adversaries/attacker.js';
+
+const NO_STEP: Effects = { persist: [], send: [], timers: [], output: [] };
+
+/** The attack of a {@link ByzantineProcess}. */
+export interface Attack {
+  readonly adversary: Adversary;
+  readonly tools: AttackTools;
+  /** The dataset that the adversary sees before the first start. */
+  readonly dataset: Dataset;
+  /** Returns the time in milliseconds, for the adversary's triggers. */
+  readonly now: () => number;
+}
+
+/** The virtual process of a Byzantine bank. Its adversary comes between the machine and the bank's core. */
+export class ByzantineProcess extends BankProcess {
+  readonly #attacker: Attacker;
+  /** The adversary's replacement for the bank's core, if any. */
+  readonly #core: ByzantineCore | undefined;
+  /** The last epoch in which that core was started. */
+  #startedEpoch = -1;
+  /** The dataset of the last start. */
+  #dataset: Dataset;
+  /** Whether the adversary has stopped the bank. That takes effect after the current event. */
+  #isHalted = false;
+  /** The messages of the current event that the adversary sends later. */
+  readonly #delayed: AdversarialSend[] = [];
+
+  constructor(
+    options: BankProcessOptions,
+    private readonly attack: Attack,
+  ) {
+    super(options);
+    const { adversary, tools, dataset } = attack;
+    this.#dataset = dataset;
+    this.#core = adversary.core?.({ ...tools, bank: this.bank, create: options.create });
+    this.#attacker = new Attacker(adversary, tools);
+  }
+
+  /** The machine cannot tell which epoch a replaced core is in, so that core is started directly, in its first run only. */
+  override startEpoch(epoch: number, dataset: Dataset, run = 0): NodeEffects {
+    if (!this.#core) return super.startEpoch(epoch, dataset, run);
+    if (epoch <= this.#startedEpoch) return NO_EFFECTS;
+    this.#startedEpoch = epoch;
+    return this.enqueue({ type: 'start', dataset, run } satisfies Input as unknown as MachineInput);
+  }
+
+  protected override runTurns(): void {
+    super.runTurns();
+    for (const { to, bytes, after } of this.#delayed.splice(0))
+      this.later(after!, () => this.environment.send(to, bytes));
+    this.#isHalted = this.#attacker.hasStopped;
+  }
+
+  protected override stepBank(honest: Input): Effects {
+    if (this.#isHalted) return NO_STEP;
+    if (honest.type === 'start' && honest.dataset) this.#dataset = honest.dataset;
+    const input = this.#withFalseClaims(honest);
+    const datasetInUse = () => this.store.loadRun(this.bank.run)?.records ?? this.#dataset;
+    const context = this.#attacker.contextOf(input, this.bank, this.attack.now(), datasetInUse);
+    if (this.attack.adversary.accepts?.(context) === false) return NO_STEP;
+    const effects = super.stepBank(input, this.#core);
+    const outgoing = this.#attacker.tamper(context, effects);
+    this.#delayed.push(...outgoing.filter(({ after }) => after));
+    return { ...effects, send: outgoing.filter(({ after }) => !after) };
+  }
+
+  /** Replaces the dataset of an input with the adversary's claims against the base, if it makes any. */
+  #withFalseClaims(input: Input): Input {
+    const { adversary, tools } = this.attack;
+    const { base, next } = this.bank;
+    if (input.type !== 'start' && input.type !== 'stored-records') return input;
+    const { dataset, ...rest } = input;
+    if (!adversary.claims || !dataset || !base?.summary.rows) return input;
+    const random = tools.random.fork(`claims/${next.epoch}/${input.run}`);
+    return { ...rest, claims: adversary.claims(claimsOf(base, dataset), { dataset, random }) };
+  }
+}

@@ -1,0 +1,42 @@
+import type { Dataset } from '../data/records/dataset.js';
+import type { BarrierRecord } from '../protocol/local/epoch-record.js';
+import type { Random } from '../protocol/local/random.js';
+import type { BankProcess } from './bank-process.js';
+import type { NetworkModel } from './network.js';
+import { SILENT_NODE, World } from './world.js';
+
+/** The time after which banks that have not met at the barrier are started without it, in Δ. */
+const PATIENCE = 100;
+
+/**
+ * Takes banks through the start barrier of their next epoch, and returns its cost. The barrier has a network and a clock
+ * of its own, without partitions or instability, so the epoch's figures do not depend on it.
+ * @param processes the process of each bank, or null if it does not take part
+ */
+export function gather(
+  processes: readonly (BankProcess | null)[],
+  datasets: readonly Dataset[],
+  { unstable: _, ...model }: NetworkModel,
+  random: Random,
+): BarrierRecord {
+  const world = new World({
+    nodes: processes.map((process) => process ?? SILENT_NODE),
+    network: { ...model, partitions: [] },
+    random,
+    label: () => 'status',
+  });
+  const present = [...processes.keys()].filter((bank) => processes[bank]);
+  const linkedTo = (bank: number) => present.filter((other) => other !== bank);
+  for (const bank of present) processes[bank]!.enterBarrier(datasets[bank]!, linkedTo(bank), () => world.now);
+  let waiting = present;
+  let delays = 0;
+  const until = (): boolean => {
+    if (waiting.every((bank) => !processes[bank]!.hasPassedBarrier)) return waiting.length === 0;
+    for (const bank of waiting) if (processes[bank]!.hasPassedBarrier) delays = Math.max(delays, world.depthOf(bank));
+    waiting = waiting.filter((bank) => !processes[bank]!.hasPassedBarrier);
+    return waiting.length === 0;
+  };
+  world.run({ until, maxTimeMs: PATIENCE * model.deltaMs, maxEvents: Number.POSITIVE_INFINITY });
+  for (const bank of present) processes[bank]!.leaveBarrier();
+  return { ...world.traffic.total, delays };
+}
