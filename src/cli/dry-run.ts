@@ -8,8 +8,6 @@ import { counted } from '../report/text/numbers.js';
 import {
   compressOption,
   dryRunProofs,
-  oprfMaxDailyGainOption,
-  oprfMinTableSizeOption,
   profileOption,
   proofsOption,
   rateLimitOption,
@@ -19,16 +17,7 @@ import {
 
 /** The parsed options of {@link addDryRunOptions}. */
 export interface DryRunFlags
-  extends Pick<
-    DryRunOptions,
-    | 'faults'
-    | 'statistics'
-    | 'proofs'
-    | 'profile'
-    | 'oprfMaxDailyGain'
-    | 'oprfMinTableSize'
-    | 'disclosureRateLimit'
-  > {
+  extends Pick<DryRunOptions, 'faults' | 'statistics' | 'proofs' | 'profile' | 'disclosureRateLimit'> {
   readonly compress?: boolean;
 }
 
@@ -43,8 +32,6 @@ export function addDryRunOptions(command: Command): Command {
     .addOption(statisticsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
-    .addOption(oprfMaxDailyGainOption())
-    .addOption(oprfMinTableSizeOption())
     .addOption(rateLimitOption())
     .addOption(compressOption());
 }
@@ -54,13 +41,11 @@ export async function dryRunOptionsOf(
   flags: DryRunFlags,
   onProgress: (text: string) => void,
 ): Promise<DryRunOptions> {
-  const { faults, statistics, profile, oprfMaxDailyGain, oprfMinTableSize, disclosureRateLimit } = flags;
+  const { faults, statistics, profile, disclosureRateLimit } = flags;
   const options = {
     faults,
     statistics,
     profile,
-    oprfMaxDailyGain,
-    oprfMinTableSize,
     disclosureRateLimit,
     onProgress,
   };

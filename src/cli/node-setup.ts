@@ -271,7 +271,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   if (terms.records !== undefined)
     warn(`${file}: "records" is ignored, because the OPRF budget follows the table`);
   // The notice comes before the password prompt, because the rest signs without asking again.
-  showPrivacyNotice({ ...agreed, banks: ids });
+  showPrivacyNotice({ ...agreed, banks: ids.map((id) => ({ id })) });
   const suite = defaultSuite(await loadBls());
   const secrets = await folder.openKeys(suite);
   const manifests = await withComplaintFile(exchange, async () => {
@@ -335,7 +335,7 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
     if (flags.data && !kindOf(inForce.manifest.schema).takesRecords)
       usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
-    showPrivacyNotice({ ...terms.agreed, banks: ids });
+    showPrivacyNotice({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
     const manifest = await withComplaintFile(exchange, () =>
       runSetupExchange(terms, { ...folder.exchange, ids }, secrets, suite),
     );

@@ -1,7 +1,6 @@
 // Parsers for option values, the options that several commands share, and the quoting of command lines for
 // reports.
 import { InvalidArgumentError, Option } from 'commander';
-import { MAX_TABLE_SIZE } from '../consortium/manifest/oprf-terms.js';
 import { PROFILES, STATISTICS_MODES } from '../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../consortium/manifest/proof-terms.js';
 import { PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
@@ -181,20 +180,6 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
     '--profile <name>',
     `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
   ).argParser(oneOf(PROFILES));
-
-/** The option for the manifest's `maxDailyGain`. */
-export const oprfMaxDailyGainOption = (): Option =>
-  new Option(
-    '--oprf-max-daily-gain <n>',
-    'most OPRF evaluations that a bank’s budget gains in a day; a busier day stops epochs (default: no ceiling)',
-  ).argParser(wholeNumber(1, 2 ** 32 - 1));
-
-/** The option for the manifest's `minTableSize`. */
-export const oprfMinTableSizeOption = (): Option =>
-  new Option(
-    '--oprf-min-table-size <n>',
-    'least number of records that the OPRF budget assumes, for banks of very unequal size (default: 0)',
-  ).argParser(wholeNumber(0, MAX_TABLE_SIZE));
 
 /** The option for the manifest parameter `disclosureRateLimit`. */
 export const rateLimitOption = (): Option =>

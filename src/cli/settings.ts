@@ -2,10 +2,10 @@
 // manifest` and a member of the consortium.json that `concordat node init` reads, so the two commands always
 // offer the same settings.
 
-import { Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import * as v from 'valibot';
 import { integerIn } from '../consortium/manifest/document-shapes.js';
-import { DEFAULT_BUDGET_PERIOD, MAX_TABLE_SIZE } from '../consortium/manifest/oprf-terms.js';
+import { MAX_ALLOWANCE } from '../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   MIN_DIFFERENCES,
@@ -15,15 +15,7 @@ import {
 import { DEFAULT_PROFILE } from '../consortium/manifest/profile.js';
 import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
 import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
-import {
-  oprfMaxDailyGainOption,
-  oprfMinTableSizeOption,
-  profileOption,
-  proofsOption,
-  rateLimitOption,
-  statisticsOption,
-  wholeNumber,
-} from './options.js';
+import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 const MAX_U32 = 2 ** 32 - 1;
 
@@ -32,12 +24,6 @@ interface Setting<T> {
   readonly option: () => Option;
   readonly member: v.GenericSchema<T>;
 }
-
-/**
- * The longest OPRF budget period, 31 days. A successor cannot bring a renewal forward, so a period typed in
- * milliseconds by mistake must be refused.
- */
-const MAX_PERIOD_SECONDS = 31 * 86_400;
 
 const number = (flags: string, help: string, min: number, max = MAX_U32): Setting<number> => ({
   option: () => new Option(flags, help).argParser(wholeNumber(min, max)),
@@ -53,6 +39,15 @@ const choice = <const T extends readonly string[]>(option: () => Option, choices
   option,
   member: v.picklist(choices, `must be one of ${choices.join(', ')}`),
 });
+
+function parseAllowances(list: string): Record<string, number> {
+  const entries = list.split(',').map((entry) => {
+    const [, bank, allowance] = /^(.+)=(.*)$/.exec(entry) ?? [];
+    if (!bank) throw new InvalidArgumentError('Write it as north=100000,south=250000.');
+    return [bank, wholeNumber(1, MAX_ALLOWANCE)(allowance!)];
+  });
+  return Object.fromEntries(entries);
+}
 
 /** Every setting, by its name in consortium.json. The option has the same name, with hyphens. */
 export const SETTINGS = {
@@ -72,14 +67,14 @@ export const SETTINGS = {
     2 ** 18,
   ),
   disclosureRateLimit: { option: rateLimitOption, member: integerIn(0, MAX_U32) },
-  oprfMinTableSize: { option: oprfMinTableSizeOption, member: integerIn(0, MAX_TABLE_SIZE) },
-  oprfMaxDailyGain: { option: oprfMaxDailyGainOption, member: integerIn(1, MAX_U32) },
-  oprfPeriod: number(
-    '--oprf-period <seconds>',
-    `length of the OPRF budget’s day (default: ${DEFAULT_BUDGET_PERIOD})`,
-    1,
-    MAX_PERIOD_SECONDS,
-  ),
+  oprfAllowances: {
+    option: () =>
+      new Option(
+        '--oprf-allowances <bank=n,…>',
+        'OPRF evaluations that these banks may obtain a day (default: as in --succeeds, or as each bank proposes)',
+      ).argParser(parseAllowances),
+    member: v.record(v.string(), integerIn(1, MAX_ALLOWANCE), 'must give a number for each named bank'),
+  },
   proofs: choice(proofsOption, PROOFS_MODES),
   ceremony: text('--ceremony <folder>', 'with proofs: the finished ceremony that made their keys'),
   provingTime: number(
@@ -101,7 +96,7 @@ type ValueOf<K extends SettingName> = NonNullable<Settings[K]>;
 /** The settings as optional members of consortium.json. */
 export const settingMembers = Object.fromEntries(
   Object.entries(SETTINGS).map(([name, { member }]) => [name, v.optional(member)]),
-) as { readonly [K in SettingName]: v.OptionalSchema<v.GenericSchema<ValueOf<K>>, undefined> };
+) as unknown as { readonly [K in SettingName]: v.OptionalSchema<v.GenericSchema<ValueOf<K>>, undefined> };
 
 /** Spells a setting as a command-line option: `--profile shared`. */
 export const asOption: Spelling = (name, value) =>

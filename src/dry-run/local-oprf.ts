@@ -1,17 +1,14 @@
 import type { Suite } from '../consortium/signing/suite.js';
 import { OprfElementCache } from '../data/oprf/element-cache.js';
-import { optionError } from '../data/option-error.js';
 import type { Dataset } from '../data/records/dataset.js';
 import type { HostedStep } from '../host/host.js';
 import type { Consortium } from '../protocol/local/consortium.js';
 import type { OprfRecord } from '../protocol/local/epoch-record.js';
-import { GrantBound } from '../protocol/local/grant-bound.js';
-import type { OprfCountsSource, OprfOwnFigures } from '../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../protocol/oprf/client.js';
 import type { OprfEffect } from '../protocol/oprf/effects.js';
 import { runOprfJob } from '../protocol/oprf/effects.js';
-import { isOprfRequest, oprfCost } from '../protocol/oprf/messages.js';
-import { oprfTermsOf, periodEndAt } from '../protocol/oprf/oprf.js';
+import { isOprfRequest } from '../protocol/oprf/messages.js';
+import { oprfTermsOf } from '../protocol/oprf/oprf.js';
 import { OprfServer } from '../protocol/oprf/server.js';
 import { volatileHost } from './volatile-host.js';
 
@@ -19,12 +16,11 @@ import { volatileHost } from './volatile-host.js';
 const ITEM_BYTES = 32;
 
 /**
- * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. If the budget runs
- * out, the virtual clock jumps to the next budget period.
+ * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. A full bucket pays
+ * for a whole dataset at the proposed allowance.
  *
  * @param host.pause is awaited between two steps; `host.onMessages` is told the number of messages so far, from 0
  * @returns the datasets with their OPRF outputs, and what the evaluation cost
- * @throws `OPTION_INVALID` if a whole period's budget yields no output
  */
 export async function evaluateLocally(
   consortium: Consortium,
@@ -35,48 +31,27 @@ export async function evaluateLocally(
   host.onMessages(0);
   const terms = oprfTermsOf(consortium.manifest);
   const caches = datasets.map(() => new OprfElementCache(terms.commitments[0]!));
-  const counts = datasets.map((): OprfCountsSource => 'new');
   const volume = { messages: 0, bytes: 0 };
-  const missingInputs = () => datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
-
-  let wanted = missingInputs();
+  const wanted = datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
   const asked = wanted.map(({ length }) => length / ITEM_BYTES);
-  const figures = datasets.map(({ size }, bank) => ({ need: oprfCost(asked[bank]!), tableSize: size }));
-  const bound = new GrantBound(terms);
-  for (const [bank, { tableSize, need }] of figures.entries())
-    bound.addExport(consortium.manifest.banks[bank]!.id, tableSize, need);
-  let periods = 0;
-  for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
-    if (periods > 0) bound.nextPeriod();
-    await exchange(consortium, suite, {
-      now,
-      counts,
-      figures,
-      begin: (client, bank) => client.request(wanted[bank]!),
-      pause: host.pause,
-      onEffect: (effect, bank) => {
-        if (effect.type === 'persist') counts[bank] = effect.counts;
-        if (effect.type === 'outputs') store(caches[bank]!, effect);
-      },
-      onMessage: (bytes) => {
-        volume.bytes += bytes.length;
-        host.onMessages(++volume.messages);
-      },
-    });
-    const left = missingInputs();
-    if (periods > 0 && totalLength(left) === totalLength(wanted))
-      optionError('oprfMaxDailyGain', 'is too small to obtain any OPRF output');
-    wanted = left;
-    periods++;
-  }
+  await exchange(consortium, suite, {
+    begin: (client, bank) => client.request(wanted[bank]!),
+    pause: host.pause,
+    onEffect: (effect, bank) => {
+      if (effect.type === 'outputs') store(caches[bank]!, effect);
+    },
+    onMessage: (bytes) => {
+      volume.bytes += bytes.length;
+      host.onMessages(++volume.messages);
+    },
+  });
   return {
     datasets: datasets.map((dataset, bank) => caches[bank]!.withOprfOutputs(dataset)),
     oprf: {
       asked,
       got: asked,
-      periods,
-      grants: { perPeriod: bound.perPeriod, soFar: bound.soFar },
-      periodsWaited: periods - 1,
+      days: 0,
+      daysWaited: 0,
       volume,
       sittingOut: [],
       crashes: 0,
@@ -98,8 +73,6 @@ export async function localTranscript(
 ): Promise<Uint8Array> {
   const transcripts: Uint8Array[] = [];
   await exchange(consortium, suite, {
-    now: 0,
-    counts: consortium.secrets.map(() => 'new'),
     begin: (client, bank) => (bank === 0 ? client.requestTranscript(digest) : []),
     onEffect: (effect) => {
       if (effect.type === 'transcript') transcripts.push(effect.transcript);
@@ -110,12 +83,6 @@ export async function localTranscript(
 
 /** The inputs of one exchange among all banks' OPRF clients and servers, and the ways to observe it. */
 interface ExchangeOptions {
-  /** The virtual time in milliseconds. */
-  readonly now: number;
-  /** The counts with which each bank's server starts. */
-  readonly counts: readonly OprfCountsSource[];
-  /** The need and the table size of each bank, if it has a table. */
-  readonly figures?: readonly OprfOwnFigures[];
   /** Makes the requests of one bank's client. */
   readonly begin: (client: OprfClient, bank: number) => readonly OprfEffect[];
   /** Receives each effect that is not a job. */
@@ -162,17 +129,17 @@ function oprfHost(suite: Suite, onEffect: (effect: OprfEffect) => void) {
 async function exchange(
   { manifest, secrets, shares }: Consortium,
   suite: Suite,
-  { now, counts, figures = [], begin, onEffect, onMessage, pause }: ExchangeOptions,
+  { begin, onEffect, onMessage, pause }: ExchangeOptions,
 ): Promise<void> {
   const parties = secrets.map((secret, bank) => ({
     manifest,
     bank,
     secrets: secret,
     identity: suite.identity,
-    now,
+    now: 0,
   }));
   const servers = parties.map(
-    (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: counts[bank]! }),
+    (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: null }),
   );
   const clients = parties.map((party) => new OprfClient(party));
   const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
@@ -183,30 +150,15 @@ async function exchange(
     while (environment.runTurn()) await pause?.();
     for (const message of environment.take().send) inFlight.push({ ...message, from: bank });
   }
-  for (const [bank, own] of figures.entries())
-    await deliver(bank, { machine: servers[bank]!, call: () => servers[bank]!.setOwnFigures(own) });
   for (const [bank, client] of clients.entries())
     await deliver(bank, { machine: client, call: () => begin(client, bank) });
-  async function deliverAll(): Promise<void> {
-    for (let message = inFlight.shift(); message; message = inFlight.shift()) {
-      const { from, to, bytes } = message;
-      if (from !== to) onMessage?.(bytes);
-      const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-      await deliver(to, { machine, call: () => machine.receive(from, bytes) });
-    }
+  for (let message = inFlight.shift(); message; message = inFlight.shift()) {
+    const { from, to, bytes } = message;
+    if (from !== to) onMessage?.(bytes);
+    const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
+    await deliver(to, { machine, call: () => machine.receive(from, bytes) });
   }
-  await deliverAll();
-  // As in a node, a client that was refused asks once more, and a server that still refuses polls the others.
-  for (const [bank, client] of clients.entries())
-    await deliver(bank, { machine: client, call: () => client.tick() });
-  await deliverAll();
-  for (const [bank, server] of servers.entries())
-    await deliver(bank, { machine: server, call: () => server.tick() });
-  await deliverAll();
 }
-
-const totalLength = (lists: readonly Uint8Array[]): number =>
-  lists.reduce((sum, { length }) => sum + length, 0);
 
 function store(cache: OprfElementCache, effect: Extract<OprfEffect, { type: 'outputs' }>): void {
   for (let at = 0; at < effect.inputs.length; at += ITEM_BYTES) {

@@ -126,7 +126,7 @@ export class Dkg {
         ),
     );
     const fault =
-      (predecessor && oprfTermsFault(predecessor.oprf, predecessor.faults)) ??
+      (predecessor && oprfTermsFault(predecessor)) ??
       shareholdersFault(plan) ??
       keyVersionFault(predecessor ?? undefined, plan, version);
     if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);

@@ -1,7 +1,7 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { type OprfLimits, type OprfTerms, oprfLimitsOf } from '../manifest/oprf-terms.js';
+import { allowancesOf, type OprfLimits, type OprfTerms } from '../manifest/oprf-terms.js';
 import type { Suite } from '../signing/suite.js';
 import { Dkg } from './dkg.js';
 import { dkgHash } from './dleq.js';
@@ -68,7 +68,7 @@ export function generateOprfKey(options: OprfKeyOptions, suite: Suite): Generate
   );
   const { commitments, receive } = dkg.combine(banks.map((bank, i) => dkg.deal(i, bank, bank.secrets)));
   return {
-    terms: { version, ...oprfLimitsOf(options), commitments },
+    terms: { version, allowances: allowancesOf(options, banks, predecessor), commitments },
     shares: banks.map(({ oneTime }, i) => receive(i, oneTime)),
   };
 }

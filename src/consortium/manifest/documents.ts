@@ -68,10 +68,10 @@ export interface ManifestDocument {
   /** The Groth16 keys on which proofs of statistics rely. Omitted if no proofs are required. */
   readonly proofs?: ProofTermsSummary;
   /**
-   * The OPRF terms: `version`, `minTableSize`, `maxDailyGain`, `period` and the hexadecimal `publicKey`. Omitted under
+   * The OPRF terms: `version`, the `allowances` in the order of `banks`, and the hexadecimal `publicKey`. Omitted under
    * the `shared` profile.
    */
-  readonly oprf?: Readonly<Record<string, number | string | null>>;
+  readonly oprf?: Readonly<Record<string, number | string | readonly number[]>>;
   /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */
   readonly roles?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -112,9 +112,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
     ...(oprf && {
       oprf: {
         version: oprf.version,
-        minTableSize: oprf.minTableSize,
-        maxDailyGain: oprf.maxDailyGain,
-        period: oprf.period,
+        allowances: oprf.allowances,
         publicKey: toHex(oprf.commitments[0]!),
       },
     }),

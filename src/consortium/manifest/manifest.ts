@@ -114,7 +114,7 @@ export interface ManifestBody {
   readonly roles?: readonly Role[] | undefined;
   /** The terms for proofs of statistics. Present for `proofs: required`, and omitted for `proofs: none`. */
   readonly proofs?: ProofTerms | undefined;
-  /** The OPRF key and its limits. Present under the `private` profile, left out under `shared`. */
+  /** The OPRF key and the allowances. Present under the `private` profile, left out under `shared`. */
   readonly oprf?: OprfTerms | undefined;
 }
 
@@ -289,7 +289,7 @@ export class Manifest {
       parameterFault(body.parameters) ??
       proofTermsFault(body) ??
       profileFault(profileOf(body), body.faults) ??
-      oprfTermsFault(body.oprf, body.faults);
+      oprfTermsFault(body);
     if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
     expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)

@@ -1,35 +1,15 @@
-import { fixed, list, nullable, struct, u32 } from '../../crypto/encoding/encoding.js';
+import { fixed, list, struct, u32 } from '../../crypto/encoding/encoding.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
 
-/** The default period of OPRF budgets, in seconds: one day. */
-export const DEFAULT_BUDGET_PERIOD = 86_400;
-
-/**
- * The optional limits on the OPRF budget. Each server keeps a token bucket for each bank, which follows the size and
- * the changes of the table. An evaluation costs one token: a new record takes two, and a changed record one.
- */
-export interface OprfLimits {
-  /** The least table size that servers assume, for banks of very unequal size. From 0, the default, to 10^9. */
-  readonly minTableSize?: number | undefined;
-  /**
-   * The most tokens that a bucket gains in one period, from 1 to 2^32 − 1, for a consortium that prefers stopping to
-   * more guesses. Capacity that a growing table adds is exempt. The default, null, sets no ceiling.
-   */
-  readonly maxDailyGain?: number | null | undefined;
-  /** The length of the budget's day in seconds, by each server's own clock, from 1 to 2^32 − 1. The default is 86,400. */
-  readonly period?: number | undefined;
-}
-
 /** The OPRF terms of a manifest with the `private` profile. */
-export interface OprfTerms extends OprfLimits {
+export interface OprfTerms {
   /** The version of the OPRF key, from 1. Resharing keeps the version and all OPRF outputs. */
   readonly version: number;
-  /** The least table size that servers assume. */
-  readonly minTableSize: number;
-  /** The most tokens that a bucket gains in one period, or null for no ceiling. */
-  readonly maxDailyGain: number | null;
-  /** The length of the budget's day in seconds. */
-  readonly period: number;
+  /**
+   * The daily allowance of each bank, in manifest order: the OPRF evaluations that every server grants it in a day,
+   * from 1 to 10^9. A new record takes two evaluations, and a changed record one.
+   */
+  readonly allowances: readonly number[];
   /**
    * The Feldman VSS commitments to the key's polynomial: 2f + 1 ristretto255 elements of 32 bytes, starting
    * with the public key. The bank with index i holds the polynomial's value at i + 1.
@@ -37,49 +17,72 @@ export interface OprfTerms extends OprfLimits {
   readonly commitments: readonly Uint8Array[];
 }
 
-/** The largest `minTableSize`. The capacity of its bucket fits into 32 bits. */
-export const MAX_TABLE_SIZE = 1_000_000_000;
-
-/** The smallest daily floor, so that a tiny table can still change. */
-const MIN_FLOOR = 16;
-
-/** Returns the three limits with their defaults, and no other property. */
-export function oprfLimitsOf(limits: OprfLimits): Pick<OprfTerms, keyof OprfLimits> {
-  const { minTableSize = 0, maxDailyGain = null, period = DEFAULT_BUDGET_PERIOD } = limits;
-  return { minTableSize, maxDailyGain, period };
+/** The allowances that are chosen for a manifest before its OPRF key exists. */
+export interface OprfLimits {
+  /**
+   * The daily allowance of each bank, in the order in which the banks are given. A bank without one keeps its allowance
+   * from the manifest in force. A new bank gets the one that it proposes, or 1,000.
+   */
+  readonly allowances?: readonly (number | undefined)[] | undefined;
 }
 
-/** Returns the tokens that a bucket gains each period, for rows that only its bank holds: 5% of the table. */
-export const dailyFloor = (tableSize: number): number => Math.max(MIN_FLOOR, Math.ceil(tableSize / 20));
+/** The time in which a bucket gains one allowance, in milliseconds. */
+export const DAY_MS = 86_400_000;
 
-/** Returns the tokens that a bucket gains for `need` evaluations that the servers need themselves: 1.05 for each. */
-export const tokensForNeed = (need: number): number => need + Math.ceil(need / 20);
+/** The number of days for which notices and reports state the bound on guesses. */
+export const NOTICE_DAYS = 30;
 
-/** Returns the most tokens that a bucket holds: one full evaluation of the table, and at least the floor. */
-export const bucketCapacity = (tableSize: number): number =>
-  Math.max(dailyFloor(tableSize), tokensForNeed(2 * tableSize));
+/** The largest allowance. The capacity of its bucket fits into 32 bits. */
+export const MAX_ALLOWANCE = 1_000_000_000;
 
-/**
- * Returns the most evaluations that one server grants one bank in a period: a full bucket and the period's gain.
- * @param tableSize the largest table of an honest bank
- * @param need the largest need of an honest bank in the period
- */
-export function dailyGrantBound(limits: OprfLimits, tableSize: number, need: number): number {
-  const size = Math.max(tableSize, limits.minTableSize ?? 0);
-  const gain = tokensForNeed(need) + dailyFloor(size);
-  return bucketCapacity(size) + Math.min(gain, limits.maxDailyGain ?? gain);
+/** The allowance of a bank that states nothing, and the least that setup proposes. */
+const DEFAULT_ALLOWANCE = 1000;
+
+/** Returns the allowance that setup proposes for a bank with so many rows, and so many changed versions a day. */
+export const proposedAllowance = (rows: number, dailyChanges = 0): number =>
+  Math.min(MAX_ALLOWANCE, Math.max(DEFAULT_ALLOWANCE, rows + 2 * dailyChanges));
+
+/** Returns the allowance of each bank, with the defaults of {@link OprfLimits}. */
+export function allowancesOf(
+  { allowances = [] }: OprfLimits,
+  banks: readonly { readonly id: string; readonly allowance?: number | undefined }[],
+  inForce?: {
+    readonly banks: readonly { readonly id: string }[];
+    readonly oprf?: Pick<OprfTerms, 'allowances'> | null | undefined;
+  } | null,
+): number[] {
+  const inherited = new Map(inForce?.banks.map(({ id }, i) => [id, inForce.oprf?.allowances[i]]));
+  return banks.map(
+    ({ id, allowance }, i) => allowances[i] ?? inherited.get(id) ?? allowance ?? DEFAULT_ALLOWANCE,
+  );
 }
+
+/** Returns the tokens up to which a bucket refills. At the proposed allowance they pay for a new table about twice. */
+export const bucketCapacity = (allowance: number): number => 4 * allowance;
+
+/** Returns the median of some allowances. Of two middle values it is the lower, so a minority cannot raise it. */
+const medianAllowance = (allowances: readonly number[]): number =>
+  [...allowances].sort((a, b) => a - b)[(allowances.length - 1) >> 1]!;
+
+/** Returns whether an allowance is more than twice the median, which every bank should question before it signs. */
+export const isOutsized = (allowance: number, all: readonly number[]): boolean =>
+  allowance > 2 * medianAllowance(all);
 
 /** Returns the number of key shares that an OPRF evaluation needs: t = 2f + 1. */
 export const oprfThreshold = (faults: number): number => 2 * faults + 1;
 
 /**
- * Returns the maximum number of guesses that f Byzantine banks of n can test if each server grants each of
- * them B evaluations: ⌊f(n − f)B/(t − f)⌋. A guess needs t = 2f + 1 shares. They hold f themselves, so t − f
- * of the n − f honest servers must evaluate it.
+ * Returns the most guesses that f Byzantine banks can test within so many days: ⌊(n − f)B/(f + 1)⌋, where B is what one
+ * server grants the f largest allowances, a full bucket and the refill. A guess needs 2f + 1 shares. The banks hold f
+ * and count no tokens for them, so it needs only f + 1 of the n − f honest servers, which they can choose for each guess.
+ *
+ * Top-ups and servers that start again with full buckets add to the bound.
  */
-export const guessBound = (banks: number, faults: number, evaluations: number): number =>
-  Math.floor((faults * (banks - faults) * evaluations) / (oprfThreshold(faults) - faults));
+export function guessBound(allowances: readonly number[], faults: number, days: number): number {
+  const largest = [...allowances].sort((a, b) => b - a).slice(0, faults);
+  const granted = largest.reduce((sum, each) => sum + bucketCapacity(each) + Math.floor(days * each), 0);
+  return Math.floor(((allowances.length - faults) * granted) / (oprfThreshold(faults) - faults));
+}
 
 /** The encoding of the commitments to a polynomial. It does not validate them as group elements. */
 export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments');
@@ -87,32 +90,30 @@ export const commitmentsCodec = list(fixed(32, 'commitment'), 256, 'commitments'
 /** The encoding of the OPRF terms in a manifest. */
 export const oprfTermsCodec = struct<OprfTerms>({
   version: u32,
-  minTableSize: u32,
-  maxDailyGain: nullable(u32),
-  period: u32,
+  allowances: list(u32, 256, 'allowances'),
   commitments: commitmentsCodec,
 });
 
-/** Returns why the version or a limit is out of range, or null. */
-export function oprfNumbersFault(terms: Omit<OprfTerms, 'commitments'>): string | null {
-  for (const [name, least, most] of [
-    ['version', 1, 2 ** 32 - 1],
-    ['minTableSize', 0, MAX_TABLE_SIZE],
-    ['maxDailyGain', 1, 2 ** 32 - 1],
-    ['period', 1, 2 ** 32 - 1],
-  ] as const) {
-    const value = terms[name];
-    if (name === 'maxDailyGain' && value === null) continue;
-    if (value === null || !Number.isInteger(value) || value < least || value > most)
-      return `the OPRF ${name} is ${value}, but must be from ${least} to ${most}`;
-  }
-  return null;
+/** Returns why the version or the allowances do not suit a manifest with so many banks, or null. */
+export function oprfNumbersFault(
+  { version, allowances }: Omit<OprfTerms, 'commitments'>,
+  banks: number,
+): string | null {
+  const isUpTo = (value: number, most: number) => Number.isInteger(value) && value >= 1 && value <= most;
+  if (!isUpTo(version, 2 ** 32 - 1)) return `the OPRF version is ${version}, but must be from 1 to 2^32 − 1`;
+  if (allowances.length !== banks) return `there are ${allowances.length} OPRF allowances for ${banks} banks`;
+  const wrong = allowances.findIndex((each) => !isUpTo(each, MAX_ALLOWANCE));
+  if (wrong < 0) return null;
+  return `an OPRF allowance is ${allowances[wrong]}, but must be from 1 to ${MAX_ALLOWANCE}`;
 }
 
-/**
- * Returns why these OPRF terms are invalid for a manifest that tolerates `faults` Byzantine banks, or null.
- */
-export function oprfTermsFault(terms: OprfTerms | undefined, faults: number): string | null {
+/** Returns why the OPRF terms of a manifest are invalid, or null. */
+export function oprfTermsFault(manifest: {
+  readonly oprf?: OprfTerms | undefined;
+  readonly faults: number;
+  readonly banks: readonly unknown[];
+}): string | null {
+  const { oprf: terms, faults, banks } = manifest;
   if (!terms) return null;
   if (terms.commitments.length !== oprfThreshold(faults))
     return `the OPRF key has ${terms.commitments.length} commitments, not 2f + 1`;
@@ -120,5 +121,5 @@ export function oprfTermsFault(terms: OprfTerms | undefined, faults: number): st
   // lower the threshold.
   if (!terms.commitments.every((each) => nobleRistretto.isElement(each)))
     return 'a commitment to the OPRF key is not a group element, or is the identity';
-  return oprfNumbersFault(terms);
+  return oprfNumbersFault(terms, banks.length);
 }

@@ -4,14 +4,15 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, type Schema } from '../../data/schema/schema.js';
-import { dailyGrantBound, guessBound, type OprfLimits, oprfLimitsOf } from './oprf-terms.js';
+import { guessBound, isOutsized, NOTICE_DAYS, type OprfLimits } from './oprf-terms.js';
 import type { Profile, ProtocolParameters } from './parameters.js';
 
 /** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
 export const DEFAULT_PROFILE: Profile = 'private';
 
 /** The profile of a manifest's body: `private` if it has OPRF terms, otherwise `shared`. */
-export const profileOf = ({ oprf }: Pick<PrivacyTerms, 'oprf'>): Profile => (oprf ? 'private' : 'shared');
+export const profileOf = ({ oprf }: { readonly oprf?: object | undefined }): Profile =>
+  oprf ? 'private' : 'shared';
 
 /** The reasons why the profile of a proposal or a manifest is refused. */
 export type ProfileError =
@@ -53,13 +54,13 @@ export function expectNoHashPartition(profile: Profile, { partition }: Pick<Sche
   );
 }
 
-/** The table size of the example in the notice, unless the manifest sets a larger minimum. */
-const EXAMPLE_TABLE_SIZE = 1000;
+/** The table size of the example in a notice that precedes the choice of allowances. */
+const EXAMPLE_ROWS = 100_000;
 
 /** The parts of a proposal or of a manifest's body that decide what members can learn. */
 export interface PrivacyTerms {
-  /** The banks; only their number matters. */
-  readonly banks: readonly unknown[];
+  /** The banks, for their number and their names. */
+  readonly banks: readonly { readonly id: string }[];
   /** f, the number of Byzantine banks that are tolerated. */
   readonly faults: number;
   /** The schema, for its numeric columns and its partitions. */
@@ -68,7 +69,7 @@ export interface PrivacyTerms {
   readonly parameters: Pick<ProtocolParameters, 'statistics'>;
   /** The terms for proofs of statistics; only their presence matters. */
   readonly proofs?: unknown;
-  /** The OPRF limits. They are present exactly under the `private` profile. */
+  /** The OPRF allowances, as far as they are known. They are present exactly under the `private` profile. */
   readonly oprf?: OprfLimits | undefined;
 }
 
@@ -103,8 +104,8 @@ export function privacyNotice(terms: PrivacyTerms): readonly string[] {
     ];
   return [
     `Records: a record leaves a bank only if ${2 * faults + 1} banks claim its key. A claim can be false, so any key that ${faults + 1} honest banks hold can be disclosed to all members, with every version of it. A Byzantine leader can make that claim without knowing the key.${twoPartyNotice(terms)}`,
-    `Guesses: testing a guess of a key or a record costs OPRF budget, which follows the table. ${guessBoundText(terms, oprf)}`,
-    `Metadata: ${metadata}; OPRF requests and announcements show how much a bank's data changes.`,
+    `Guesses: testing a guess of a key or a record costs one OPRF evaluation. ${allowanceNotice(terms)} A value with fewer possibilities, such as a short account number or a code, can be guessed; amounts mostly cannot.`,
+    `Metadata: ${metadata}; OPRF requests show how much a bank's data changes.`,
     `Totals: ${totalsNotice(terms)}`,
     `Limits: nothing is protected against more than ${byzantineBanks(faults)}. The ${rateLimit}`,
   ];
@@ -120,17 +121,22 @@ const twoPartyNotice = ({ banks, faults }: PrivacyTerms): string =>
  * Describes how many guesses Byzantine banks can test. Partitions share one OPRF key but have separate
  * budgets, so the budgets of all partitions can be spent on guesses about one.
  */
-function guessBoundText({ banks, faults, schema }: PrivacyTerms, limits: OprfLimits): string {
-  const { minTableSize, maxDailyGain, period } = oprfLimitsOf(limits);
+export function allowanceNotice({ banks, faults, schema, oprf }: PrivacyTerms): string {
   const partitions = schema.partition?.count ?? 1;
-  const size = Math.max(EXAMPLE_TABLE_SIZE, minTableSize);
-  const guesses = (need: number): string =>
-    grouped(guessBound(banks.length, faults, partitions * dailyGrantBound(limits, size, need)));
-  const interval = period === 86_400 ? 'one day' : `${grouped(period)} s`;
   const scope = partitions > 1 ? ` in each of ${grouped(partitions)} partitions` : '';
-  const ceiling =
-    maxDailyGain === null ? 'without a ceiling' : `up to ${guesses(maxDailyGain)} guesses in ${interval}`;
-  return `With ${grouped(size)} records${scope}, ${byzantineBanks(faults)} can save up for ${guesses(0)} guesses in ${interval}, or about ${guesses(size)} if every record changes, also against messages of earlier epochs. Whoever can plant records at honest banks raises the budget, ${ceiling}.`;
+  const bound = (allowances: readonly number[]): string => {
+    const pooled = allowances.map((allowance) => partitions * allowance);
+    const guesses = grouped(guessBound(pooled, faults, NOTICE_DAYS));
+    return `${byzantineBanks(faults)} can test ${guesses} guesses in ${NOTICE_DAYS} days, also against messages of earlier epochs`;
+  };
+  const allowances = (oprf?.allowances ?? []).filter((allowance) => allowance !== undefined);
+  if (allowances.length < banks.length)
+    return `Each bank's daily allowance is about its number of rows, and all are listed once the banks have sent their keys. With ${grouped(EXAMPLE_ROWS)} rows${scope}, ${bound(banks.map(() => EXAMPLE_ROWS))}.`;
+  const listed = allowances.map((allowance, i) => {
+    const flag = isOutsized(allowance, allowances) ? ' (MORE THAN TWICE THE MEDIAN)' : '';
+    return `${banks[i]!.id} ${grouped(allowance)}${flag}`;
+  });
+  return `The daily allowances${scope} are: ${listed.join(', ')}. With them, ${bound(allowances)}.`;
 }
 
 function totalsNotice({ schema, oprf, proofs, parameters: { statistics } }: PrivacyTerms): string {

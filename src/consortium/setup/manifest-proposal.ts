@@ -8,7 +8,7 @@ import { dkgHash } from '../dkg/dleq.js';
 import { dkgError } from '../dkg/messages.js';
 import { type DkgPredecessor, predecessorCodec } from '../dkg/offer.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from '../manifest/manifest.js';
-import { type OprfLimits, oprfLimitsOf, oprfNumbersFault } from '../manifest/oprf-terms.js';
+import { type OprfLimits, oprfNumbersFault } from '../manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../manifest/parameters.js';
 import { expectNoHashPartition } from '../manifest/profile.js';
 
@@ -16,10 +16,14 @@ import { expectNoHashPartition } from '../manifest/profile.js';
 export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
   /** The bank's first DKG message. Present only under the `private` profile. */
   readonly keyOffer?: Uint8Array | undefined;
+  /** The daily OPRF allowance that the bank proposes for itself. A proposal states it under `oprf` instead. */
+  readonly allowance?: number | undefined;
 }
 
 /** The OPRF terms of a proposal, before the key is generated. */
-export interface ProposedOprfTerms extends OprfLimits {
+export interface ProposedOprfTerms {
+  /** The daily allowance of OPRF evaluations of each bank, in the order of `banks`. */
+  readonly allowances: readonly number[];
   /**
    * The version of the OPRF key: 1 for a first key, the predecessor's to keep its key, or one more for a new
    * key.
@@ -46,7 +50,10 @@ export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' 
  * The input of `proposeManifest`: a {@link ManifestProposal} in which the members that have defaults may be
  * left out.
  */
-export interface ManifestProposalOptions extends Omit<ManifestProposal, 'schema' | 'profile' | 'parameters'> {
+export interface ManifestProposalOptions
+  extends Omit<ManifestProposal, 'schema' | 'profile' | 'parameters' | 'oprf'> {
+  /** The OPRF terms, under the `private` profile. By default the key is new, and each bank gets the allowance that it proposes. */
+  readonly oprf?: (Omit<ProposedOprfTerms, 'allowances'> & OprfLimits) | undefined;
   /** The schema of the table. Leave it out if the consortium only replicates operations or takes decisions. */
   readonly schema?: Schema | undefined;
   /** The privacy profile; `private` by default. Without a table it is `shared`: all members read every operation. */
@@ -78,13 +85,11 @@ export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Ar
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));
   const digest = hash('proposal', manifestDigest({ ...proposal, dryRun: false, banks }));
   if (!oprf) return digest;
-  const { version, predecessor = null } = oprf;
-  const { minTableSize, maxDailyGain, period } = oprfLimitsOf(oprf);
+  const { version, allowances, predecessor = null } = oprf;
   return dkgHash(
     'proposal',
     digest,
-    // A ceiling of 0 is invalid, so 0 can stand for none.
-    ...[version, minTableSize, maxDailyGain ?? 0, period].map(uint64),
+    ...[version, ...allowances].map(uint64),
     encode(predecessorCodec, predecessor),
     ...offersOf(banks),
   );
@@ -105,7 +110,7 @@ export function dkgOf(proposal: ManifestProposal): Dkg | null {
     );
   }
   expectNoHashPartition('private', proposal.schema);
-  const fault = oprfNumbersFault({ ...oprf, ...oprfLimitsOf(oprf) });
+  const fault = oprfNumbersFault(oprf, banks.length);
   if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = oprf;
   return new Dkg(

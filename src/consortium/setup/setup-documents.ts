@@ -9,6 +9,7 @@ import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
 import { OFFER_LENGTH, predecessorCodec } from '../dkg/offer.js';
 import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
+import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
 import { MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
 import { profileOf } from '../manifest/profile.js';
 import { MAX_PROVEN_ROWS } from '../manifest/proof-terms.js';
@@ -57,7 +58,12 @@ const bank = {
 };
 
 const shapes = {
-  keys: v.strictObject({ ...header(SETUP_FORMATS.keys), ...bank, genesisNonce: hex(32) }),
+  keys: v.strictObject({
+    ...header(SETUP_FORMATS.keys),
+    ...bank,
+    genesisNonce: hex(32),
+    allowance: v.optional(whole(1, MAX_ALLOWANCE)),
+  }),
   proposal: v.strictObject({
     ...header(SETUP_FORMATS.proposal),
     digest: hex(32),
@@ -79,9 +85,7 @@ const shapes = {
     oprf: v.optional(
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
-        minTableSize: v.optional(whole(0, 2 ** 32 - 1)),
-        maxDailyGain: v.nullish(whole(1, 2 ** 32 - 1)),
-        period: v.optional(whole(1, 2 ** 32 - 1)),
+        allowances: v.pipe(v.array(whole(1, MAX_ALLOWANCE)), v.maxLength(MAX_BANKS)),
         predecessor: v.optional(
           v.pipe(
             hexUpTo(1 << 16),
@@ -240,6 +244,8 @@ function readProposal(json: unknown): ManifestProposal {
   // The digest covers the OPRF terms, and so the profile only if the two agree.
   if (proposal.profile !== profileOf(proposal))
     return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
+  if (oprf && oprf.allowances.length !== rest.banks.length)
+    return malformed('"oprf.allowances" does not have one number for each bank');
   // People compare this digest out of band, so it must be the digest of what they sign.
   if (toHex(proposalDigest(proposal)) !== toHex(digest))
     return malformed('"digest" is not that of the proposal');

@@ -23,7 +23,7 @@ import {
   type ManifestBody,
   manifestDigest,
 } from '../manifest/manifest.js';
-import { oprfLimitsOf } from '../manifest/oprf-terms.js';
+import { allowancesOf, isOutsized } from '../manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from '../manifest/parameters.js';
 import { defaultProfile, profileError, profileFault } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
@@ -170,6 +170,9 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
         banks: role.banks.map((bank) => sorted.indexOf(banks[bank]!)).sort((a, b) => a - b),
       })),
     }),
+    ...(rest.oprf && {
+      oprf: { ...rest.oprf, allowances: sorted.map((bank) => rest.oprf!.allowances[banks.indexOf(bank)]!) },
+    }),
     banks: sorted.map(({ id, bls, possession, identity, vrf, x25519, genesisCommitment, keyOffer }) => ({
       id,
       bls,
@@ -189,6 +192,7 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
 export function withProfileDefaults({
   schema = NO_TABLE,
   profile = defaultProfile(schema),
+  oprf,
   ...options
 }: ManifestProposalOptions): ManifestProposal {
   if (!PROFILES.includes(profile))
@@ -210,10 +214,21 @@ export function withProfileDefaults({
     profile,
     parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
   };
-  if (profile === 'shared' && options.oprf)
+  if (profile === 'shared' && oprf)
     profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
-  if (profile === 'shared' || options.oprf) return proposal;
-  return { ...proposal, oprf: { version: 1, ...oprfLimitsOf({}) } };
+  if (profile === 'shared') return proposal;
+  const allowances = allowancesOf(oprf ?? {}, options.banks, oprf?.predecessor);
+  // Setup runs unattended, so a Byzantine bank could otherwise give itself any number of guesses.
+  for (const [i, { id }] of options.banks.entries()) {
+    const isAgreed =
+      oprf?.allowances?.[i] !== undefined || oprf?.predecessor?.banks.some((bank) => bank.id === id);
+    if (!isAgreed && isOutsized(allowances[i]!, allowances))
+      dkgError(
+        { code: 'OPRF_KEY_PLAN_INVALID' },
+        `${id} proposes a daily OPRF allowance of ${allowances[i]}, more than twice the median: if its table is that large, every bank must name that allowance in "oprfAllowances" or --oprf-allowances, and run this step again`,
+      );
+  }
+  return { ...proposal, oprf: { version: 1, ...oprf, allowances } };
 }
 
 function expectValidKeys(bank: ProposedBank, bls: Bls): void {
@@ -316,7 +331,7 @@ export function buildManifestBody(
     ...body,
     oprf: {
       version: oprf.version,
-      ...oprfLimitsOf(oprf),
+      allowances: oprf.allowances,
       commitments: keySharingOf(proposal, reveals)!.commitments,
     },
   };

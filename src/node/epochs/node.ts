@@ -163,7 +163,7 @@ export class Node {
       if (manifest.oprf) {
         const send = (to: number, message: Uint8Array) =>
           options.transport.send(to, encodeFrame('oprf', message));
-        oprf = new OprfHost({ ...options, suite, transport: { send }, clock: node.#clock }, core, (error) =>
+        oprf = new OprfHost({ ...options, suite, transport: { send }, clock: node.#clock }, (error) =>
           node.#stop(error),
         );
         node.#oprf = oprf;
@@ -237,7 +237,7 @@ export class Node {
    * Takes part in the next epoch with a whole dataset, or with claims against {@link Node.base}, and waits for
    * its seal. After a restart in the middle of an epoch, pass the same records again, or those of a later `run`.
    * Pass plain records: under the private profile, the node first requests the
-   * missing OPRF evaluations, waiting for budget renewals if necessary.
+   * missing OPRF evaluations, saving tokens for them if necessary.
    *
    * A bank that lost its log starts only after enough other banks have replied. `outcome` is null if this
    * bank is behind; otherwise compare its `root` with `seal.root` before you use it. A result may be
@@ -427,7 +427,6 @@ export class Node {
    */
   async #write(steps: readonly Effects[]): Promise<void> {
     const { store, core } = this;
-    if (this.#oprf) await this.#oprf.recordProgress();
     for (const event of steps.flatMap((step) => step.output)) {
       if (event.type === 'sealed') await store.appendSeal(event);
       if (event.type === 'skipped') await store.skip(event.chain.epoch);

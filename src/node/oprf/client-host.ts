@@ -2,7 +2,6 @@ import type { Claims } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
 import type { Receiver } from '../../host/inbox.js';
-import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient, type OprfClientStatus } from '../../protocol/oprf/client.js';
 import type { OprfEffect, OprfJobResult } from '../../protocol/oprf/effects.js';
 import { defaultPatienceMs, OprfRetryTimer } from '../../protocol/oprf/timers.js';
@@ -11,10 +10,10 @@ import { OprfElementFile, split32 } from './element-file.js';
 import { DROP_CODES, type OprfEvaluationResult, oprfHostError } from './types.js';
 
 /**
- * The way in which a task ended. Only a task for a transcript gives up, as `exhausted` or `stalled`. It also ends
- * as `superseded` if another task was running when it began.
+ * The way in which a task ended. A prefetch gives up as `exhausted`, and a task for a transcript as `exhausted` or
+ * `stalled`. The latter also ends as `superseded` if another task was running when it began.
  */
-type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
+type TaskEnd = OprfEvaluationResult['end'] | 'stalled';
 
 /**
  * A request for the evaluations that one dataset lacks or, if `dataset` is null, for the transcript of one
@@ -22,12 +21,13 @@ type TaskEnd = OprfEvaluationResult['end'] | 'exhausted' | 'stalled';
  */
 interface ClientTask {
   readonly dataset: Dataset | null;
+  isPrefetch: boolean;
   readonly resolve: (result: { end: TaskEnd; obtained: number; transcript: Uint8Array | null }) => void;
   readonly reject: (error: unknown) => void;
   total: number;
   obtained: number;
   transcript: Uint8Array | null;
-  /** The renewal time and the servers of the last `waiting` event; undefined if outputs have arrived since. */
+  /** The servers of the last `waiting` event; undefined if outputs have arrived since. */
   reported?: string | undefined;
 }
 
@@ -48,8 +48,6 @@ interface ClientStep extends HostedStep {
 
 /** The id of the timer after which requests are repeated. */
 const TICK_TIMER = 'tick';
-/** The id of the timer after which a shortage of tokens is reported. */
-const SHORTAGE_TIMER = 'shortage';
 
 /** Runs a bank's `OprfClient`: drives its timers and jobs, and stores the elements that it obtains. */
 export class OprfClientHost {
@@ -68,14 +66,7 @@ export class OprfClientHost {
   /** The number of requests for a transcript so far, which names their timers. */
   #transcripts = 0;
 
-  /** How long the bank has been short of tokens since it last had all its outputs. */
-  #shortage: 'none' | 'brief' | 'lasting' = 'none';
-
-  /** @param onFigures receives the bank's figures after each export, once they are durable */
-  constructor(
-    private readonly context: OprfHostContext,
-    private readonly onFigures: (figures: OprfOwnFigures) => void,
-  ) {
+  constructor(private readonly context: OprfHostContext) {
     const { party, options } = context;
     this.file = new OprfElementFile(context);
     this.#client = new OprfClient({ ...party, now: context.now() });
@@ -94,7 +85,6 @@ export class OprfClientHost {
     this.#retry = new OprfRetryTimer(this.#client, {
       manifest: party.manifest,
       patienceMs: this.#patienceMs,
-      now: context.now,
       setTimer: (after) => {
         const task = this.#task;
         this.#after(TICK_TIMER, after, () => (task === this.#task ? this.#retry.expire(this.#jobs > 0) : []));
@@ -103,25 +93,19 @@ export class OprfClientHost {
   }
 
   /** Obtains the evaluations that a bank's claims lack, superseding the current task. */
-  async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
+  async evaluate(claims: Claims, isPrefetch = false): Promise<OprfEvaluationResult> {
     const dataset = claims.records;
     // Inputs keep their order, so the task begins after this. A failure stops the node, which rejects the task.
-    this.host.add({
-      type: 'file',
-      use: async (file) => {
-        await file.recall(claims);
-        await file.countNeed(claims);
-        this.onFigures(file.figures);
-      },
-    });
+    this.host.add({ type: 'file', use: (file) => file.recall(claims) });
     const { end, obtained } = await this.#begin(dataset, (task) => {
       const { digests, total } = this.file.cache.missing(dataset);
       task.total = total;
+      task.isPrefetch = isPrefetch;
       if (total === 0) return [];
       this.context.emit({ type: 'progress', done: 0, total });
-      return this.file.plan(digests).flatMap((inputs) => this.#client.request(inputs));
+      return this.file.plan(digests).flatMap((inputs) => this.#client.request(inputs, isPrefetch));
     });
-    return { end: end === 'done' ? end : 'superseded', obtained };
+    return { end: end === 'stalled' ? 'superseded' : end, obtained };
   }
 
   /**
@@ -184,7 +168,7 @@ export class OprfClientHost {
           return [];
         }
         this.#end('superseded');
-        this.#task = { dataset, resolve, reject, total: 0, obtained: 0, transcript: null };
+        this.#task = { dataset, isPrefetch: false, resolve, reject, total: 0, obtained: 0, transcript: null };
         const effects = ask(this.#task);
         this.#retry.start(this.#task.total);
         return effects;
@@ -208,7 +192,6 @@ export class OprfClientHost {
   }
 
   #step(input: ClientInput | TimerInput): ClientStep {
-    this.#client.advance(this.context.now());
     const effects = this.#handle(input);
     return { input, effects, send: effects.filter((effect) => effect.type === 'send'), timers: [] };
   }
@@ -217,7 +200,6 @@ export class OprfClientHost {
     switch (input.type) {
       case 'message': {
         const effects = this.#client.receive(input.from, input.bytes);
-        this.#retry.onMessage();
         if (effects[0]?.type !== 'dropped') this.#clearSuspicion(input.from);
         return effects;
       }
@@ -258,45 +240,23 @@ export class OprfClientHost {
     if (!task) return;
     const { status } = this.#client;
     if (status.state === 'done') {
-      if (task.dataset) this.#endShortage();
       this.#end('done');
       return;
     }
     const waitedMs = task.dataset ? this.#retry.refusedMs : this.#retry.quietMs;
     if (status.state === 'asking' && waitedMs < this.#patienceMs) return;
-    if (task.dataset) this.#reportWait(task, status);
-    else this.#end(status.state === 'exhausted' ? 'exhausted' : 'stalled');
-  }
-
-  /**
-   * Starts the wait before a shortage is reported. On a busy day the first bank to read its export is refused until the
-   * others have read theirs, which must neither alarm its operator nor make the start barrier leave it out.
-   */
-  #beginShortage(): void {
-    this.#shortage = 'brief';
-    this.#after(SHORTAGE_TIMER, this.#patienceMs / 3, () => {
-      this.#shortage = 'lasting';
-      return [];
-    });
-  }
-
-  #endShortage(): void {
-    this.#shortage = 'none';
-    this.host.setTimer(SHORTAGE_TIMER, null);
+    if (task.dataset && !task.isPrefetch) this.#reportWait(task, status);
+    else this.#end(status.state === 'exhausted' || task.isPrefetch ? 'exhausted' : 'stalled');
   }
 
   /** Reports how many outputs are missing and who refuses them, unless that is unchanged. */
-  #reportWait(task: ClientTask, { state, renewsAt, short }: OprfClientStatus): void {
-    if (state === 'exhausted' && this.#shortage !== 'lasting') {
-      if (this.#shortage === 'none') this.#beginShortage();
-      return;
-    }
-    const summary = `${renewsAt}/${short}`;
+  #reportWait(task: ClientTask, { short, shortfall }: OprfClientStatus): void {
+    const summary = short.join();
     if (task.reported === summary) return;
     task.reported = summary;
     const refusedBy = short.map((server) => this.context.party.manifest.banks[server]!.id);
     const lacking = Math.max(1, task.total - task.obtained);
-    this.context.emit({ type: 'waiting', lacking, refusedBy, renewsAt });
+    this.context.emit({ type: 'waiting', lacking, refusedBy, shortfall });
   }
 
   #perform(effect: OprfEffect): void {
@@ -311,8 +271,11 @@ export class OprfClientHost {
     else if (effect.type === 'dropped')
       emit({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
     else if (effect.type === 'transcript' && task) task.transcript = effect.transcript;
-    else if (effect.type === 'outputs' && task?.dataset) {
-      this.#retry.onOutputs(effect);
+    else if (effect.type === 'funded' && task?.dataset) {
+      task.reported = undefined;
+      emit(effect);
+    } else if (effect.type === 'outputs' && task?.dataset) {
+      this.#retry.onProgress();
       task.reported = undefined;
       emit({ type: 'progress', done: Math.min(task.obtained, task.total), total: task.total });
     }

@@ -1,14 +1,9 @@
+import type { Clock } from '../../host/clock.js';
 import type { Environment } from '../../host/host.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import type { OprfJobPool } from './job-pool.js';
 import type { OprfEvent, OprfOptions } from './types.js';
-
-/** The part of a `Bank` that the OPRF host reads. */
-export interface BankProgress {
-  readonly next: { readonly epoch: number };
-  readonly hasAmnesia: boolean;
-}
 
 /** The dependencies that the OPRF client and server of a bank share. */
 export interface OprfHostContext {
@@ -20,6 +15,8 @@ export interface OprfHostContext {
   readonly pool: OprfJobPool;
   /** Returns the wall-clock time in Unix milliseconds. */
   now(): number;
+  /** The monotonic clock, by which buckets refill. */
+  readonly clock: Clock;
   /** Creates the environment for the client's or the server's host. */
   createEnvironment(): Environment;
   emit(event: OprfEvent): void;

@@ -1,15 +1,6 @@
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  bytes,
-  type Decoded,
-  decode,
-  encode,
-  list,
-  struct,
-  u53,
-  union,
-} from '../../crypto/encoding/encoding.js';
+import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { type Claims, hasNumber } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -17,8 +8,6 @@ import { KeyIndex } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
-import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
-import { oprfCost } from '../../protocol/oprf/messages.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import type { OprfFolder, OprfHostContext } from './context.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
@@ -29,13 +18,10 @@ const codec = union<{
   begun: { readonly inputs: Uint8Array };
   /** The number of records in the largest table that went into an epoch. */
   largest: { readonly records: number };
-  /** The bank's figures after an export, and the fingerprints of the digests that it added to the need. */
-  need: OprfOwnFigures & { readonly counted: readonly number[] };
 }>({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
   largest: struct({ records: u53 }),
-  need: struct({ need: u53, tableSize: u53, counted: list(u53, 1 << 27, 'fingerprints') }),
 });
 type Entry = Decoded<typeof codec>;
 
@@ -57,8 +43,6 @@ const SLACK = 1024;
 const SPARE = 1 << 14;
 /** The average number of bytes per element above which the file is compacted. */
 const ROW_BYTES = 256;
-/** The least number of counted digests to remember that no longer occur in the export, and were never evaluated. */
-const MIN_ABANDONED = 1 << 20;
 
 /** Splits bytes into pieces of 32. */
 export const split32 = (row: Uint8Array): Uint8Array[] =>
@@ -92,12 +76,6 @@ function elementsInBase({ base, records }: Claims, cache: OprfElementCache) {
     if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
   }
   return known;
-}
-
-/** Returns the number of claimed records whose keys the base lacks. */
-function countNewKeys(base: Claims['base'], records: Dataset): number {
-  if (base.summary.rows === 0) return records.size;
-  return records.rows.reduce((sum, row) => sum + Number(!base.find(keyDigestAt(records, row))), 0);
 }
 
 /** Returns an index of concatenated digests. */
@@ -139,10 +117,6 @@ export async function countMissingElements(
 export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
-  /** The bank's cumulative need under this key, and the size of its latest table. */
-  figures: OprfOwnFigures = { need: 0, tableSize: 0 };
-  /** The fingerprints of the digests that count as need and have no element yet, oldest first. */
-  readonly #counted = new Set<number>();
   #file: LogFile | null = null;
   #begun: Uint8Array[] = [];
   #archives = 0;
@@ -178,11 +152,7 @@ export class OprfElementFile {
   ): Promise<number> {
     const { size } = this.cache;
     for (const { digest, oprfElement, output } of all) this.cache.add(digest, oprfElement, output);
-    if (this.cache.size > size) {
-      const rows = this.cache.toBytes(size);
-      this.#settleNeed(rows);
-      await this.#append({ type: 'elements', rows });
-    }
+    if (this.cache.size > size) await this.#append({ type: 'elements', rows: this.cache.toBytes(size) });
     return this.cache.size - size;
   }
 
@@ -191,25 +161,6 @@ export class OprfElementFile {
     const known = elementsInBase(claims, this.cache);
     if (known.length > 0) await this.add(known);
     await this.#readArchives(claims.records);
-  }
-
-  /**
-   * Durably adds the digests that these claims lack to the bank's need. A digest counts once, however often it is
-   * read, because need buys guesses for all other banks. Call `recall` first.
-   */
-  async countNeed({ base, records, removed }: Claims): Promise<void> {
-    const lacking = fingerprintsOf(this.cache.missing(records).digests);
-    const counted = [...lacking.filter((each) => !this.#counted.has(each))];
-    const { rows } = base.summary;
-    const tableSize = Math.max(rows, rows - removed.length + countNewKeys(base, records));
-    if (counted.length === 0 && tableSize === this.figures.tableSize) return;
-    await this.record({
-      type: 'need',
-      need: this.figures.need + oprfCost(counted.length),
-      tableSize,
-      counted,
-    });
-    this.#forgetAbandoned(lacking.sort());
   }
 
   record(entry: Entry): Promise<void> {
@@ -319,28 +270,9 @@ export class OprfElementFile {
     await this.#file!.replace(this.#records());
   }
 
-  /** Forgets the fingerprints of elements that have arrived, since the elements now keep their digests from counting. */
-  #settleNeed(rows: Uint8Array): void {
-    if (this.#counted.size === 0) return;
-    for (const each of fingerprintsOfRows(rows)) this.#counted.delete(each);
-  }
-
-  /** Bounds the fingerprints of exports that were replaced before their evaluation. The oldest go first. */
-  #forgetAbandoned(lacking: Float64Array): void {
-    for (const each of this.#counted) {
-      if (this.#counted.size <= lacking.length + Math.max(MIN_ABANDONED, 2 * this.largest)) return;
-      if (!hasNumber(lacking, each)) this.#counted.delete(each);
-    }
-  }
-
   #apply(entry: Entry): void {
-    if (entry.type === 'elements') {
-      this.cache.load(entry.rows);
-      this.#settleNeed(entry.rows);
-    } else if (entry.type === 'need') {
-      this.figures = { need: entry.need, tableSize: entry.tableSize };
-      for (const each of entry.counted) this.#counted.add(each);
-    } else if (entry.type === 'largest') this.largest = entry.records;
+    if (entry.type === 'elements') this.cache.load(entry.rows);
+    else if (entry.type === 'largest') this.largest = entry.records;
     else
       this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
         -MAX_BEGUN,
@@ -349,15 +281,12 @@ export class OprfElementFile {
 
   async #append(entry: Entry): Promise<void> {
     const file = this.#file!;
-    const fingerprintBytes = 8 * this.#counted.size;
-    if (file.size > ROW_BYTES * (this.cache.size + SLACK) + 2 * fingerprintBytes)
-      await file.replace(this.#records());
+    if (file.size > ROW_BYTES * (this.cache.size + SLACK)) await file.replace(this.#records());
     else await file.append(encode(codec, entry));
   }
 
   *#records(): Iterable<Uint8Array> {
     yield encode(codec, { type: 'largest', records: this.largest });
-    yield encode(codec, { type: 'need', ...this.figures, counted: [...this.#counted] });
     for (let from = 0; from < this.cache.size; from += SEGMENT)
       yield encode(codec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
     for (const inputs of this.#begun) yield encode(codec, { type: 'begun', inputs });

@@ -22,7 +22,7 @@ import { isOprfRequest, MAX_OPRF_MESSAGE } from '../../protocol/oprf/messages.js
 import { wallTime } from '../../system/time.js';
 import type { StoreOptions } from '../storage/store.js';
 import { OprfClientHost } from './client-host.js';
-import type { BankProgress, OprfHostContext } from './context.js';
+import type { OprfHostContext } from './context.js';
 import { OprfJobPool } from './job-pool.js';
 import { OprfServerHost } from './server-host.js';
 import {
@@ -83,7 +83,6 @@ export class OprfHost implements NodeOprf {
 
   constructor(
     private readonly node: OprfHostOptions,
-    private readonly bank: BankProgress,
     onFailure: (failure: unknown) => void,
   ) {
     const { manifest, secrets, suite, transport, clock, fileSystem: fs = nodeFileSystem } = node;
@@ -100,6 +99,7 @@ export class OprfHost implements NodeOprf {
       name: node.bank,
       party: { manifest, secrets, bank: self, identity: suite.identity },
       now: () => Math.floor((options.now ?? wallTime)()),
+      clock,
       pool: new OprfJobPool(options.threads ?? availableParallelism()),
       createEnvironment: () => realEnvironment(send, clock),
       emit: (event) => options.onEvent?.(event),
@@ -108,8 +108,8 @@ export class OprfHost implements NodeOprf {
         onFailure(failure);
       },
     };
-    this.#server = new OprfServerHost(this.#context, bank.next.epoch);
-    this.#client = new OprfClientHost(this.#context, (figures) => this.#server.setOwnFigures(figures));
+    this.#server = new OprfServerHost(this.#context);
+    this.#client = new OprfClientHost(this.#context);
   }
 
   /**
@@ -123,10 +123,8 @@ export class OprfHost implements NodeOprf {
     } = this.#context;
     await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
     this.#lock = await FileLock.acquire(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses());
-    await this.#server.open(this.node.directory, this.bank);
+    await this.#server.open();
     await this.#client.file.open();
-    this.#server.setOwnFigures(this.#client.file.figures);
-    await this.#server.host.settled();
     this.#isSending = true;
   }
 
@@ -141,18 +139,16 @@ export class OprfHost implements NodeOprf {
   }
 
   async status(): Promise<OprfStatus> {
-    const { usage, figures, wereLost } = this.#server;
+    const { usage } = this.#server;
     const { cache, largest } = this.#client.file;
     const { backend, threads } = this.#context.pool;
-    return {
-      usage,
-      figures,
-      countsLost: wereLost,
-      cached: cache.size,
-      isFirst: largest === 0,
-      backend,
-      threads,
-    };
+    return { usage, cached: cache.size, isFirst: largest === 0, backend, threads };
+  }
+
+  async topUp(client: number, tokens: number): Promise<void> {
+    if (this.#server.usage.length === 0)
+      throw oprfHostError('OPRF_UNAVAILABLE', 'this bank has no share of the key, and grants no evaluations');
+    await this.#server.host.call({ type: 'top-up', client, tokens });
   }
 
   /** Queues a message from the `oprf` channel. */
@@ -164,21 +160,13 @@ export class OprfHost implements NodeOprf {
       this.#context.emit({ type: 'refused', from, code: 'OPRF_INBOX_FULL' });
   }
 
-  /**
-   * Writes the bank's next epoch to the file of usage counts, before the write-ahead log reaches that epoch.
-   * A file that is behind the log is thus known to be an old copy.
-   */
-  recordProgress(): Promise<void> {
-    return this.#server.recordProgress(this.bank);
-  }
-
-  async evaluate(claims: Claims): Promise<OprfEvaluationResult> {
+  async evaluate(claims: Claims, isPrefetch = false): Promise<OprfEvaluationResult> {
     if (this.#preparation)
       throw oprfHostError('OPRF_UNAVAILABLE', 'the evaluations for an epoch are in progress');
-    return this.#client.evaluate(this.#expectPlain(claims));
+    return this.#client.evaluate(this.#expectPlain(claims), isPrefetch);
   }
 
-  /** Obtains the outputs for an epoch that is about to start, however many budget periods that takes. */
+  /** Obtains the outputs for an epoch that is about to start, however long the bank must save for them. */
   async prepare(claims: Claims): Promise<void> {
     this.#expectPlain(claims);
     const preparation = {};

@@ -11,16 +11,10 @@ export interface OprfOptions {
   readonly share: Uint8Array | null;
   /**
    * The folder for the files `counts` (the evaluations granted to each bank) and `witnesses` (the OPRF
-   * elements obtained, and the need). It must be **the same under every manifest** of this bank, and not a store's
+   * elements obtained). It must be **the same under every manifest** of this bank, and not a store's
    * directory.
    */
   readonly directory: string;
-  /**
-   * Whether this is the bank's first share of this OPRF key, so that no `counts` file is expected when the
-   * store is first opened. The default is true at genesis. Under a successor manifest it is required if the
-   * file is missing; false then treats the counts as lost. A wrong `true` then fills all buckets again.
-   */
-  readonly isFirstShare?: boolean | undefined;
   /**
    * The maximum number of threads for OPRF arithmetic; the number of cores by default. With 0, the arithmetic
    * blocks the main thread.
@@ -31,7 +25,7 @@ export interface OprfOptions {
    * least 30 s.
    */
   readonly patienceMs?: number | undefined;
-  /** The wall clock that renews budgets, in Unix milliseconds; `Date.now` by default. */
+  /** The wall clock by which the server credits its downtime when it starts, in Unix milliseconds; `Date.now` by default. */
   readonly now?: (() => number) | undefined;
   /** Receives OPRF events. If it throws, the node stops. */
   readonly onEvent?: (event: OprfEvent) => void;
@@ -41,6 +35,8 @@ export interface OprfOptions {
 export type OprfEvent =
   /** `done` of the `total` outputs that a dataset lacked have been obtained and stored. */
   | { readonly type: 'progress'; readonly done: number; readonly total: number }
+  /** The bank can pay for a dataset. About `left` tokens will remain, which `isLow` if it is less than one allowance. */
+  | { readonly type: 'funded'; readonly left: number; readonly isLow: boolean }
   /** The servers grant no more evaluations for now. The node keeps what it has, and retries by itself. */
   | ({ readonly type: 'waiting' } & OprfWait)
   /** A server signed a false answer. The evidence is for `verifyOprfEvidence`; the node does not store it. */
@@ -49,33 +45,28 @@ export type OprfEvent =
   | { readonly type: 'silent'; readonly server: number }
   /** A message was dropped. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string }
-  /**
-   * This server's usage counts are lost. It grants nothing in this period and the next, and then
-   * starts from empty buckets.
-   */
-  | { readonly type: 'counts-lost'; readonly reason: 'missing' | 'damaged' | 'old' | 'log-lost' }
+  /** This server's counts are damaged, so it has started with full buckets. */
+  | { readonly type: 'counts-lost' }
   /** Only `kept` of the stored elements are usable. The others are requested again. */
   | { readonly type: 'cache-dropped'; readonly reason: 'damaged' | 'other-key'; readonly kept: number };
 
-/**
- * A bank's wait for evaluations that the servers do not grant yet. Times are in Unix milliseconds, as the
- * servers claim them.
- */
+/** A bank's wait for evaluations that the servers do not grant yet. */
 export interface OprfWait {
   /** The number of OPRF outputs that the dataset still lacks. */
   readonly lacking: number;
-  /** The names of the banks whose servers say that the budget is used up. */
+  /** The names of the banks whose servers report too few tokens. */
   readonly refusedBy: readonly string[];
-  /**
-   * The time at which the buckets next gain their daily floor. Null if the servers refuse without saying that it is exhausted.
-   */
-  readonly renewsAt: number | null;
+  /** The top-up with which each of these servers could pay for the dataset; 0 if there is no such server. */
+  readonly shortfall: number;
 }
 
 /** The result of requesting the evaluations for one dataset. */
 export interface OprfEvaluationResult {
-  /** The outcome: `done` if every record has its outputs, or `superseded` if another dataset was passed. */
-  readonly end: 'done' | 'superseded';
+  /**
+   * The outcome: `done` if every record has its outputs, `superseded` if another dataset was passed, or `exhausted` if
+   * the bank cannot spare the tokens for a prefetch.
+   */
+  readonly end: 'done' | 'superseded' | 'exhausted';
   /** The number of new outputs obtained. */
   readonly obtained: number;
 }
@@ -84,10 +75,6 @@ export interface OprfEvaluationResult {
 export interface OprfStatus {
   /** The evaluations that this bank's server has granted to each bank; empty without a key share. */
   readonly usage: readonly OprfUsage[];
-  /** The table size and this period's need that the server has accepted; zeros without a key share. */
-  readonly figures: { readonly tableSize: number; readonly need: number };
-  /** Whether the usage counts under this key were lost. */
-  readonly countsLost: boolean;
   /** The number of cached OPRF elements. */
   readonly cached: number;
   /** Whether the bank has not yet contributed records to an epoch under this key. */
@@ -105,10 +92,12 @@ export interface OprfStatus {
 export interface NodeOprf {
   /**
    * Obtains the OPRF outputs that these plain claims lack, ahead of their epoch. Otherwise `reconcile`
-   * obtains them, and starts that much later than the other banks. It waits until all have arrived: through
-   * budget renewals, and while more than f servers are silent.
+   * obtains them, and starts that much later than the other banks. It waits until all have arrived: while
+   * it saves tokens, and while more than f servers are silent. A prefetch does not wait for tokens.
    */
-  evaluate(claims: Claims): Promise<OprfEvaluationResult>;
+  evaluate(claims: Claims, isPrefetch?: boolean): Promise<OprfEvaluationResult>;
+  /** Durably adds tokens for the bank with this index at this bank's server. Invalid arguments stop the node. */
+  topUp(bank: number, tokens: number): Promise<void>;
   /**
    * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest. A
    * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation. It waits

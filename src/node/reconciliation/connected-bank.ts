@@ -128,17 +128,12 @@ async function oprfOptionsOf(
   consortium: ConsortiumConfiguration,
   { config, log }: SessionDependencies,
 ): Promise<OprfOptions> {
-  const before = consortium.previous?.manifest;
   return {
     share: await keyring.shareOf(consortium, (reason) =>
       log.alert('error', 'OPRF share missing', { reason }),
     ),
     // The name of this folder is part of the on-disk format.
     directory: join(config.directory, 'oprf'),
-    isFirstShare:
-      !before ||
-      before.indexOf(config.bank) < 0 ||
-      before.oprf?.version !== consortium.manifest.oprf!.version,
     threads: config.oprfThreads,
   };
 }

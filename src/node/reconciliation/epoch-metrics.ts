@@ -34,7 +34,10 @@ function measureFeed({ single }: Scrape, { feed }: EpochStatus): void {
   single('concordat_feed_drifts_total', 'Checks in which the feed differed from its source.', feed.drifts);
 }
 
-function measureOprf({ single, labelled }: Scrape, { manifest: { oprf: terms }, oprf }: EpochStatus): void {
+function measureOprf(
+  { single, labelled }: Scrape,
+  { manifest: { oprf: terms, banks }, oprf }: EpochStatus,
+): void {
   if (!terms || !oprf?.status) return;
   const { status, progress, wait } = oprf;
   const byClient = (name: string, help: string, member: Exclude<keyof OprfUsage, 'bank'>): void => {
@@ -43,16 +46,13 @@ function measureOprf({ single, labelled }: Scrape, { manifest: { oprf: terms }, 
   };
   const pending = progress ? progress.total - progress.done : 0;
   single('concordat_oprf_key_version', 'Version of the OPRF key.', terms.version);
-  single('concordat_oprf_table_size', 'Table size that the budgets follow.', status.figures.tableSize);
-  single('concordat_oprf_need', 'Need that the budgets follow in this period.', status.figures.need);
-  single('concordat_oprf_period_seconds', 'Interval at which budgets gain their floor.', terms.period);
-  byClient('concordat_oprf_budget_used', 'Evaluations granted in this period.', 'used');
+  const allowances = banks.map(({ id }, i) => [id, terms.allowances[i]!] as const);
+  labelled('concordat_oprf_allowance', 'Evaluations that a budget gains in a day.', 'client', allowances);
   byClient('concordat_oprf_evaluations_left', 'Evaluations available now.', 'left');
   byClient('concordat_oprf_evaluations_total', 'Evaluations granted under this key.', 'total');
   byClient('concordat_oprf_repeated_requests_total', 'Repeated requests, which are free.', 'repeated');
   byClient('concordat_oprf_refused_requests_total', 'Refused requests.', 'refused');
   single('concordat_oprf_share_held', '1 if the node has its key share.', status.usage.length > 0);
-  single('concordat_oprf_counts_lost', '1 if the usage counts of this key were lost.', status.countsLost);
   single('concordat_oprf_outputs_cached', 'OPRF outputs that this bank has on disk.', status.cached);
   single('concordat_oprf_outputs_pending', 'OPRF outputs that this bank is requesting.', pending);
   single('concordat_oprf_waiting', '1 while this bank sits out because its budget is spent.', wait !== null);

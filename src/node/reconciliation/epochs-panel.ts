@@ -1,6 +1,6 @@
 /** The sections of the operator page that show epochs, and the route for OPRF transcripts. */
 
-import { dailyGrantBound, guessBound } from '../../consortium/manifest/oprf-terms.js';
+import { guessBound, NOTICE_DAYS } from '../../consortium/manifest/oprf-terms.js';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
@@ -27,7 +27,7 @@ import {
 } from '../operator/result-reader.js';
 import { EPOCHS_PER_PAGE, pager, parseEpoch, peersSection, tile } from '../operator/view.js';
 import { type EpochDetails, type EpochStatus, measureEpochs } from './epoch-metrics.js';
-import { COUNTS_LOST_ADVICE, describeWait } from './oprf-status.js';
+import { describeWait } from './oprf-status.js';
 
 /** The parts of the reconciliation job that its panel uses. */
 interface PanelSource {
@@ -73,7 +73,9 @@ async function epochsContent(
     sections: [
       { id: 'now', title: 'Now', content: progressSection(monitor) },
       { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.inputs, faulty) },
-      ...(status.manifest.oprf ? [{ id: 'oprf', title: 'OPRF', content: oprfSection(status) }] : []),
+      ...(status.manifest.oprf
+        ? [{ id: 'oprf', title: 'OPRF', content: oprfSection(status, monitor.bank) }]
+        : []),
       { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, monitor.bank) },
       { id: 'breaks', title: 'Breaks', content: breaks },
       ...ledgerSections,
@@ -137,34 +139,30 @@ function progressSection(monitor: Monitor): Html {
 }
 
 /** Renders this bank's own OPRF requests, and the evaluations that it has granted to each bank. */
-function oprfSection({ manifest, oprf }: EpochStatus): Html {
+function oprfSection({ manifest, oprf }: EpochStatus, bank: string): Html {
   const terms = manifest.oprf;
   if (!terms || !oprf?.status) return remark('The node is starting.');
   const { status, progress, wait, silent } = oprf;
   const { usage: meters, backend, threads } = status;
   const callouts = [
-    wait && `This bank takes no part in epochs: ${describeWait(wait)}`,
-    status.countsLost && `The usage counts were lost. From then on ${COUNTS_LOST_ADVICE}`,
+    wait && `This bank takes no part in epochs: ${describeWait(wait, bank)}`,
     meters.length === 0 && 'This bank has no share of the OPRF key, and grants no evaluations',
   ].flatMap((text) => (text ? html`<p class="callout">${text}.</p>` : []));
   const activity = progress
     ? html`<label>Requesting OPRF outputs: ${grouped(progress.done)} of ${grouped(progress.total)} <progress value="${progress.done}" max="${progress.total}"></progress></label>`
     : `This bank has ${counted(status.cached, 'OPRF output')} cached, and is requesting none.`;
-  const rows = meters.map(({ bank, used, left, total, refused }) => ({
+  const rows = meters.map(({ bank, left, total, refused }, i) => ({
     cells: [
       html`<strong>${bank}</strong> ${silent.has(bank) ? badge('odd', 'did not reply') : ''}`,
-      grouped(used),
+      grouped(terms.allowances[i]!),
       left === 0 ? badge('odd', 'none') : grouped(left),
       ...[total, refused].map(grouped),
     ],
   }));
-  const { tableSize, need } = status.figures;
-  const guesses = guessBound(manifest.size, manifest.faults, dailyGrantBound(terms, tableSize, need));
-  const budget = `The budgets follow a table of ${counted(tableSize, 'record')}, whose changes took ${counted(need, 'evaluation')} in this period.`;
-  const estimate = `At these figures, ${counted(manifest.faults, 'Byzantine bank')} with a full budget could test about ${grouped(guesses)} guesses at other banks’ records in one period of ${grouped(terms.period)} s.`;
-  const summary = meters.length > 0 ? ` ${budget} ${estimate}` : '';
+  const guesses = grouped(guessBound(terms.allowances, manifest.faults, NOTICE_DAYS));
+  const summary = ` ${counted(manifest.faults, 'Byzantine bank')} could test ${guesses} guesses at other banks’ records in ${NOTICE_DAYS} days.`;
   const arithmetic = backend ? ` Arithmetic: ${backend}, ${counted(Math.max(1, threads), 'thread')}.` : '';
-  return html`<p>${activity}</p>${table('Evaluations that this node has granted', ['Granted to', ['In this period'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`OPRF key version ${terms.version}.${summary}${arithmetic}`)}${callouts}`;
+  return html`<p>${activity}</p>${table('Evaluations that this node has granted', ['Granted to', ['Daily allowance'], ['Left now'], ['Under this key'], ['Requests refused']], rows)}${remark(`OPRF key version ${terms.version}.${summary}${arithmetic}`)}${callouts}`;
 }
 
 /** Returns the number of keys that the protocol left undecided. */

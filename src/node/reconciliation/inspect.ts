@@ -1,14 +1,14 @@
 /** Checks the parts of a node's configuration that epochs need. */
 
 import { join } from 'node:path';
-import { bucketCapacity, dailyFloor } from '../../consortium/manifest/oprf-terms.js';
+import { bucketCapacity, proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { claimsOf } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { expectBaseStore, isMarkedDamaged, openBaseStore } from '../../host/storage/base-store.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
-import { grouped, perPeriod } from '../../report/text/numbers.js';
+import { grouped } from '../../report/text/numbers.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { wallTime } from '../../system/time.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
@@ -22,6 +22,7 @@ import type { JobContext, MainJob } from '../service/job.js';
 import { tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { ReconciliationJob } from './job.js';
+import { topUpAdvice } from './oprf-status.js';
 
 const createJob = (context: JobContext): MainJob => new ReconciliationJob(context);
 
@@ -60,23 +61,19 @@ function checkHasWork({ checked, options: { records, embedded } }: Inspection): 
   if (epochs?.cron || epochs?.follow.length) checked.report('epochs', 'has no effect without data');
 }
 
-/** Returns the OPRF evaluations that an export takes, and the size of the sealed table in the store at `path`. */
+/** Returns the OPRF evaluations that an export takes, given the sealed table in the store at `path`. */
 async function measureExport(folder: OprfFolder, path: string, dataset: Dataset) {
   const hasStore = existsSync(path) && statSync(path).size > 0 && !isMarkedDamaged(path);
   const store = hasStore ? openBaseStore(path, folder.manifest, { readOnly: true }) : null;
   try {
     const base = (store ?? memoryBases(folder.manifest)).latest;
-    const needed = oprfCost(await countMissingElements(folder, claimsOf(base, dataset)));
-    return { needed, sealedRows: base.summary.rows };
+    return oprfCost(await countMissingElements(folder, claimsOf(base, dataset)));
   } finally {
     store?.close();
   }
 }
 
-/**
- * Compares an export with the OPRF evaluations that the bank can obtain. The other banks' exports are unknown here,
- * so only the manifest's ceiling makes a shortfall a problem. A dependence on those exports is a notice.
- */
+/** Compares an export with the OPRF evaluations that the bank can obtain now. */
 async function checkOprfBudget(
   { checked, consortium, options }: Inspection,
   dataset: Dataset,
@@ -85,34 +82,20 @@ async function checkOprfBudget(
   if (!consortium?.manifest.oprf || !directory || !isUsable(checked, 'directory')) return;
   const { manifest } = consortium;
   if (!bank || manifest.indexOf(bank) < 0) return;
-  const { minTableSize, maxDailyGain, period } = consortium.manifest.oprf;
+  const allowance = consortium.manifest.oprf.allowances[manifest.indexOf(bank)]!;
   const folder = { fs: nodeFileSystem, name: bank, directory: join(directory, 'oprf'), manifest };
   const bases = basesPath(storeFolder(directory, tableEpochOf(consortium)));
-  const { needed, sealedRows } = await measureExport(folder, bases, dataset);
-  const tableSize = Math.max(sealedRows, minTableSize);
-  const capacity = bucketCapacity(tableSize);
-  const saved = (await readOwnTokens(folder, Math.floor(wallTime()))) ?? capacity;
-  const growth = Math.max(0, bucketCapacity(dataset.size) - capacity);
-  const takes = `the export takes ${grouped(needed)} OPRF evaluations`;
-  const obtainable = saved + growth + (maxDailyGain ?? needed);
-  const alone = Math.min(saved, capacity);
-  const floor = Math.min(dailyFloor(tableSize), maxDailyGain ?? Number.POSITIVE_INFINITY);
-  // The bank's own server also credits changes that no other bank has, so the others may hold far fewer tokens.
-  const dependable = sealedRows === 0 ? alone : Math.min(alone, floor);
-  if (needed > obtainable) {
+  const needed = await measureExport(folder, bases, dataset);
+  const saved = await readOwnTokens(folder, Math.floor(wallTime()));
+  if (needed > saved)
     checked.report(
       'data.source',
-      `${takes}, and this bank can obtain at most ${grouped(obtainable)} in this period: check that the export is right; then wait, or agree on a manifest with a higher "oprfMaxDailyGain"`,
+      `the export takes ${grouped(needed)} OPRF evaluations, and this bank has about ${grouped(saved)}: ${topUpAdvice(bank, needed - saved)}`,
     );
-  } else if (needed > dependable) {
-    const otherwise =
-      sealedRows === 0
-        ? 'If their tables are smaller, agree on "oprfMinTableSize"'
-        : `Otherwise it has up to about ${grouped(alone)}, gains ${grouped(floor)} ${perPeriod(period)}, and skips epochs while it is short`;
+  else if (oprfCost(2 * dataset.size) > bucketCapacity(allowance))
     options.onNotice?.(
-      `${takes}, which this bank obtains once the other banks' exports take as many. ${otherwise}`,
+      `the daily OPRF allowance of ${grouped(allowance)} cannot pay for the whole export after a recovery or a new key: agree on a manifest with "oprfAllowances" of ${grouped(proposedAllowance(dataset.size))} for ${bank}`,
     );
-  }
 }
 
 async function checkRuntimeInputs(inspection: Inspection): Promise<void> {

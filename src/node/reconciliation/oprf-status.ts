@@ -9,7 +9,7 @@ import { counted } from '../../report/text/numbers.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
-import { monotonicTime, wallTime } from '../../system/time.js';
+import { monotonicTime } from '../../system/time.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
 import type { LogFields } from '../service/logger.js';
@@ -20,6 +20,7 @@ type LogMethod<Level> = (level: Level, event: string, fields: LogFields) => void
 /** The parts of the node service that {@link OprfStatusTracker} uses. */
 interface Dependencies {
   readonly config: {
+    readonly bank: string;
     readonly results: string;
     readonly epochs: {
       readonly oprfPrefetch?: 'first' | 'always' | 'never' | undefined;
@@ -46,19 +47,15 @@ const POLL_MS = 1000;
 /** The shortest interval at which an export is reread for prefetching. */
 const REREAD_MS = 5000;
 
-/** The consequence of lost OPRF usage counters, and the advice to the operator. */
-export const COUNTS_LOST_ADVICE =
-  'this bank grants no evaluations in that period and the next, and then starts from empty budgets; do not restore a backup. If a bank then lacks OPRF outputs, agree on a new key';
+/** Tells the operator of a bank that is short of `tokens` what helps. */
+export const topUpAdvice = (bank: string, tokens: number): string =>
+  `check that the export is right; then wait for the refill, or ask the operators to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
 
-const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
-
-/** Describes for the operator how many OPRF outputs are missing, who refuses them, and what to do. */
-export function describeWait({ lacking, refusedBy, renewsAt }: OprfWait): string {
+/** Describes for the operator of `bank` how many OPRF outputs are missing, who refuses them, and what to do. */
+export function describeWait({ lacking, refusedBy, shortfall }: OprfWait, bank: string): string {
   const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
-  if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
-  const remedy =
-    'check that the export is right and that those banks have read theirs; then wait, or agree on a manifest with a higher "oprfMinTableSize" (or "oprfMaxDailyGain", if it has one)';
-  return `${missing}; its budget grows when other banks read as many changes, and at ${timeText(renewsAt)}. Refused by ${refusedBy.join(', ')}: ${remedy}`;
+  if (shortfall === 0) return `${missing}, which too few banks grant; it keeps asking`;
+  return `${missing}, and has too few tokens at ${refusedBy.join(', ')}: ${topUpAdvice(bank, shortfall)}`;
 }
 
 /**
@@ -69,14 +66,14 @@ export class OprfStatusTracker {
   status: OprfStatus | null = null;
   /** The progress of the running request. */
   progress: { readonly done: number; readonly total: number } | null = null;
-  /** The wait for a budget renewal, while the servers refuse the evaluations that this bank lacks. */
+  /** The wait for tokens, while the servers refuse the evaluations that this bank lacks. */
   wait: OprfWait | null = null;
   /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
   /** The servers that are proven to have answered falsely, by bank index. */
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
   readonly #unwritten = new Map<number, Uint8Array>();
-  #request: { readonly claims: WeakRef<Claims>; isOver: boolean } | null = null;
+  #request: { readonly claims: WeakRef<Claims>; readonly isPrefetch: boolean; isOver: boolean } | null = null;
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
   /** The evaluations that each bank had been granted before this epoch. */
   #grantedBefore: readonly number[] | undefined;
@@ -93,18 +90,18 @@ export class OprfStatusTracker {
 
   /** Whether this bank is waiting for OPRF budget, so that other banks should not wait for it. */
   get isOutOfBudget(): boolean {
-    return this.wait !== null && wallTime() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
+    return this.wait !== null;
   }
 
   /**
    * Returns how long to wait for banks that claim to be requesting OPRF evaluations. That is the time for one
    * batch, plus the time for the most evaluations that this node has granted any of them since the last seal.
-   * A node without its key share or its counters cannot check the claim, so it waits without limit, until f +
+   * A node without its key share cannot check the claim, so it waits without limit, until f +
    * 1 other nodes end the wait.
    */
   allowedWaitMs(banks: readonly number[]): number {
     if (banks.length === 0) return 0;
-    if (!this.status?.usage.length || this.status.countsLost) return Number.POSITIVE_INFINITY;
+    if (!this.status?.usage.length) return Number.POSITIVE_INFINITY;
     const { usage: meters } = this.status;
     // The default grows with n, because a node's threads evaluate for all n banks.
     const { evaluationMs = 5 * this.manifest.size } = this.dependencies.config.epochs;
@@ -121,18 +118,22 @@ export class OprfStatusTracker {
    * Returns whether every claimed record has its OPRF outputs. The first call for these claims starts
    * requesting them.
    */
-  ensureOutputs(host: NodeOprf, claims: Claims): boolean {
-    if (this.#request?.claims.deref() === claims) return this.#request.isOver;
+  ensureOutputs(host: NodeOprf, claims: Claims, isPrefetch = false): boolean {
+    const last = this.#request;
+    // An epoch replaces an unfinished prefetch, which would not spend the bank's last tokens.
+    if (last?.claims.deref() === claims && (last.isOver || last.isPrefetch === isPrefetch))
+      return last.isOver;
     const { log, wake, fail } = this.dependencies;
-    const request = { claims: new WeakRef(claims), isOver: false };
+    const request = { claims: new WeakRef(claims), isPrefetch, isOver: false };
     const start = monotonicTime();
     this.#request = request;
     this.wait = null;
-    host.evaluate(claims).then(
+    host.evaluate(claims, isPrefetch).then(
       (report) => {
         if (this.#request !== request) return;
-        request.isOver = true;
         this.progress = null;
+        if (report.end === 'exhausted') return;
+        request.isOver = true;
         this.#pollAt = 0;
         this.wait = null;
         log.write('info', 'OPRF outputs complete', {
@@ -168,7 +169,7 @@ export class OprfStatusTracker {
     this.#readAt = nextAttemptAt(start, REREAD_MS);
     if (!found) return;
     this.#prefetched = { epoch, isCurrent: found.isCurrent };
-    this.ensureOutputs(host, found.claims);
+    this.ensureOutputs(host, found.claims, true);
   }
 
   /** Whether the usage counters are too old to decide how long to wait for other banks. */
@@ -181,7 +182,7 @@ export class OprfStatusTracker {
     if (!this.isPollDue) return;
     this.#pollAt = monotonicTime() + POLL_MS;
     this.status = await host.status();
-    this.#grantedBefore ??= this.status.usage.map(({ total, used }) => total - used);
+    this.#grantedBefore ??= this.status.usage.map(({ total }) => total);
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
   }
 
@@ -201,13 +202,21 @@ export class OprfStatusTracker {
         this.wait = null;
         log.throttled('info', 'OPRF progress', { done: event.done, total: event.total });
         break;
+      case 'funded':
+        this.wait = null;
+        if (event.isLow)
+          log.alert('warn', 'OPRF budget low', {
+            left: event.left,
+            reason: 'less than one daily allowance will remain, so a busy day can make this bank wait',
+          });
+        break;
       case 'waiting':
         this.wait = event;
         log.alert('warn', 'OPRF outputs missing', {
           lacking: event.lacking,
           refusedBy: event.refusedBy,
-          renewsAt: timeText(event.renewsAt),
-          reason: `this bank takes no part in epochs: ${describeWait(event)}`,
+          shortfall: event.shortfall,
+          reason: `this bank takes no part in epochs: ${describeWait(event, this.dependencies.config.bank)}`,
         });
         this.dependencies.wake();
         break;
@@ -228,7 +237,7 @@ export class OprfStatusTracker {
         this.#syncEvidence(event.server);
         break;
       case 'counts-lost':
-        log.alert('error', 'OPRF counts lost', { code: event.reason, reason: COUNTS_LOST_ADVICE });
+        log.alert('warn', 'OPRF counts lost', { reason: 'they were damaged, so every budget starts full' });
         break;
       case 'cache-dropped':
         if (event.reason === 'other-key') log.write('info', 'OPRF cache cleared', {});

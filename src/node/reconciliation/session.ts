@@ -228,7 +228,7 @@ export class Session {
     if (this.#lacksBase && !this.barrier.isCatchingUp)
       return this.#baseProblem ?? 'it is fetching the sealed table from the other banks';
     if (this.#unreadable) return `its records cannot be read (${this.#unreadable})`;
-    if (this.oprf?.wait) return describeWait(this.oprf.wait);
+    if (this.oprf?.wait) return describeWait(this.oprf.wait, this.dependencies.config.bank);
     return this.barrier.isCatchingUp ? 'it is catching up' : null;
   }
 

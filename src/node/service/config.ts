@@ -185,7 +185,6 @@ export const formatProblem = ({ file, line, column, member, reason }: ConfigProb
 
 /** The former names of members, with their current names. */
 const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
-  ['tagPeriod', 'oprfPeriod'],
   ['tagAhead', 'oprfPrefetch'],
   ['taggingMs', 'oprfWaitMs'],
   ['tagThreads', 'oprfThreads'],

@@ -26,9 +26,7 @@ export interface Settings {
   readonly statistics?: StatisticsMode | undefined;
   readonly maxDifferences?: number | undefined;
   readonly disclosureRateLimit?: number | undefined;
-  readonly oprfMinTableSize?: number | undefined;
-  readonly oprfMaxDailyGain?: number | undefined;
-  readonly oprfPeriod?: number | undefined;
+  readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
   readonly proofs?: ProofsMode | undefined;
   readonly ceremony?: string | undefined;
   readonly provingTime?: number | undefined;

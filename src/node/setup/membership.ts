@@ -6,7 +6,6 @@
 
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { oprfLimitsOf } from '../../consortium/manifest/oprf-terms.js';
 import { profileFault } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { TableTerms } from '../../consortium/reconfiguration/inheritance.js';
@@ -60,7 +59,7 @@ export function successorTerms(
       schema,
       parameters,
       profile: inForce.profile,
-      ...(oprf && { oprf: oprfLimitsOf(oprf) }),
+      ...(oprf && { oprf: {} }),
       ...(roles && { roles }),
       ...(change.type === 'remove' && change.emptyStart && { emptyStart: true }),
       ...(proofs && { proofs: { ...proofs, contributors: contributors! } }),

@@ -2,7 +2,7 @@
 // each setting as the user wrote it: as an option or as a JSON member.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { type OprfLimits, oprfLimitsOf } from '../../consortium/manifest/oprf-terms.js';
+import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
   defaultStatistics,
@@ -113,26 +113,19 @@ function parametersOf(
   };
 }
 
-/**
- * Returns the OPRF limits, or undefined under the `shared` profile. Each is taken from its own setting, else
- * inherited from the manifest in force.
- */
+/** Returns the allowances that the settings name, or undefined under the `shared` profile. */
 function oprfLimits(
-  { oprfMinTableSize, oprfMaxDailyGain, oprfPeriod }: Settings,
+  { oprfAllowances }: Settings,
   profile: Profile,
-  { predecessor, spell }: NewConsortium,
+  { banks, spell }: NewConsortium,
 ): OprfLimits | undefined {
-  if (profile === 'shared') {
-    if ((oprfMinTableSize ?? oprfMaxDailyGain ?? oprfPeriod) === undefined) return undefined;
-    usageError(
-      `${spell('oprfMinTableSize')}, ${spell('oprfMaxDailyGain')} and ${spell('oprfPeriod')} require ${spell('profile', 'private')}`,
-    );
-  }
-  return oprfLimitsOf({
-    minTableSize: oprfMinTableSize ?? predecessor?.oprf?.minTableSize,
-    maxDailyGain: oprfMaxDailyGain ?? predecessor?.oprf?.maxDailyGain,
-    period: oprfPeriod ?? predecessor?.oprf?.period,
-  });
+  if (profile === 'shared')
+    return oprfAllowances && usageError(`${spell('oprfAllowances')} requires ${spell('profile', 'private')}`);
+  const named = new Map(Object.entries(oprfAllowances ?? {}));
+  for (const name of named.keys())
+    if (!banks.some(({ id }) => id === name))
+      usageError(`${spell('oprfAllowances')} names ${name}, which is not one of the banks`);
+  return { allowances: banks.map(({ id }) => named.get(id)) };
 }
 
 function expectProofSettings(

@@ -29,7 +29,7 @@ export const BARRIER_STAGES = [
  * - `waiting`: it waits for a run to be named, or is reading its export.
  * - `unavailable`: it cannot take part now, for example because its export is missing or too old.
  * - `withdrawn`: it has begun its run, but no longer offers those records, so it needs a later run.
- * - `out-of-budget`: it lacks OPRF outputs and waits for its budget to be renewed, so nobody waits for it.
+ * - `out-of-budget`: it lacks OPRF outputs and saves tokens for them, so nobody waits for it.
  * - `evaluating`: it is requesting the OPRF outputs of its records.
  * - `ready`: its records for its run are ready.
  * - `go`: it is ready, and no longer waits for other banks.

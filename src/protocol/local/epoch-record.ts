@@ -111,23 +111,21 @@ export interface OprfRecord {
   readonly asked: readonly number[];
   /** The number of OPRF outputs that each bank obtained. */
   readonly got: readonly number[];
-  /** The number of budget renewals that the epoch waited for. */
-  readonly periodsWaited: number;
+  /** The number of days for which the epoch waited while banks saved tokens. */
+  readonly daysWaited: number;
   /** The honest banks that still lack outputs, and so take no part in the epoch. */
   readonly sittingOut: readonly number[];
   /** The traffic of the evaluations. It is not counted in the epoch's own traffic. */
   readonly volume: Volume;
   /** The number of crashes of honest banks during the evaluations. */
   readonly crashes: number;
-  /** The number of budget periods under this manifest so far, including the current one. */
-  readonly periods: number;
-  /** The most evaluations that a server may grant one bank: in the current period, and so far under this key. */
-  readonly grants: { readonly perPeriod: number; readonly soFar: number };
-  /** The outputs that Byzantine banks obtained in all these periods, for their datasets or as guesses. */
+  /** The number of days since the OPRF key was first used. */
+  readonly days: number;
+  /** The outputs that Byzantine banks obtained under this manifest, for their datasets or as guesses. */
   readonly byzantineOutputs: number;
   /** The most outputs that Byzantine banks could have derived from the evaluations on the wire. */
   readonly guesses: number;
-  /** The fault proven against each server by an honest bank's evidence, from any of these periods. */
+  /** The fault proven against each server by an honest bank's evidence, under this manifest. */
   readonly proven: ReadonlyMap<number, string>;
 }
 

@@ -1,12 +1,7 @@
 // The options that `reconcile` and the simulator share, and their validation.
 
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import {
-  bucketCapacity,
-  dailyFloor,
-  MAX_TABLE_SIZE,
-  type OprfLimits,
-} from '../../consortium/manifest/oprf-terms.js';
+import { type OprfLimits, proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import {
   defaultStatistics,
   PROFILES,
@@ -19,24 +14,19 @@ import { profileFault } from '../../consortium/manifest/profile.js';
 import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../consortium/manifest/proof-terms.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { isRowObject, type RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { oprfCost } from '../oprf/messages.js';
 import type { DryRunProver } from './proof-host.js';
 import { describeRules, expectRules, type ResultRules, resultRulesOf } from './result-rules.js';
 
-/** The privacy profile of a dry run, and its OPRF limits under `private`. */
+/** The privacy profile of a dry run. Under `private`, each bank has the allowance that setup would propose. */
 export interface ProfileOptions {
   /** The privacy profile; `shared` by default. Under `private` the banks first generate an OPRF key and evaluate their records. */
   readonly profile?: Profile;
-  /** Under `private`, the least table size that OPRF servers assume, for banks of very unequal size; 0 by default. */
-  readonly oprfMinTableSize?: number;
-  /** Under `private`, the most tokens that an OPRF budget gains in a day, which is one epoch here. By default there is no ceiling. */
-  readonly oprfMaxDailyGain?: number;
 }
 
 /** Selects whether the banks of a dry run prove their statistics, and the prover that they use. */
@@ -72,8 +62,6 @@ export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'func
     proofs: true,
     prover: true,
     profile: true,
-    oprfMinTableSize: true,
-    oprfMaxDailyGain: true,
     decide: true,
     reconcile: 'internal',
     onProgress: true,
@@ -153,10 +141,8 @@ export interface DryRunSetup {
   readonly onProgress?: ((text: string) => void) | undefined;
 }
 
-/** The largest rate limit or daily gain that a manifest can state. */
+/** The largest rate limit that a manifest can state. */
 const MAX_UINT32 = 2 ** 32 - 1;
-/** The most budget periods that one epoch may wait for its OPRF outputs, so that a dry run ends in reasonable time. */
-const MAX_PERIODS = 100;
 
 /**
  * Validates the options of a dry run on given datasets, and builds the datasets that are given as rows.
@@ -257,7 +243,7 @@ export function bankIndexOf(banks: readonly BankDataset[], id: string, option: s
 
 /**
  * Validates the options that all dry runs share.
- * @param given.epochs the datasets of all banks for each epoch, from which the default OPRF limits follow
+ * @param given.epochs the datasets of all banks for each epoch, from which the OPRF allowances follow
  * @throws `OPTION_INVALID`
  */
 export async function setUpDryRun(
@@ -290,8 +276,6 @@ export async function setUpDryRun(
       proofKeys: 'development',
     }),
     profile,
-    ...(oprfLimits?.minTableSize && { oprfMinTableSize: oprfLimits.minTableSize }),
-    ...(oprfLimits?.maxDailyGain && { oprfMaxDailyGain: oprfLimits.maxDailyGain }),
   };
   const rules = resultRulesOf(options);
   const suite = await loadSuite(options);
@@ -326,45 +310,14 @@ function proverOf(
 }
 
 function oprfLimitsOf(
-  { profile = 'shared', oprfMinTableSize, oprfMaxDailyGain }: ProfileOptions,
+  { profile = 'shared' }: ProfileOptions,
   faults: number,
   epochs: readonly (readonly Dataset[])[],
 ): OprfLimits | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
-  if (profile === 'shared') {
-    for (const [option, value] of Object.entries({ oprfMinTableSize, oprfMaxDailyGain }))
-      if (value !== undefined) optionError(option, 'has no effect unless the profile is private');
-    return undefined;
-  }
+  if (profile === 'shared') return undefined;
   const fault = profileFault(profile, faults);
   if (fault) optionError('profile', fault);
-  const minTableSize = integerOption('oprfMinTableSize', oprfMinTableSize ?? 0, 0, MAX_TABLE_SIZE);
-  const maxDailyGain =
-    oprfMaxDailyGain === undefined
-      ? null
-      : integerOption('oprfMaxDailyGain', oprfMaxDailyGain, 1, MAX_UINT32);
-  const sizes = epochs[0]!.map(({ size }) => size).sort((a, b) => b - a);
-  const tableSize = Math.max(sizes[faults]!, minTableSize);
-  const shortfall = oprfCost(2 * sizes[0]!) - bucketCapacity(tableSize);
-  const tooSmall = `is so small that an epoch would wait for more than ${MAX_PERIODS} days`;
-  if (shortfall > MAX_PERIODS * dailyFloor(tableSize))
-    optionError('oprfMinTableSize', `${tooSmall}: set it to ${sizes[0]}, the size of the largest dataset`);
-  if (maxDailyGain !== null) {
-    const changes = epochs
-      .slice(1)
-      .flatMap((datasets, e) => datasets.map((dataset, i) => costOfChanges(epochs[e]![i]!, dataset)));
-    if (Math.max(shortfall, ...changes) > MAX_PERIODS * maxDailyGain)
-      optionError('oprfMaxDailyGain', tooSmall);
-  }
-  return { minTableSize, maxDailyGain };
-}
-
-/** Returns the evaluations that `after` needs beyond `before`. A new key takes two OPRF outputs, a changed record one. */
-function costOfChanges(before: Dataset, after: Dataset): number {
-  let outputs = 0;
-  for (const { keyDigest, digest } of after.entries) {
-    const old = before.get(keyDigest);
-    outputs += old ? Number(!equalBytes(old.digest, digest)) : 2;
-  }
-  return oprfCost(outputs);
+  const rowsOf = (bank: number) => Math.max(...epochs.map((datasets) => datasets[bank]!.size));
+  return { allowances: epochs[0]!.map((_, bank) => proposedAllowance(rowsOf(bank))) };
 }

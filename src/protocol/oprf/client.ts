@@ -1,4 +1,4 @@
-import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
+import { bucketCapacity, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { copyBytes, expectAnyBytes, expectBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
@@ -9,16 +9,18 @@ import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
 import { oprfEvidenceCodec } from './evidence.js';
 import {
   batchId,
+  inquiryId,
   isForServer,
   OPRF_BATCH_SIZE,
+  OPRF_WINDOW,
   type OprfAnswer,
-  type OprfBalance,
+  type OprfMessageBody,
   type OprfRefusal,
-  type OprfReply,
   openOprfMessage,
+  oprfCost,
   signOprfMessage,
 } from './messages.js';
-import { checkParty, type OprfParty, oprfProtocolError, periodEndAt } from './oprf.js';
+import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
 import { MAX_JOBS } from './server.js';
 import { oprfTranscriptCodec } from './transcript.js';
 
@@ -28,39 +30,33 @@ export interface OprfClientOptions extends OprfParty {
   readonly batchSize?: number;
 }
 
-/**
- * The progress of an OPRF client. Servers are given by index, and `silent` and `short` refer to the first
- * unfinished batch.
- */
+/** The progress of an OPRF client. Servers are given by index. */
 export interface OprfClientStatus {
   /**
-   * The overall state. `exhausted` means that too few servers have tokens left; at least one
-   * refusal is honest.
+   * The overall state. `exhausted` means that the client saves tokens, because too few servers can pay for its
+   * requests. At least one honest server has said so.
    */
   readonly state: 'done' | 'asking' | 'exhausted';
   /** The number of requested inputs that have no OPRF output yet. */
   readonly lacking: number;
   /**
-   * The servers whose reply has been outstanding since before the last tick. This is a suspicion, not
-   * evidence.
+   * The servers whose reply to the inquiry, or to the first unfinished batch, has been outstanding since before the
+   * last tick. This is a suspicion, not evidence.
    */
   readonly silent: readonly number[];
-  /** The servers that report that the budget is used up. */
+  /** The servers that report too few tokens. */
   readonly short: readonly number[];
   /**
-   * The time, in milliseconds since 1970, by which enough of the `short` servers say they will renew the
-   * budget. Null if no server is `short`.
+   * The top-up with which each of the `short` servers could pay for all requests, or 0 if there is none. A Byzantine
+   * server can raise it only to the cost of the requests.
    */
-  readonly renewsAt: number | null;
+  readonly shortfall: number;
   /** Servers against which there is evidence. */
   readonly faulty: readonly number[];
 }
 
-/**
- * The maximum number of batches in flight. Servers remember more batches than this, so all can be repeated
- * free of charge after a crash.
- */
-const WINDOW = 4;
+/** The daily allowances that a prefetch leaves in the bucket, so that the epoch can pay even if every row changes. */
+const PREFETCH_RESERVE = 1.5;
 
 /** A server's evaluation, with the signed message that contained it. */
 interface SignedShare {
@@ -79,25 +75,23 @@ class PendingBatch {
   readonly cost: number;
   /** The blinded elements and their batch id in hex. Null until the batch is blinded. */
   request: { readonly blinded: Uint8Array; readonly id: string } | null = null;
-  /** The number of leading inputs whose outputs the host has received. */
-  delivered = 0;
+  /** True once the host has received the outputs. */
+  isDone = false;
+  /** True once the batch has been announced with a `begun` effect. */
+  isBegun = false;
   /** True while a job for this batch is running. */
   isWorking = true;
-  /** True once a tick has passed since the batch was blinded. */
+  /** True once a tick has passed since the batch was begun. */
   isOverdue = false;
-  /** Each server's longest answer. */
+  /** Each server's answer. */
   readonly answers = new Map<number, SignedShare>();
-  /**
-   * The servers whose budget covers no more of this batch, each with the time of its renewal in milliseconds.
-   */
-  readonly short = new Map<number, number>();
   /** The servers that have been sent a request or a progress report since the last tick. */
   readonly asked = new Set<number>();
   /** The servers that are to evaluate the batch. The others get a progress report. The set only grows. */
   readonly chosen = new Set<number>();
-  /** The servers that have refused the batch, or evaluated only a part of it. */
+  /** The servers that have refused the batch. */
   readonly declined = new Set<number>();
-  /** The servers that have charged the whole batch for a progress report. */
+  /** The servers that have charged the batch for a progress report. */
   readonly acknowledged = new Set<number>();
   /** The batch's sequence number at each server. */
   readonly sequences = new Map<number, number>();
@@ -109,29 +103,10 @@ class PendingBatch {
     this.count = batch.inputs.length / ELEMENT_LENGTH;
     this.cost = blindedCount(this.count);
   }
-
-  get isDone(): boolean {
-    return this.delivered === this.count;
-  }
-
-  /** Returns the number of elements that a server has evaluated. */
-  covered(server: number): number {
-    return (this.answers.get(server)?.share.evaluated.length ?? 0) / ELEMENT_LENGTH;
-  }
-
-  /**
-   * Returns the `threshold` longest answers if each covers at least `elements` elements, and null otherwise.
-   */
-  quorum(threshold: number, elements: number): SignedShare[] | null {
-    const servers = [...this.answers.keys()].filter((server) => this.covered(server) >= elements);
-    if (servers.length < threshold) return null;
-    servers.sort((a, b) => this.covered(b) - this.covered(a) || a - b);
-    return servers.slice(0, threshold).map((server) => this.answers.get(server)!);
-  }
 }
 
 /**
- * The maximum number of times between two ticks that one server's refusals and refill notices can make the
+ * The maximum number of times between two ticks that one server's refusals can make the
  * client sign and send a request again.
  */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
@@ -143,15 +118,12 @@ const MAX_CORRECTIONS = 2 * MAX_JOBS;
 class ServerState {
   /** True if there is evidence against the server. */
   isFaulty = false;
-  /** False from a timeout, a refusal or a partial answer until the server next grants a whole batch. */
+  /** False from a timeout or a refusal until the server next grants a batch. */
   isResponsive = true;
-  /** The number of elements in each unanswered request, by batch id. */
-  readonly awaited = new Map<string, number>();
-  /** The period that the server wants in requests, if it differs from the client's. */
-  wantedPeriodEnd: number | null = null;
-  /** True from a refill notice until the client acts on it. */
-  hasRefilled = false;
-  #reported = { periodEnd: -1, used: 0, left: 0 };
+  /** The ids of the batches with an unanswered request. */
+  readonly awaited = new Set<string>();
+  /** The tokens that the server has last reported for the current requests. Null if it has reported none. */
+  available: number | null = null;
   #sequence = 0;
   #corrections = 0;
 
@@ -161,51 +133,17 @@ class ServerState {
     return this.#sequence;
   }
 
-  /**
-   * Records the budget that a server reports. Messages can be reordered. Within a period `used` never falls, and
-   * `left` falls only when `used` rises, so the highest figures in this order are the latest.
-   */
-  onBalance({ periodEnd, used, left }: OprfBalance): void {
-    const known = this.#reported;
-    const order = periodEnd - known.periodEnd || used - known.used || left - known.left;
-    if (order > 0) this.#reported = { periodEnd, used, left };
-  }
-
-  /** Returns whether to ask again at once, because the server has announced tokens that are not yet spent. */
-  takeRefill(): boolean {
-    if (!this.hasRefilled || this.#reported.left === 0) return false;
-    this.hasRefilled = false;
-    return this.#mayRepeat();
-  }
-
-  /**
-   * Returns whether the server has room for another request, and budget for `elements` in addition to those
-   * in flight.
-   */
-  covers(elements: number): boolean {
-    const due = [...this.awaited.values()].reduce((sum, each) => sum + each, elements);
-    return this.awaited.size < MAX_JOBS && due <= this.#reported.left;
-  }
-
-  /**
-   * Adopts the server's period after a `period` refusal, or its sequence number after a `stale` one. Returns
-   * whether to ask again at once.
-   */
-  correct({ reason, periodEnd, sequence }: OprfRefusal): boolean {
-    if (reason === 'period') this.wantedPeriodEnd = periodEnd;
-    else if (reason === 'stale') this.#sequence = Math.max(this.#sequence, sequence);
-    else return false;
-    return this.#mayRepeat();
-  }
-
-  #mayRepeat(): boolean {
+  /** Adopts the server's sequence number after a `stale` refusal. Returns whether to ask again at once. */
+  correct({ reason, sequence }: OprfRefusal): boolean {
+    if (reason !== 'stale') return false;
+    this.#sequence = Math.max(this.#sequence, sequence);
     return this.#corrections++ < MAX_CORRECTIONS;
   }
 
   /** Gives up on the unanswered requests, except those whose batch id is in `open`. */
   tick(open: ReadonlySet<string | undefined>): void {
     this.#corrections = 0;
-    for (const id of this.awaited.keys()) if (!open.has(id)) this.awaited.delete(id);
+    for (const id of this.awaited) if (!open.has(id)) this.awaited.delete(id);
     if (this.awaited.size > 0) this.isResponsive = false;
   }
 }
@@ -215,9 +153,11 @@ class ServerState {
  * number of inputs. It asks only that many, and others after a refusal or a timeout. A server that is not asked gets a
  * progress report, so all servers charge for the same batches in the same order, and any of them can step in.
  *
- * It is a state machine without IO or a clock. The budget is spent on inputs in the order in which they were
- * requested. Nothing is persisted, because the same inputs give the same requests, which servers answer again
- * free of charge.
+ * It spends nothing until 2f + 1 servers report tokens for all requested inputs, or a full bucket. A bank that is short
+ * would otherwise spend each refill on a part of an export, which the next export replaces.
+ *
+ * It is a state machine without IO or a clock. Nothing is persisted, because the same inputs give the same requests,
+ * which servers answer again free of charge.
  *
  * The client can stay in the state `asking` forever if an honest server has no budget left and others are
  * silent. The host decides how long to wait.
@@ -231,8 +171,13 @@ export class OprfClient {
   #queue: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
   #batches: PendingBatch[] = [];
   readonly #effects: OprfEffect[] = [];
-  #now: number;
-  #periodEnd: number;
+  readonly #allowance: number;
+  /** The tokens that the current requests must leave in the bucket. */
+  #reserve = 0;
+  /** True while the client may spend tokens. Otherwise it inquires about them. */
+  #isFunded = false;
+  /** The latest inquiry: its id in hex, and whether it has been sent since the last tick. */
+  #inquiry: { readonly id: string; isSent: boolean; isOverdue: boolean } | null = null;
   #nextJob = 0;
 
   /**
@@ -245,43 +190,72 @@ export class OprfClient {
       oprfProtocolError('OPRF_MISUSED', `a batch has 1 to ${OPRF_BATCH_SIZE} inputs, not ${batchSize}`);
     this.#party = party;
     this.#terms = checkParty(party);
-    this.#batchSize = batchSize;
-    this.#now = party.now;
-    this.#periodEnd = periodEndAt(this.#terms, party.now);
+    this.#allowance = this.#terms.allowances[party.bank]!;
+    // A batch is charged whole, so it must fit into the bucket together with its check element.
+    this.#batchSize = Math.min(batchSize, bucketCapacity(this.#allowance) - 1);
     this.#servers = party.manifest.banks.map(() => new ServerState());
   }
 
   /** The client's current progress. */
   get status(): OprfClientStatus {
     const [first] = this.#batches;
-    const serversWhere = (test: (state: ServerState, server: number) => unknown) =>
-      this.#servers.flatMap((state, server) => (test(state, server) ? [server] : []));
     const queued = this.#queue.reduce((sum, { inputs }) => sum + inputs.length / ELEMENT_LENGTH, 0);
-    const isExhausted =
-      first &&
-      !this.#batches.some((pending) => pending.isWorking) &&
-      this.#isOutOfReach(first, first.delivered + 1);
+    const short = this.#short;
+    const needed = this.#cost + this.#reserve;
+    const isSilent = ({ awaited, available }: ServerState) =>
+      this.#isFunded
+        ? first?.isOverdue && awaited.has(first.request!.id)
+        : this.#inquiry?.isOverdue && available === null;
     return {
-      state: !first ? 'done' : isExhausted ? 'exhausted' : 'asking',
-      lacking: this.#batches.reduce((sum, pending) => sum + pending.count - pending.delivered, queued),
-      silent: serversWhere(
-        (state, server) =>
-          first?.isOverdue && !first.short.has(server) && state.awaited.has(first.request!.id),
-      ),
-      short: serversWhere((_, server) => first?.short.has(server)),
-      renewsAt: first ? this.#renewalFor(first) : null,
-      faulty: serversWhere((state) => state.isFaulty),
+      state: !first ? 'done' : this.#isOutOfReach ? 'exhausted' : 'asking',
+      lacking: this.#unfinished.reduce((sum, { count }) => sum + count, queued),
+      silent: this.#serversWhere(isSilent),
+      short,
+      shortfall: Math.max(0, ...short.map((server) => needed - this.#servers[server]!.available!)),
+      faulty: this.#serversWhere((state) => state.isFaulty),
     };
+  }
+
+  get #unfinished(): PendingBatch[] {
+    return this.#batches.filter((pending) => !pending.isDone);
+  }
+
+  /** The evaluations that the unfinished requests take. */
+  get #cost(): number {
+    const costs = this.#queue.map(({ inputs }) => oprfCost(inputs.length / ELEMENT_LENGTH, this.#batchSize));
+    return [...costs, ...this.#unfinished.map(({ cost }) => cost)].reduce((sum, cost) => sum + cost, 0);
+  }
+
+  /** The tokens that the client saves before it spends any. A full bucket is enough, because it gains no more. */
+  get #target(): number {
+    return Math.min(this.#cost, bucketCapacity(this.#allowance)) + this.#reserve;
+  }
+
+  get #short(): number[] {
+    const target = this.#target;
+    return this.#serversWhere(({ isFaulty, available }) => !isFaulty && (available ?? target) < target);
+  }
+
+  /** Whether fewer than 2f + 1 servers remain that could pay for the requests. */
+  get #isOutOfReach(): boolean {
+    const sound = this.#serversWhere((state) => !state.isFaulty);
+    return sound.length - this.#short.length < this.#terms.commitments.length;
+  }
+
+  #serversWhere(test: (state: ServerState) => unknown): number[] {
+    return this.#servers.flatMap((state, server) => (test(state) ? [server] : []));
   }
 
   /**
    * Requests the OPRF outputs of these inputs, after all earlier requests. A batch never spans two calls.
    * @param inputs concatenated digests of 32 bytes each; they are copied
+   * @param isPrefetch whether no epoch needs the outputs yet. The client is then `exhausted` unless it can spare the tokens.
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if the length is not a multiple of 32
    */
-  request(inputs: Uint8Array): OprfEffect[] {
+  request(inputs: Uint8Array, isPrefetch = false): OprfEffect[] {
     if (expectAnyBytes(inputs, 'inputs').length % ELEMENT_LENGTH !== 0)
       oprfProtocolError('OPRF_MISUSED', 'inputs have 32 bytes each');
+    this.#reserve = isPrefetch ? Math.ceil(PREFETCH_RESERVE * this.#allowance) : 0;
     if (inputs.length > 0) this.#queue.push({ inputs: copyBytes(inputs), wantsTranscript: false });
     return this.#advance();
   }
@@ -305,31 +279,15 @@ export class OprfClient {
     return this.tick();
   }
 
-  /**
-   * Sets the time, in milliseconds since 1970 on the bank's own clock. After budgets have renewed, the next
-   * `tick` requests the remaining outputs.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `now` is not a valid time
-   */
-  advance(now: number): void {
-    const periodEnd = periodEndAt(this.#terms, now);
-    if (periodEnd !== this.#periodEnd) for (const state of this.#servers) state.wantedPeriodEnd = null;
-    this.#now = now;
-    this.#periodEnd = periodEnd;
-    for (const { short } of this.#batches)
-      for (const [server, renewsAt] of short) if (renewsAt <= now) short.delete(server);
-  }
-
-  /**
-   * Retries after a timeout: asks all servers for the unfinished batches, at no further charge, and uses answers
-   * that cover only part of a batch.
-   */
+  /** Retries after a timeout: repeats the inquiry, or asks all servers for the unfinished batches at no further charge. */
   tick(): OprfEffect[] {
     const open = new Set(this.#batches.map((pending) => pending.request?.id));
     for (const state of this.#servers) state.tick(open);
     for (const pending of this.#batches) {
-      pending.isOverdue = pending.request !== null;
+      pending.isOverdue = pending.isBegun;
       pending.asked.clear();
     }
+    if (this.#inquiry) this.#inquiry = { id: this.#inquiry.id, isSent: false, isOverdue: true };
     return this.#advance();
   }
 
@@ -344,28 +302,24 @@ export class OprfClient {
     if (isForServer(body) || body.server !== from || body.client !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
     const state = this.#servers[from]!;
-    if (body.type === 'refill') {
-      state.onBalance(body);
-      state.hasRefilled = true;
-      this.#resume(from);
+    const id = toHex(body.batch);
+    if (body.type === 'balance') {
+      if (this.#isFunded || id !== this.#inquiry?.id) return [];
+      state.available = body.left + body.paid;
       return this.#advance();
     }
-    const id = toHex(body.batch);
     // A request has replaced the progress report, so the reply to that request is still awaited.
     const isChosen = this.#batches.some(({ request, chosen }) => request?.id === id && chosen.has(from));
     if (body.type === 'acknowledgement' && isChosen) return [];
-    // Only one reply per request counts. Otherwise a server could send ever longer answers, each of which
-    // costs a job.
+    // Only one reply per request counts, so that a server cannot cause work at will.
     if (!state.awaited.delete(id)) return [];
-    state.onBalance(body);
     for (const pending of this.#batches) {
       if (pending.request?.id !== id) continue;
+      if (body.type !== 'refusal') state.isResponsive = true;
       if (body.type === 'answer') this.#takeAnswer(pending, body, copyBytes(message));
       else if (body.type === 'refusal') this.#takeRefusal(pending, body);
-      else this.#takeAcknowledgement(pending, body);
+      else pending.acknowledged.add(from);
     }
-    // A refill notice may have overtaken this reply.
-    this.#resume(from);
     return this.#advance();
   }
 
@@ -391,77 +345,24 @@ export class OprfClient {
     return this.#advance();
   }
 
-  #takeAnswer(
-    pending: PendingBatch,
-    { server, periodEnd, left, evaluated, proof }: OprfAnswer,
-    message: Uint8Array,
-  ): void {
+  #takeAnswer(pending: PendingBatch, { server, evaluated, proof }: OprfAnswer, message: Uint8Array): void {
     const signed = { share: { holder: server, evaluated, proof }, message };
-    const count = evaluated.length / ELEMENT_LENGTH;
-    const fits = Number.isInteger(count) && count > 0 && count <= pending.cost;
-    if (!fits || proof.length !== PROOF_LENGTH) this.#accuse(pending, signed);
-    else if (count > pending.covered(server)) pending.answers.set(server, signed);
-    if (count < pending.cost && left === 0) this.#noteShort(pending, server, periodEnd);
-    if (count < pending.cost) this.#noteDeclined(pending, server);
-    else this.#servers[server]!.isResponsive = true;
-  }
-
-  #takeAcknowledgement(pending: PendingBatch, { server, left }: OprfReply): void {
-    // A server with nothing left may have charged only a part, and the rest comes before any later batch.
-    if (left === 0) return;
-    pending.acknowledged.add(server);
-    this.#servers[server]!.isResponsive = true;
+    const fits = evaluated.length === ELEMENT_LENGTH * pending.cost && proof.length === PROOF_LENGTH;
+    if (fits) pending.answers.set(server, signed);
+    else this.#accuse(pending, signed);
   }
 
   #takeRefusal(pending: PendingBatch, refusal: OprfRefusal): void {
-    const { server, reason, periodEnd, left } = refusal;
-    this.#effects.push({ type: 'refused', server, reason, left });
-    if (reason === 'budget') this.#noteShort(pending, server, periodEnd);
-    if (reason === 'stale') pending.sequences.delete(server);
-    if (this.#servers[server]!.correct(refusal)) pending.asked.delete(server);
-    else this.#noteDeclined(pending, server);
-  }
-
-  /** Asks a server again for the batches that it could not pay for, if it has announced new tokens. */
-  #resume(server: number): void {
+    const { server, reason, left } = refusal;
     const state = this.#servers[server]!;
-    const unpaid = this.#batches.filter((pending) => {
-      const isPaid = pending.acknowledged.has(server) || pending.covered(server) === pending.cost;
-      const hasReplied = pending.asked.has(server) && !state.awaited.has(pending.request!.id);
-      return hasReplied && !isPaid;
-    });
-    if (unpaid.length === 0 || !state.takeRefill()) return;
-    for (const { short, asked } of unpaid) {
-      short.delete(server);
-      asked.delete(server);
+    this.#effects.push({ type: 'refused', server, reason, left });
+    if (reason === 'budget') state.available = left;
+    if (reason === 'stale') pending.sequences.delete(server);
+    if (state.correct(refusal)) pending.asked.delete(server);
+    else {
+      pending.declined.add(server);
+      state.isResponsive = false;
     }
-  }
-
-  #noteDeclined(pending: PendingBatch, server: number): void {
-    pending.declined.add(server);
-    this.#servers[server]!.isResponsive = false;
-  }
-
-  /**
-   * Marks a server as out of budget until the renewal time that it reports, unless that time has passed. The
-   * time is capped at two periods after the end of the client's, the latest that an honest server reports.
-   */
-  #noteShort(pending: PendingBatch, server: number, periodEnd: number): void {
-    const renewsAt = 1000 * Math.min(periodEnd, this.#periodEnd + 2 * this.#terms.period);
-    if (renewsAt > this.#now) pending.short.set(server, renewsAt);
-  }
-
-  /**
-   * Returns the time at which enough servers will have renewed the budget for a batch to get a quorum. If a
-   * quorum is possible already but some servers are silent, returns the earliest renewal.
-   */
-  #renewalFor(pending: PendingBatch): number | null {
-    const times = [...pending.short].flatMap(([server, time]) =>
-      this.#canServe(pending, server, pending.delivered + 1) ? [] : [time],
-    );
-    const able = this.#servers.filter((_, server) => this.#canServe(pending, server, pending.delivered + 1));
-    const missing = Math.max(1, this.#terms.commitments.length - able.length);
-    return times.sort((a, b) => a - b)[missing - 1] ?? null;
   }
 
   #accuse(pending: PendingBatch, { share: { holder: server }, message }: SignedShare): void {
@@ -479,17 +380,9 @@ export class OprfClient {
     quorum: SignedShare[],
     { elements, outputs }: { elements: Uint8Array; outputs: Uint8Array },
   ): void {
-    const fresh = (row: Uint8Array) => row.slice(ELEMENT_LENGTH * pending.delivered, outputs.length);
-    const inputs = fresh(pending.batch.inputs);
-    const isPartial = outputs.length < pending.batch.inputs.length;
-    this.#effects.push({
-      type: 'outputs',
-      inputs,
-      elements: fresh(elements),
-      outputs: fresh(outputs),
-      isPartial,
-    });
-    pending.delivered = outputs.length / ELEMENT_LENGTH;
+    const { inputs } = pending.batch;
+    this.#effects.push({ type: 'outputs', inputs, elements, outputs });
+    pending.isDone = true;
     if (!pending.wantsTranscript) return;
     const { commitments } = this.#terms;
     const transcript = encode(oprfTranscriptCodec, {
@@ -503,15 +396,62 @@ export class OprfClient {
   /** Takes every step that is possible now, and returns the accumulated effects. */
   #advance(): OprfEffect[] {
     while (this.#batches[0]?.isDone) this.#batches.shift();
-    while (this.#batches.length < WINDOW && this.#queue.length > 0) this.#beginBatch();
-    for (const pending of this.#batches) if (!pending.isDone && !pending.isWorking) this.#combine(pending);
-    for (const pending of this.#batches) this.#chooseServers(pending);
-    for (const [server, state] of this.#servers.entries())
-      if (!state.isFaulty) this.#sendRequests(server, state);
+    while (this.#batches.length < OPRF_WINDOW && this.#queue.length > 0) this.#blindBatch();
+    for (const pending of this.#unfinished) if (!pending.isWorking) this.#combine(pending);
+    if (this.#batches.length === 0) this.#reset();
+    else if (this.#isOutOfReach || !this.#isFunded) this.#save();
+    if (this.#isFunded) this.#spend();
     return this.#effects.splice(0);
   }
 
-  #beginBatch(): void {
+  /** Forgets the balances, because the next requests must be funded on their own. */
+  #reset(): void {
+    this.#isFunded = false;
+    this.#inquiry = null;
+    this.#reserve = 0;
+    for (const state of this.#servers) state.available = null;
+  }
+
+  /** Inquires about the balances, and ends the saving once 2f + 1 servers can pay. */
+  #save(): void {
+    const { faults } = this.#party.manifest;
+    const balances = this.#servers.map(({ isFaulty, available }) => (isFaulty ? 0 : (available ?? 0)));
+    balances.sort((a, b) => b - a);
+    this.#isFunded = balances[2 * faults]! >= this.#target;
+    if (!this.#isFunded) {
+      this.#inquire();
+      return;
+    }
+    // The f highest balances may be lies, and so may the f lowest.
+    const left = Math.max(0, balances[faults]! - this.#cost);
+    this.#effects.push({ type: 'funded', left, isLow: left < this.#allowance });
+  }
+
+  /** Asks every server for its balance. The inquiry names the first batches, which may have been paid before a crash. */
+  #inquire(): void {
+    const requests = this.#unfinished.map(({ request }) => request);
+    if (requests.includes(null)) return;
+    const batches = requests.map((request) => fromHex(request!.id));
+    const id = toHex(inquiryId(batches));
+    if (this.#inquiry?.id !== id) this.#inquiry = { id, isSent: false, isOverdue: false };
+    if (this.#inquiry.isSent) return;
+    this.#inquiry.isSent = true;
+    for (const server of this.#serversWhere((state) => !state.isFaulty))
+      this.#send({ type: 'inquiry', ...this.#header(server), batches });
+  }
+
+  #spend(): void {
+    for (const pending of this.#unfinished) {
+      if (!pending.request) continue;
+      if (!pending.isBegun && !pending.wantsTranscript)
+        this.#effects.push({ type: 'begun', inputs: pending.batch.inputs });
+      pending.isBegun = true;
+      this.#chooseServers(pending, pending.request.id);
+    }
+    for (const server of this.#serversWhere((state) => !state.isFaulty)) this.#sendRequests(server);
+  }
+
+  #blindBatch(): void {
     const next = this.#queue[0]!;
     const inputs = next.inputs.slice(0, ELEMENT_LENGTH * this.#batchSize);
     next.inputs = next.inputs.subarray(inputs.length);
@@ -522,38 +462,20 @@ export class OprfClient {
     const seed = this.#party.secrets.use('vault', (vault) => keyedHash('tag-blinds', vault, ...context));
     const pending = new PendingBatch({ inputs, seed }, next.wantsTranscript);
     this.#batches.push(pending);
-    if (!pending.wantsTranscript) this.#effects.push({ type: 'begun', inputs });
     this.#startJob(pending, { type: 'blind', batch: pending.batch }, []);
   }
 
-  /**
-   * Starts combining a quorum's answers. Partial answers need every proof verified, so they are used only as
-   * a last resort.
-   */
+  /** Starts combining the answers to a batch, if a quorum has answered. */
   #combine(pending: PendingBatch): void {
     const { commitments } = this.#terms;
-    const acceptsPartial = pending.isOverdue || this.#isOutOfReach(pending, pending.cost);
-    const quorum = pending.quorum(commitments.length, acceptsPartial ? pending.delivered + 1 : pending.cost);
-    if (!quorum) return;
+    const answers = [...pending.answers.values()].sort((a, b) => a.share.holder - b.share.holder);
+    if (answers.length < commitments.length) return;
+    const quorum = answers.slice(0, commitments.length);
     const shares = quorum.map(({ share }) => share);
     this.#startJob(
       pending,
       { type: 'combine', batch: pending.batch, blinded: pending.request!.blinded, commitments, shares },
       quorum,
-    );
-  }
-
-  /**
-   * Returns whether too few servers remain that could evaluate this many elements of a batch in this period.
-   */
-  #isOutOfReach(pending: PendingBatch, elements: number): boolean {
-    const able = this.#servers.filter((_, server) => this.#canServe(pending, server, elements));
-    return able.length < this.#terms.commitments.length;
-  }
-
-  #canServe(pending: PendingBatch, server: number, elements: number): boolean {
-    return (
-      !this.#servers[server]!.isFaulty && (pending.covered(server) >= elements || !pending.short.has(server))
     );
   }
 
@@ -568,16 +490,15 @@ export class OprfClient {
    * Chooses servers for a batch until 2f + 1 of them can be expected to evaluate it. It chooses all if there are not
    * that many, and after a timeout, so that f silent servers cannot cost a batch one timeout each.
    */
-  #chooseServers(pending: PendingBatch): void {
-    const { request, chosen, declined } = pending;
-    if (!request || pending.isDone) return;
+  #chooseServers(pending: PendingBatch, id: string): void {
+    const { chosen, declined } = pending;
     const isExpected = (server: number): boolean => {
       const { isFaulty, isResponsive } = this.#servers[server]!;
-      if (pending.covered(server) === pending.cost) return true;
+      if (pending.answers.has(server)) return true;
       return !isFaulty && isResponsive && !declined.has(server);
     };
     const missing = Math.max(0, this.#terms.commitments.length - [...chosen].filter(isExpected).length);
-    const others = this.#preferenceFor(request.id).filter((server) => !chosen.has(server));
+    const others = this.#preferenceFor(id).filter((server) => !chosen.has(server));
     const candidates = others.filter(isExpected);
     const needsAll = pending.isOverdue || candidates.length < missing;
     for (const server of needsAll ? others : candidates.slice(0, missing)) {
@@ -598,39 +519,33 @@ export class OprfClient {
     return [bank, ...peers.map((_, i) => peers[(offset + i) % peers.length]!)];
   }
 
-  /**
-   * Sends a server the requests and progress reports that are due. A batch is sent while earlier ones are in flight only if
-   * the budget covers them all. Otherwise servers that receive them in different orders would spend their last
-   * budget on different inputs, and none would get a quorum.
-   */
-  #sendRequests(server: number, state: ServerState): void {
-    let isFirst = true;
-    for (const pending of this.#batches) {
-      if (pending.isDone || pending.covered(server) === pending.cost) continue;
-      if (pending.acknowledged.has(server)) continue;
+  /** Sends a server the requests and progress reports that are due, in the order of the batches. */
+  #sendRequests(server: number): void {
+    const state = this.#servers[server]!;
+    for (const pending of this.#unfinished) {
+      if (pending.answers.has(server) || pending.acknowledged.has(server)) continue;
       if (!pending.request) return;
       const { id, blinded } = pending.request;
-      const maySend =
-        state.awaited.has(id) || (isFirst ? state.awaited.size < MAX_JOBS : state.covers(pending.cost));
-      if (maySend && !pending.asked.has(server)) {
+      if (!pending.asked.has(server) && (state.awaited.has(id) || state.awaited.size < MAX_JOBS)) {
         const sequence = pending.sequences.get(server) ?? state.nextSequence();
         pending.sequences.set(server, sequence);
         pending.asked.add(server);
-        state.awaited.set(id, pending.cost);
-        const header = {
-          client: this.#party.bank,
-          server,
-          periodEnd: state.wantedPeriodEnd ?? this.#periodEnd,
-          version: this.#terms.version,
-        };
+        state.awaited.add(id);
         const content = pending.chosen.has(server)
           ? ({ type: 'request', blinded } as const)
           : ({ type: 'progress', batch: fromHex(id), count: pending.cost } as const);
-        const bytes = signOprfMessage(this.#party, { ...header, sequence, ...content });
-        this.#effects.push({ type: 'send', to: server, bytes });
+        this.#send({ ...this.#header(server), sequence, ...content });
       }
+      // A server that has refused this batch, or has no room for it, gets no later one.
       if (!state.awaited.has(id)) return;
-      isFirst = false;
     }
+  }
+
+  #header(server: number) {
+    return { client: this.#party.bank, server, version: this.#terms.version };
+  }
+
+  #send(body: OprfMessageBody): void {
+    this.#effects.push({ type: 'send', to: body.server, bytes: signOprfMessage(this.#party, body) });
   }
 }

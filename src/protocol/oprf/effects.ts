@@ -32,6 +32,11 @@ export type OprfEffect =
    */
   | { readonly type: 'send'; readonly to: number; readonly bytes: Uint8Array }
   /**
+   * Enough servers can pay for the requested inputs, so the client starts to spend. About `left` tokens will remain.
+   * `isLow` warns that this is less than one daily allowance.
+   */
+  | { readonly type: 'funded'; readonly left: number; readonly isLow: boolean }
+  /**
    * These inputs are about to be charged as one batch. After a crash, requesting exactly these again is free.
    */
   | { readonly type: 'begun'; readonly inputs: Uint8Array }
@@ -44,11 +49,6 @@ export type OprfEffect =
       readonly inputs: Uint8Array;
       readonly elements: Uint8Array;
       readonly outputs: Uint8Array;
-      /**
-       * True if the batch is still incomplete. Do not extend a timeout for it: a Byzantine server can add one
-       * element at a time.
-       */
-      readonly isPartial: boolean;
     }
   /** The result of `requestTranscript`, in the form that `verifyOprfTranscript` takes. */
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }

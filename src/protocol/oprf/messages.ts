@@ -3,12 +3,12 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { IdentityScheme } from '../../consortium/signing/suite.js';
 import {
-  bool,
   bytes,
   type Codec,
   decode,
   encode,
   fixed,
+  list,
   oneOf,
   struct,
   u16,
@@ -21,7 +21,6 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { type Evaluation, PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { blindedCount } from '../../crypto/oprf/threshold.js';
-import { figureFields, type NeedFigures } from './need-tally.js';
 import type { OprfParty } from './oprf.js';
 
 /**
@@ -31,6 +30,12 @@ import type { OprfParty } from './oprf.js';
 export const OPRF_BATCH_SIZE = 511;
 
 /**
+ * The maximum number of batches that a client has in flight. Servers remember more batches than this, so all can be
+ * repeated free of charge after a crash.
+ */
+export const OPRF_WINDOW = 4;
+
+/**
  * Returns the evaluations that a server charges for inputs that are requested together: one per input, plus a
  * check element for each batch of two or more.
  */
@@ -38,25 +43,19 @@ export const oprfCost = (inputs: number, batchSize: number = OPRF_BATCH_SIZE): n
   Math.floor(inputs / batchSize) * blindedCount(batchSize) + blindedCount(inputs % batchSize);
 
 /**
- * The reasons why a server refuses a request: the `budget` is used up, the request is for another `key` or
- * another `period`, its sequence number is `stale`, the server is `busy` with this client, or an element is
+ * The reasons why a server refuses a request: the `budget` does not cover it, the request is for another `key`,
+ * its sequence number is `stale`, the server is `busy` with this client, or an element is
  * `malformed`.
  */
-export const OPRF_REFUSALS = ['budget', 'key', 'period', 'stale', 'busy', 'malformed'] as const;
+export const OPRF_REFUSALS = ['budget', 'key', 'stale', 'busy', 'malformed'] as const;
 
 /** One of {@link OPRF_REFUSALS}. */
 export type OprfRefusalReason = (typeof OPRF_REFUSALS)[number];
 
-/** The fields of every message: the two banks, the budget period and the version of the OPRF key. */
+/** The fields of every message: the two banks and the version of the OPRF key. */
 interface MessageHeader {
   readonly client: number;
   readonly server: number;
-  /**
-   * The end of a budget period, in seconds since 1970. In a reply it is the server's current period. In a
-   * request it is the only period in which the request may be charged, so that a later replay costs the
-   * client nothing.
-   */
-  readonly periodEnd: number;
   readonly version: number;
 }
 
@@ -78,27 +77,27 @@ export interface OprfProgress extends Omit<OprfRequest, 'blinded'> {
   readonly count: number;
 }
 
-/** A server's figures for another server. The sender is the header's `client`. */
-interface OprfAnnouncement extends MessageHeader, NeedFigures {
-  /** True if the sender asks for the receiver's figures in return. */
-  readonly wantsReply: boolean;
-}
-
-/** The state of a client's budget. On its own it is a refill notice, which tells a refused client of new tokens. */
-export interface OprfBalance extends MessageHeader {
-  /** The number of evaluations that the server has charged the client in this period. */
-  readonly used: number;
-  /** The number of evaluations that the server would grant the client now. */
-  readonly left: number;
+/** A client's question about its budget, which costs nothing. */
+interface OprfInquiry extends MessageHeader {
+  /** The {@link batchId} of each batch that the client would send first. */
+  readonly batches: readonly Uint8Array[];
 }
 
 /** The fields of every reply. The acknowledgement of a progress report has no others. */
-export interface OprfReply extends OprfBalance {
-  /** The {@link batchId} of the request's elements. */
+export interface OprfReply extends MessageHeader {
+  /** The tokens in the client's bucket. */
+  readonly left: number;
+  /** The {@link batchId} of the request's elements, or the {@link inquiryId}. */
   readonly batch: Uint8Array;
 }
 
-/** A reply with the evaluation of all elements, or of as many leading ones as the budget covers. */
+/** The reply to an inquiry. */
+interface OprfBalance extends OprfReply {
+  /** The tokens that have already been charged for the batches of the inquiry. */
+  readonly paid: number;
+}
+
+/** A reply with the evaluation of all elements. */
 export interface OprfAnswer extends OprfReply, Evaluation {}
 
 /** A reply without an evaluation. */
@@ -115,8 +114,8 @@ export type OprfMessageBody =
   | ({ readonly type: 'refusal' } & OprfRefusal)
   | ({ readonly type: 'progress' } & OprfProgress)
   | ({ readonly type: 'acknowledgement' } & OprfReply)
-  | ({ readonly type: 'announcement' } & OprfAnnouncement)
-  | ({ readonly type: 'refill' } & OprfBalance);
+  | ({ readonly type: 'inquiry' } & OprfInquiry)
+  | ({ readonly type: 'balance' } & OprfBalance);
 
 /** A message from a client, for which the server charges. */
 export type OprfClientMessage = Extract<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
@@ -128,17 +127,16 @@ export const isFromClient = (body: OprfMessageBody): body is OprfClientMessage =
 /** Returns whether a message goes from the header's `client` to its `server`. */
 export const isForServer = (
   body: OprfMessageBody,
-): body is Extract<OprfMessageBody, OprfClientMessage | OprfAnnouncement> =>
-  isFromClient(body) || body.type === 'announcement';
+): body is Extract<OprfMessageBody, OprfClientMessage | OprfInquiry> =>
+  isFromClient(body) || body.type === 'inquiry';
 
 /** The encoding of a batch's elements. It does not validate them. */
 export const elementsCodec = bytes(ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE), 'elements');
 /** The maximum length of an OPRF message in bytes. */
 export const MAX_OPRF_MESSAGE: number = ELEMENT_LENGTH * blindedCount(OPRF_BATCH_SIZE) + 256;
 
-const headerFields = { client: u16, server: u16, periodEnd: varint, version: u32 };
-const balanceFields = { ...headerFields, used: varint, left: varint };
-const replyFields = { ...balanceFields, batch: fixed(32, 'batch') };
+const headerFields = { client: u16, server: u16, version: u32 };
+const replyFields = { ...headerFields, left: varint, batch: fixed(32, 'batch') };
 const bodyCodec: Codec<OprfMessageBody> = union({
   request: struct<OprfRequest>({ ...headerFields, sequence: varint, blinded: elementsCodec }),
   // An answer with a missing or short proof still decodes, so that its signature is evidence against the
@@ -156,10 +154,13 @@ const bodyCodec: Codec<OprfMessageBody> = union({
     count: u16,
   }),
   acknowledgement: struct<OprfReply>(replyFields),
-  announcement: struct<OprfAnnouncement>({ ...headerFields, ...figureFields, wantsReply: bool }),
-  refill: struct<OprfBalance>(balanceFields),
+  inquiry: struct<OprfInquiry>({
+    ...headerFields,
+    batches: list(fixed(32, 'batch'), OPRF_WINDOW, 'batches'),
+  }),
+  balance: struct<OprfBalance>({ ...replyFields, paid: varint }),
 });
-/** The first bytes of a request, a progress report and an announcement: their positions in `bodyCodec`. */
+/** The first bytes of a request, a progress report and an inquiry: their positions in `bodyCodec`. */
 const TAGS_FOR_SERVER = [0, 3, 5];
 
 /** The wire encoding of a signed message. */
@@ -175,9 +176,12 @@ export const oprfMessageCodec = struct<{ body: OprfMessageBody; signature: Uint8
 export const isOprfRequest = (message: Uint8Array): boolean => TAGS_FOR_SERVER.includes(message[0]!);
 
 /**
- * Returns the id of a batch of blinded elements, which is the same in every period and under every manifest.
+ * Returns the id of a batch of blinded elements, which is the same under every manifest.
  */
 export const batchId = (blinded: Uint8Array): Uint8Array => hash('tag-message', blinded);
+
+/** Returns the id by which a balance names the inquiry about these batches. */
+export const inquiryId = (batches: readonly Uint8Array[]): Uint8Array => hash('tag-message', ...batches);
 
 /** Returns the id and the number of elements of the batch that a client's message names. */
 export const batchOf = (body: OprfClientMessage): Pick<OprfProgress, 'batch' | 'count'> =>

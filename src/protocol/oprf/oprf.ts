@@ -6,7 +6,7 @@
  * The function is that of RFC 9497 (ristretto255-SHA512, verifiable mode), evaluated under a Shamir-shared
  * key as in 2HashTDH (Jarecki, Kiayias, Krawczyk and Xu, "TOPPSS", ACNS 2017). It departs from these in
  * adding blinds instead of multiplying, and in verifying a batch with one check element, so that the servers'
- * DLEQ proofs are needed only if that fails. The budgets are our own construction.
+ * DLEQ proofs are needed only if that fails. Each budget is a plain token bucket.
  *
  * Every bank runs an `OprfClient` and an `OprfServer`, and `dkg/` generates the key. This file has what
  * client and server share. The hash domains in this folder begin with `tag-`, which is part of the format.
@@ -49,7 +49,7 @@ export interface OprfParty {
   readonly secrets: BankSecrets;
   /** The signature scheme, such as a suite's `identity`. */
   readonly identity: IdentityScheme;
-  /** The time on the bank's own clock, in milliseconds since 1970. */
+  /** The wall-clock time of the start, in milliseconds since 1970. A server credits its downtime by it. */
   readonly now: number;
 }
 
@@ -60,19 +60,11 @@ export interface OprfParty {
 export const oprfTermsOf = (manifest: Manifest): OprfTerms =>
   manifest.oprf ?? oprfProtocolError('OPRF_MISUSED', 'the manifest has the shared profile');
 
-/** Returns `now` after checking that it is a valid time in milliseconds since 1970. */
+/** Returns `now` after checking that it is a whole number of milliseconds from 0. */
 export const expectTime = (now: number): number =>
   Number.isSafeInteger(now) && now >= 0
     ? now
     : oprfProtocolError('OPRF_MISUSED', `${now} is not a valid time`);
-
-/**
- * Returns the end of the budget period that contains `now` (milliseconds), in seconds since 1970. The end
- * also identifies the period. Periods are aligned to 1970, so that all servers renew at about the same
- * moment: by default at midnight UTC.
- */
-export const periodEndAt = ({ period }: Pick<OprfTerms, 'period'>, now: number): number =>
-  (Math.floor(expectTime(now) / (1000 * period)) + 1) * period;
 
 /** Checks a party's index and time, and returns the OPRF terms of its manifest. */
 export function checkParty({ manifest, bank, now }: OprfParty): OprfTerms {

@@ -1,24 +1,19 @@
-import type { OprfTerms } from '../../consortium/manifest/oprf-terms.js';
+import { bucketCapacity, MAX_ALLOWANCE, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import type { Evaluation } from '../../crypto/oprf/dleq.js';
 import { publicShare } from '../../crypto/oprf/interpolation.js';
-import { decodeScalar, ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
+import { decodeScalar } from '../../crypto/oprf/ristretto.js';
 import { nobleRistretto } from '../../crypto/oprf/ristretto-noble.js';
-import {
-  BudgetCounts,
-  type ChargedBatch,
-  type OprfCountsSource,
-  type OprfOwnFigures,
-} from './budget-counts.js';
+import { BudgetCounts, type ChargedBatch } from './budget-counts.js';
 import type { OprfEffect, OprfJobResult } from './effects.js';
 import {
   batchOf,
+  inquiryId,
   isForServer,
-  type OprfBalance,
   type OprfClientMessage,
   type OprfMessageBody,
-  type OprfProgress,
   type OprfRefusalReason,
+  type OprfReply,
   openOprfMessage,
   signOprfMessage,
 } from './messages.js';
@@ -28,16 +23,17 @@ import { checkParty, type OprfParty, oprfProtocolError } from './oprf.js';
 export interface OprfServerOptions extends OprfParty {
   /** The bank's share of the OPRF key, 32 bytes little-endian. It is copied. */
   readonly share: Uint8Array;
-  /** The record of the evaluations that the server has granted so far. */
-  readonly counts: OprfCountsSource;
+  /**
+   * The counts that the server last persisted, under this manifest or an earlier one. With null, or with the counts of
+   * an earlier OPRF key, every bucket starts full.
+   */
+  readonly counts: Uint8Array | null;
 }
 
 /** The evaluations that a server has granted one bank, and the requests that it did not charge. */
 export interface OprfUsage {
   /** The bank's name. */
   readonly bank: string;
-  /** The evaluations charged in this period. */
-  readonly used: number;
   /** The evaluations that the bank can get now. */
   readonly left: number;
   /** All evaluations under this OPRF key, as far back as the counts go. */
@@ -51,17 +47,19 @@ export interface OprfUsage {
 /** The maximum number of jobs that a server runs for one client at a time. */
 export const MAX_JOBS = 8;
 
+/** The most tokens in one top-up. */
+export const MAX_TOP_UP: number = bucketCapacity(MAX_ALLOWANCE);
+
 /**
  * The server of the threshold OPRF. It evaluates blinded elements under one bank's key share, within each
  * client's budget.
  *
- * It is a state machine without IO or a clock. Every element is charged before it is evaluated. If the budget
- * covers only part of a batch, the leading elements are evaluated. A budget is a token bucket that fills with
- * the need that servers announce and by the host's clock. It never fills by seals,
- * because banks that all lack OPRF outputs could not seal anything.
+ * It is a state machine without IO or a clock. A batch is charged whole before it is evaluated, or refused. A
+ * budget is a token bucket that refills by monotonic time. It never refills by seals, because banks that all lack
+ * OPRF outputs could not seal anything.
  *
- * The budgets bound nothing if the host restores outdated counts, runs two servers with one share, or has a
- * clock that an attacker can set forward.
+ * A start with lost or outdated counts, or after the wall clock was set forward, can refill each bucket once. The
+ * budgets bound nothing if the host runs several servers with one share.
  */
 export class OprfServer {
   readonly #party: OprfParty;
@@ -72,12 +70,10 @@ export class OprfServer {
   readonly #jobs = new Map<number, { readonly client: number; readonly charged: ChargedBatch }>();
   /** The evaluations of the remembered batches, so that a repeated request costs only a signature. */
   readonly #evaluations = new WeakMap<ChargedBatch, Evaluation | null>();
-  /** The clients that got less than they asked for, and have not been told of new tokens since. */
-  readonly #short = new Set<number>();
   #nextJob = 0;
 
   /**
-   * Creates a server in the budget period of `now`, or in that of its counts if that is later.
+   * Creates a server, and credits each bucket with the time since its counts were stored.
    * @throws {@link OprfProtocolError}, also if the share does not match the manifest, because answers made
    * with it would be evidence against the bank
    */
@@ -94,22 +90,6 @@ export class OprfServer {
     this.#requests = party.manifest.banks.map(() => ({ repeated: 0, refused: 0 }));
   }
 
-  /** The time at which the server next adds the daily floor, in milliseconds since 1970. */
-  get renewsAt(): number {
-    return 1000 * this.#counts.periodEnd;
-  }
-
-  /** The table size and the need that the server has accepted for this period. */
-  get figures(): { readonly tableSize: number; readonly need: number } {
-    const { tableSize, need } = this.#counts.current;
-    return { tableSize, need };
-  }
-
-  /** True while a client waits for tokens. The host then calls `tick` every few Δ. */
-  get isRefusing(): boolean {
-    return this.#short.size > 0;
-  }
-
   /** Returns the encoded counts, as in a `persist` effect. They take less than 1 kB per bank. */
   counts(): Uint8Array {
     return this.#counts.encode();
@@ -117,43 +97,34 @@ export class OprfServer {
 
   /** Returns the usage of each bank, in manifest order. */
   usage(): OprfUsage[] {
-    return this.#counts.accounts.map(({ name, used, total }, i) => ({
+    return this.#counts.accounts.map(({ name, tokens, total }, i) => ({
       bank: name,
-      used,
-      left: this.#counts.left(i),
+      left: tokens,
       total,
       ...this.#requests[i]!,
     }));
   }
 
   /**
-   * Sets the time, in milliseconds since 1970 on the bank's own clock. The host calls this before each
-   * other input. A renewal needs no write of its own, because it becomes durable with the first charge.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `now` is not a valid time
+   * Sets the time, in whole milliseconds of a monotonic clock since the server was created. The host calls this before
+   * each other input. A refill needs no write of its own, because it becomes durable with the next charge.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if `elapsedMs` is not a valid time
    */
-  advance(now: number): void {
-    this.#counts.advance(now);
+  advance(elapsedMs: number): void {
+    this.#counts.advance(elapsedMs);
   }
 
   /**
-   * Takes the bank's own figures, and announces them if they have changed. The host calls this at the start and after
-   * it reads an export.
-   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if a figure is not a count
+   * Adds tokens to one bank's bucket, on the operator's order. Tokens beyond the bucket's capacity last until they are
+   * spent or the server restarts.
+   * @throws {@link OprfProtocolError} `OPRF_MISUSED` if there is no such bank, or `tokens` is not from 1 to 4 × 10^9
    */
-  setOwnFigures(figures: OprfOwnFigures): OprfEffect[] {
-    if (![figures.need, figures.tableSize].every((figure) => Number.isSafeInteger(figure) && figure >= 0))
-      oprfProtocolError('OPRF_MISUSED', 'the need and the table size must be whole numbers from 0');
-    if (!this.#counts.setOwnFigures(figures)) return [];
-    return [this.#persist(), ...this.#announceToAll(false), ...this.#refillNotices()];
-  }
-
-  /**
-   * Tells waiting clients of a new period's tokens. If some still wait, it asks the other servers for their figures,
-   * because an announcement may have been lost.
-   */
-  tick(): OprfEffect[] {
-    const notices = this.#refillNotices();
-    return this.isRefusing ? [...notices, ...this.#announceToAll(true)] : notices;
+  topUp(bank: number, tokens: number): OprfEffect[] {
+    if (!this.#party.manifest.banks[bank]) oprfProtocolError('OPRF_MISUSED', `there is no bank ${bank}`);
+    if (!Number.isInteger(tokens) || tokens < 1 || tokens > MAX_TOP_UP)
+      oprfProtocolError('OPRF_MISUSED', `a top-up has 1 to ${MAX_TOP_UP} tokens, not ${tokens}`);
+    this.#counts.topUp(bank, tokens);
+    return [this.#persist()];
   }
 
   /** Handles untrusted bytes from the bank with index `from`. */
@@ -163,12 +134,9 @@ export class OprfServer {
     if (!body) return [{ type: 'dropped', from, reason: 'unsigned' }];
     if (!isForServer(body) || body.client !== from || body.server !== bank)
       return [{ type: 'dropped', from, reason: 'misdirected' }];
-    if (body.type !== 'announcement') return this.#admit(body);
-    if (from === bank) return [{ type: 'dropped', from, reason: 'misdirected' }];
-    // Figures that change no budget are not worth a write, which a Byzantine bank could otherwise cause at will.
-    const effects = this.#counts.takeAnnouncement(from, body) ? [this.#persist()] : [];
-    if (body.wantsReply) effects.push(this.#announce(from, false));
-    return [...effects, ...this.#refillNotices()];
+    if (body.type !== 'inquiry') return this.#admit(body);
+    const paid = body.batches.reduce((sum, batch) => sum + (this.#counts.find(from, batch)?.paid ?? 0), 0);
+    return [this.#send(from, { type: 'balance', ...this.#reply(from, inquiryId(body.batches)), paid })];
   }
 
   /**
@@ -193,64 +161,36 @@ export class OprfServer {
   }
 
   #admit(body: OprfClientMessage): OprfEffect[] {
-    const { client, version, periodEnd, sequence } = body;
+    const { client, version, sequence } = body;
     const { batch, count } = batchOf(body);
     const refuse = (reason: OprfRefusalReason) => this.#refuse(client, batch, reason);
     if (version !== this.#terms.version) return refuse('key');
-    if (periodEnd !== this.#counts.periodEnd) return refuse('period');
     if (count === 0 || !Number.isInteger(count)) return refuse('malformed');
     const known = this.#counts.find(client, batch);
-    if (!known && sequence <= this.#counts.accounts[client]!.floor) return refuse('stale');
-    // A client that overstated a batch in a progress report would otherwise get the difference back.
-    if (known && count < known.paid) return refuse('malformed');
-    const due = Math.min(count - (known?.paid ?? 0), this.#counts.left(client));
-    if ((known?.paid ?? 0) + due < count) this.#short.add(client);
-    if (!known && due === 0) return refuse('budget');
+    const { floor, tokens } = this.#counts.accounts[client]!;
+    if (!known && sequence <= floor) return refuse('stale');
+    // A client could otherwise pay for one element in a progress report, and then have the whole batch evaluated.
+    if (known && count !== known.paid) return refuse('malformed');
+    if (!known && count > tokens) return refuse('budget');
 
     const running = [...this.#jobs.values()].filter((job) => job.client === client);
-    if (known && due === 0) {
+    if (known) {
       this.#requests[client]!.repeated++;
-      this.#counts.charge(client, batch, sequence, 0);
+      known.sequence = Math.max(known.sequence, sequence);
+      if (running.some((job) => job.charged === known)) return [];
     }
-    if (running.some((job) => job.charged === known)) return [];
-    if (body.type === 'progress') return this.#acknowledge(body, due);
-    if (known && due === 0 && this.#evaluations.has(known)) return this.#answer(client, known);
-    if (running.length >= MAX_JOBS) return refuse('busy');
+    if (body.type === 'request' && known && this.#evaluations.has(known)) return this.#answer(client, known);
+    if (body.type === 'request' && running.length >= MAX_JOBS) return refuse('busy');
 
-    const charged = this.#counts.charge(client, batch, sequence, due);
+    const charged = known ?? { batch: copyBytes(batch), paid: count, sequence };
+    if (!known) this.#counts.charge(client, charged);
+    const writes = known ? [] : [this.#persist()];
+    if (body.type === 'progress')
+      return [...writes, this.#send(client, { type: 'acknowledgement', ...this.#reply(client, batch) })];
     const id = this.#nextJob++;
     this.#jobs.set(id, { client, charged });
-    const paidFor = copyBytes(body.blinded.subarray(0, ELEMENT_LENGTH * charged.paid));
-    const job = { type: 'evaluate', share: this.#share, blinded: paidFor } as const;
-    return [this.#persist(), { type: 'job', id, job }];
-  }
-
-  /** Charges `due` elements of a batch that other servers evaluate. */
-  #acknowledge({ client, batch, sequence }: OprfProgress, due: number): OprfEffect[] {
-    const reported = this.#counts.charge(client, copyBytes(batch), sequence, due);
-    const body = { type: 'acknowledgement', ...this.#balance(client), batch } as const;
-    const reply = this.#send(client, body);
-    if (due === 0) return [reply];
-    // An earlier evaluation covers fewer elements than are now paid for.
-    this.#evaluations.delete(reported);
-    return [this.#persist(), reply];
-  }
-
-  #announce(server: number, wantsReply: boolean): OprfEffect {
-    const header = { client: this.#party.bank, server, version: this.#terms.version };
-    return this.#send(server, { type: 'announcement', ...header, ...this.#counts.ownFigures, wantsReply });
-  }
-
-  #announceToAll(wantsReply: boolean): OprfEffect[] {
-    const { manifest, bank } = this.#party;
-    const peers = [...manifest.banks.keys()].filter((server) => server !== bank);
-    return peers.map((server) => this.#announce(server, wantsReply));
-  }
-
-  #refillNotices(): OprfEffect[] {
-    const refilled = [...this.#short].filter((client) => this.#counts.left(client) > 0);
-    for (const client of refilled) this.#short.delete(client);
-    return refilled.map((client) => this.#send(client, { type: 'refill', ...this.#balance(client) }));
+    const job = { type: 'evaluate', share: this.#share, blinded: copyBytes(body.blinded) } as const;
+    return [...writes, { type: 'job', id, job }];
   }
 
   #send(to: number, body: OprfMessageBody): OprfEffect {
@@ -264,7 +204,7 @@ export class OprfServer {
   #answer(client: number, charged: ChargedBatch): OprfEffect[] {
     const evaluation = this.#evaluations.get(charged);
     if (!evaluation) return this.#refuse(client, charged.batch, 'malformed');
-    const body = { type: 'answer', ...this.#balance(client), batch: charged.batch, ...evaluation } as const;
+    const body = { type: 'answer', ...this.#reply(client, charged.batch), ...evaluation } as const;
     return [this.#send(client, body)];
   }
 
@@ -272,18 +212,12 @@ export class OprfServer {
     this.#requests[client]!.refused++;
     const { floor, recent } = this.#counts.accounts[client]!;
     const sequence = Math.max(floor, ...recent.map((charged) => charged.sequence));
-    const body = { type: 'refusal', ...this.#balance(client), batch, reason, sequence } as const;
+    const body = { type: 'refusal', ...this.#reply(client, batch), reason, sequence } as const;
     return [this.#send(client, body)];
   }
 
-  #balance(client: number): OprfBalance {
-    return {
-      client,
-      server: this.#party.bank,
-      periodEnd: this.#counts.periodEnd,
-      version: this.#terms.version,
-      used: this.#counts.accounts[client]!.used,
-      left: this.#counts.left(client),
-    };
+  #reply(client: number, batch: Uint8Array): OprfReply {
+    const left = this.#counts.accounts[client]!.tokens;
+    return { client, server: this.#party.bank, version: this.#terms.version, left, batch };
   }
 }

@@ -10,6 +10,7 @@ import { createDkgOffer, type DkgContribution, dkgPredecessorOf } from '../../co
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
+import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { privacyNotice } from '../../consortium/manifest/profile.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
@@ -44,7 +45,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { freshBytes } from '../local/consortium.js';
 
 /**
- * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets` and
+ * The options of {@link ManifestSetup.start}. All banks must give the same, apart from `bank`, `secrets`, `rows` and
  * `predecessor.oprfShare`.
  *
  * @category Creating a consortium
@@ -67,6 +68,10 @@ export interface ManifestSetupOptions {
   readonly profile?: Profile | undefined;
   /** The protocol parameters that differ from their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
+  /** The number of rows that this bank holds, from which it proposes its daily OPRF allowance. The default is 1,000. */
+  readonly rows?: number | undefined;
+  /** The agreed daily OPRF allowances by bank. They replace what these banks propose or have in `predecessor`. */
+  readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
   /** The roles that restrict who may submit replicated operations, written as in `consortium.json`. */
   readonly roles?: readonly object[] | undefined;
   /**
@@ -136,7 +141,10 @@ export class ManifestSetup {
     const keyOffer =
       this.#terms.oprf &&
       createDkgOffer(bank, this.#contribution, this.#predecessor, secrets, suite.identity);
-    this.#keys = { ...setupKeys(suite.bls, secrets, bank, freshBytes()), ...(keyOffer && { keyOffer }) };
+    this.#keys = {
+      ...setupKeys(suite.bls, secrets, bank, freshBytes()),
+      ...(keyOffer && { keyOffer, allowance: proposedAllowance(options.rows ?? 0) }),
+    };
   }
 
   /**
@@ -152,9 +160,11 @@ export class ManifestSetup {
     return keysDocument(this.#keys);
   }
 
-  /** Lines of text that say what other members can learn under these terms. Show them to whoever decides to sign. */
+  /** Lines of text that say what other members can learn under these terms. Show them to whoever decides to sign. After {@link ManifestSetup.reveal} they list every bank's OPRF allowance. */
   get privacyNotice(): readonly string[] {
-    return privacyNotice({ ...this.#terms, banks: this.#options.banks });
+    return privacyNotice(
+      this.#revealed?.proposal ?? { ...this.#terms, banks: this.#options.banks.map((id) => ({ id })) },
+    );
   }
 
   /**
@@ -244,11 +254,13 @@ export class ManifestSetup {
     const { oprf, faults } = this.#terms;
     const predecessor = this.#predecessor;
     const version = nextKeyVersion(predecessor ?? undefined, { banks, faults });
+    const agreed = new Map(Object.entries(this.#options.oprfAllowances ?? {}));
+    const allowances = banks.map(({ id }) => agreed.get(id));
     return proposeManifest(
       {
         ...this.#terms,
         banks,
-        ...(oprf && { oprf: { ...oprf, version, predecessor } }),
+        ...(oprf && { oprf: { allowances, version, predecessor } }),
         ...(roles && { roles: readRoles(roles, banks) }),
         ...(this.#options.emptyStart && { emptyStart: true }),
       },

@@ -25,8 +25,8 @@ export const LOG_RULES: ConsortiumRules = {
   takesRecords: false,
   takesPartitions: false,
   needsRecords: () => false,
-  expectSettings({ name, profile, oprfMinTableSize }, { spell }) {
-    if (name === undefined || profile === 'private' || oprfMinTableSize !== undefined)
+  expectSettings({ name, profile, oprfAllowances }, { spell }) {
+    if (name === undefined || profile === 'private' || oprfAllowances !== undefined)
       usageError(
         `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
       );

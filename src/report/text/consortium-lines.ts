@@ -1,5 +1,5 @@
 import { newKeyReason, type Shareholders } from '../../consortium/dkg/resharing-rules.js';
-import { oprfLimitsOf, oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
+import { oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
 import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../consortium/manifest/profile.js';
 import { emptyStartReason, type TableTerms } from '../../consortium/reconfiguration/inheritance.js';
@@ -56,11 +56,8 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
   const { banks, faults, oprf } = terms;
   const profile: [string, string] = ['Profile', profileOf(terms)];
   if (!oprf) return [profile];
-  const { version, predecessor } = oprf;
-  const { minTableSize, maxDailyGain, period } = oprfLimitsOf(oprf);
-  const minimum = minTableSize > 0 ? ` of at least ${grouped(minTableSize)} records` : '';
-  const ceiling =
-    maxDailyGain === null ? '' : `, and gains at most ${grouped(maxDailyGain)} evaluations in each`;
+  const { version, allowances, predecessor } = oprf;
+  const listed = allowances.map((allowance, i) => `${banks[i]!.id} ${grouped(allowance)}`);
   const fate = !predecessor
     ? ''
     : version === predecessor.oprf.version
@@ -70,7 +67,7 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
     profile,
     [
       'OPRF',
-      `takes ${oprfThreshold(faults)} of ${banks.length} banks; the budget follows the table${minimum} in periods of ${grouped(period)} s${ceiling}`,
+      `takes ${oprfThreshold(faults)} of ${banks.length} banks; daily allowances: ${listed.join(', ')}`,
     ],
     ['OPRF key', `version ${version}${fate}`],
   ];

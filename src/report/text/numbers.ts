@@ -71,13 +71,3 @@ export function duration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
-
-/**
- * Formats a period in seconds as the end of a rate: `a day`, `an hour`, `every 7 days` or `every 90 seconds`.
- */
-export function perPeriod(seconds: number): string {
-  if (seconds === 86_400) return 'a day';
-  if (seconds === 3600) return 'an hour';
-  if (seconds % 86_400 === 0) return `every ${counted(seconds / 86_400, 'day')}`;
-  return `every ${seconds % 3600 === 0 ? counted(seconds / 3600, 'hour') : counted(seconds, 'second')}`;
-}

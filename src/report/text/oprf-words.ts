@@ -1,5 +1,5 @@
 import type { Report } from '../model/report.js';
-import { byteSize, comparedWith, counted, grouped, perPeriod } from './numbers.js';
+import { byteSize, comparedWith, counted, grouped } from './numbers.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
 const STATISTICS_LEAK =
@@ -22,8 +22,9 @@ export function comparedWithOprf({ oprf, bytes, naive, agreement }: Report): str
  */
 export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string, string][] {
   if (!oprf) return [];
-  const { threshold, budget, period, periodsWaited, bound, byzantineOutputs, perBank } = oprf;
-  const sum = (figure: 'asked' | 'got') => grouped(perBank.reduce((total, each) => total + each[figure], 0));
+  const { threshold, daysWaited, bound, byzantineOutputs, perBank } = oprf;
+  const sum = (figure: 'asked' | 'got' | 'allowance') =>
+    grouped(perBank.reduce((total, each) => total + each[figure], 0));
   const obtained = byzantineOutputs > 0 ? `; they obtained ${counted(byzantineOutputs, 'output')}` : '';
   const facts: [string, string][] = [
     [
@@ -34,20 +35,13 @@ export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string,
       '',
       `${byteSize(oprf.bytes)} in ${counted(oprf.messages, 'message')} before the epoch, which itself took ${byteSize(bytes.total)}`,
     ],
-    [
-      'Budget',
-      `at most ${counted(budget, 'evaluation')} ${perPeriod(period)} at this rate of change, from each bank for each`,
-    ],
+    ['Budget', `${sum('allowance')} evaluations a day for all banks together`],
     [
       'Guesses',
-      `${counted(faults, 'Byzantine bank')} can test ${grouped(bound.perPeriod)} ${perPeriod(period)}, ${grouped(bound.soFar)} in all so far${obtained}`,
+      `${counted(faults, 'Byzantine bank')} can test ${grouped(bound.in30Days)} in 30 days, ${grouped(bound.soFar)} so far${obtained}`,
     ],
   ];
   if (statistics) facts.push(['Warning', STATISTICS_LEAK]);
-  if (periodsWaited > 0)
-    facts.push([
-      'Delayed',
-      `by ${counted(periodsWaited, 'renewal')} of the budget; raise --oprf-min-table-size or --oprf-max-daily-gain to avoid that`,
-    ]);
+  if (daysWaited > 0) facts.push(['Delayed', `by ${counted(daysWaited, 'day')}, while banks saved tokens`]);
   return facts;
 }

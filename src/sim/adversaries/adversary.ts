@@ -318,8 +318,6 @@ export interface OprfAttackContext {
   readonly epoch: number;
   /** The number of this round under the manifest, from 1. */
   readonly round: number;
-  /** The end of the current budget period, in seconds since 1970. */
-  readonly periodEnd: number;
   readonly manifest: Manifest;
   readonly group: Ristretto;
   /** The bank's plain dataset, including any falsified records. */

@@ -56,8 +56,8 @@ export interface OprfCrashPoint {
 export interface SimulatedOprfOptions extends OprfLimits {
   /** The number of inputs in one request. The default is the protocol's maximum. */
   readonly batchSize?: number;
-  /** The number of epochs that start in one budget period, unless one of them has to wait for a renewal. The default is 1. */
-  readonly epochsPerPeriod?: number;
+  /** The number of epochs that start in one day, unless one of them has to wait for tokens. The default is 1. */
+  readonly epochsPerDay?: number;
   /**
    * Whether an epoch starts without honest banks that lack OPRF outputs, as among real nodes, provided that they and the faulty
    * banks number at most f. By default the epoch waits for them, so that every dataset is reconciled.

@@ -1,15 +1,15 @@
 import type { OutgoingMessage } from '../../consortium/machine/effects.js';
+import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
-import type { OprfCountsSource, OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
 import { OprfClient } from '../../protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../protocol/oprf/effects.js';
 import { isFromClient, isOprfRequest, type OprfMessageBody } from '../../protocol/oprf/messages.js';
 import type { OprfParty } from '../../protocol/oprf/oprf.js';
 import { OprfServer } from '../../protocol/oprf/server.js';
-import { defaultPatienceMs, OprfPollTimer, OprfRetryTimer } from '../../protocol/oprf/timers.js';
+import { defaultPatienceMs, OprfRetryTimer } from '../../protocol/oprf/timers.js';
 import type { OprfAttack, OprfAttackContext, OprfSend } from '../adversaries/adversary.js';
 import type { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
@@ -20,10 +20,7 @@ import { completedBeforeCrash, HostedProcess, type InputBatch, type SimulatedSte
 /** The OPRF state that a bank's host persists. */
 export interface OprfStorage {
   readonly cache: OprfElementCache;
-  counts: OprfCountsSource;
-  /** The digests (hex) that have been counted as need. */
-  readonly counted: Set<string>;
-  figures: OprfOwnFigures;
+  counts: Uint8Array | null;
 }
 
 /** The options of an {@link OprfNode}. */
@@ -51,10 +48,8 @@ export interface OprfNodeOptions {
   } | null;
 }
 
-/** A start of the process, the server's timer, or a message. A spoofed message is sent by a Byzantine bank in another bank's name. */
-type OprfInput =
-  | { readonly type: 'start' | 'restart' | 'poll' }
-  | (MessageInput & { readonly isSpoofed?: boolean });
+/** A start of the process, or a message. A spoofed message is sent by a Byzantine bank in another bank's name. */
+type OprfInput = { readonly type: 'start' | 'restart' } | (MessageInput & { readonly isSpoofed?: boolean });
 
 interface OprfStep extends SimulatedStep {
   readonly effects: readonly OprfEffect[];
@@ -73,10 +68,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
   #server!: OprfServer;
   #client!: OprfClient;
   readonly #deltaMs: number;
-  #poll!: OprfPollTimer;
   #retry!: OprfRetryTimer;
-  /** The sum of the server's pauses since it began to refuse. */
-  #polledMs = 0;
   /** See {@link MAX_IDLE_RETRIES}. */
   #idleRetries = 0;
 
@@ -103,7 +95,6 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
 
   protected step([input]: InputBatch<OprfInput | TimerInput>): OprfStep | null {
     if (input.type === 'timer') return this.#onRetry();
-    if (input.type === 'poll') return this.#stepOf(this.#poll.expire(this.#server));
     if (input.type !== 'message') return this.#stepOf(this.#boot(), null, input.type === 'start');
     const { checker, party } = this.options;
     const { from, bytes, isSpoofed } = input;
@@ -112,9 +103,6 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
     if (received && isFromClient(received) && !isSpoofed) checker.onRequest(from, party.bank, received);
     const machine = isOprfRequest(bytes) ? this.#server : this.#client;
     const effects = this.#runJobs(machine, machine.receive(from, bytes));
-    if (!this.#server.isRefusing && this.#polledMs > 0) this.#resetPoll();
-    this.#poll.onStep(this.#server);
-    this.#retry.onMessage();
     return this.#stepOf(effects, received);
   }
 
@@ -125,7 +113,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
   protected report({ effects, done }: OprfStep): void {
     const { byzantine, checker, party } = this.options;
     if (byzantine) return;
-    // An answer that was charged but not sent counts as lost by the network. The client may fetch it again in any period.
+    // An answer that was charged but not sent counts as lost by the network. The client may fetch it again later.
     for (const effect of done[0]?.type === 'persist' ? effects : done)
       if (effect.type === 'send') checker.onSend(party.bank, effect.bytes);
   }
@@ -136,45 +124,24 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
 
   /** Creates the server and the client from the storage, and returns the requests for the missing outputs. */
   #boot(): OprfEffect[] {
-    const { party, share, storage, wanted, batchSize, checker } = this.options;
+    const { party, share, storage, wanted, batchSize } = this.options;
     this.#server = new OprfServer({ ...party, share, counts: storage.counts });
     this.#client = new OprfClient({ ...party, batchSize });
-    if (storage.counts === 'lost') {
-      // A server that lost its counters grants nothing for a while, counted from its first start after the
-      // loss. A real node therefore also stores the new counters at once.
-      storage.counts = this.#server.counts();
-      checker.onStorageLoss(party.bank);
-    }
-    const effects = this.#server.setOwnFigures(storage.figures);
     // After a crash the batches are the same as before it, so the servers do not charge for them again.
-    for (let at = 0; at < wanted.length; at += DIGEST * batchSize) {
-      const batch = wanted.subarray(at, at + DIGEST * batchSize);
-      if (!storage.cache.get(batch.subarray(-DIGEST)))
-        effects.push(...this.#runJobs(this.#client, this.#client.request(batch)));
-    }
-    this.#resetPoll();
+    const lacking = unpack(wanted, 'wanted').filter((digest) => !storage.cache.get(digest));
+    const effects = this.#runJobs(this.#client, this.#client.request(joinBytes(lacking)));
     this.#retry = new OprfRetryTimer(this.#client, {
       manifest: party.manifest,
       patienceMs: defaultPatienceMs(party.manifest),
-      now: () => party.now,
       setTimer: (after) => this.host.setTimer('tick', after),
     });
     this.#retry.start(wanted.length / DIGEST);
     return effects;
   }
 
-  /** Creates the server's timer. A round must end, so the last poll of a refusal is the first after the disruption. */
-  #resetPoll(): void {
-    this.#polledMs = 0;
-    this.#poll = new OprfPollTimer(this.options.party.manifest, (after) => {
-      if (this.#polledMs <= this.options.disruptionMs) this.host.setTimer('poll', after, { type: 'poll' });
-      this.#polledMs += after;
-    });
-  }
-
-  /** Lets the client's timer expire, unless its round is over. No budget is renewed within a round. */
+  /** Lets the client's timer expire, unless its round is over. No budget refills within a round. */
   #onRetry(): OprfStep | null {
-    if (this.#client.status.state === 'done' || this.#retry.isPaused) return null;
+    if (this.#client.status.state === 'done') return null;
     if (this.#retry.quietMs >= this.options.disruptionMs && ++this.#idleRetries > MAX_IDLE_RETRIES)
       return null;
     return this.#stepOf(this.#runJobs(this.#client, this.#retry.expire(false)));
@@ -227,7 +194,7 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
       storage.cache.add(digest, elements[i]!, outputs[i]!);
     }
     this.#idleRetries = 0;
-    this.#retry.onOutputs(effect);
+    this.#retry.onProgress();
   }
 
   /** Delivers spoofed messages and those between the bank's own client and server. Returns those for the network. */

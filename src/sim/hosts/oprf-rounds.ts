@@ -1,5 +1,6 @@
+import { DAY_MS } from '../../consortium/manifest/oprf-terms.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { LearnedElement } from '../../data/outcome/outcome.js';
@@ -9,10 +10,10 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { OprfFault } from '../../protocol/oprf/evidence.js';
-import { OPRF_BATCH_SIZE, oprfCost, signOprfMessage } from '../../protocol/oprf/messages.js';
-import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/oprf.js';
+import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
+import { type OprfParty, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
-import { OprfChecker, type OprfDemand } from '../invariants/oprf.js';
+import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../network/network.js';
 import type { TraceEvent } from '../network/trace.js';
@@ -42,11 +43,8 @@ export interface OprfRoundsOptions {
 const MAX_INTERCEPTED = 1024;
 /** The limit on events in one round, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 200_000;
-/**
- * The most consecutive budget periods that an epoch waits without any new OPRF output. A server that lost its
- * counters grants nothing for two periods.
- */
-const MAX_STALLED_PERIODS = 3;
+/** The most consecutive days that an epoch waits without any new OPRF output. An empty bucket fills in four. */
+const MAX_STALLED_DAYS = 4;
 
 /** Returns the records for which the cache has both OPRF elements, as a dataset with OPRF outputs. */
 function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Dataset {
@@ -60,7 +58,7 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
 
 /**
  * Runs the OPRF protocol before each epoch. In one round all banks request the outputs that they lack, and
- * further rounds follow in later budget periods while too many banks still lack some. Each round has its own
+ * further rounds follow on later days while too many banks still lack some. Each round has its own
  * clock that starts at 0, so the network model's partitions and instability recur in every round, and their
  * timing in the epochs is unchanged.
  */
@@ -75,14 +73,14 @@ export class OprfRounds {
   readonly #proven = new Map<number, OprfFault['fault']>();
   #epoch: number;
   #round = 0;
-  /** The current budget period: its start in milliseconds, and the epochs that were begun in it. */
-  #period: { readonly start: number; epochs: number };
+  /** The current day, from 0, and the epochs that were begun on it. */
+  #today: { readonly day: number; epochs: number };
 
   constructor(private readonly options: OprfRoundsOptions) {
     const { consortium, oprf, adversaries, previous, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
-    this.#period = previous ? { ...previous.#period } : { start: 0, epochs: 0 };
+    this.#today = previous ? { ...previous.#today } : { day: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
     this.#batchSize = oprf?.batchSize ?? OPRF_BATCH_SIZE;
     this.#intercepted = previous ? [...previous.#intercepted] : [];
@@ -91,7 +89,7 @@ export class OprfRounds {
     this.#checker = new OprfChecker(facts, this.#alarm, previous ? previous.#checker : undefined);
     this.#storages = manifest.banks.map(({ id }, bank): OprfStorage => {
       const place = previous?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
-      if (!previous || place < 0) return this.#emptyStorage('new');
+      if (!previous || place < 0) return this.#emptyStorage(null);
       const old = previous.#storages[place]!;
       this.#former[bank] = { share: previous.options.consortium.shares![place]!, cache: old.cache };
       const isSameKey = equalBytes(old.cache.publicKey, oprfTermsOf(manifest).commitments[0]!);
@@ -100,7 +98,7 @@ export class OprfRounds {
   }
 
   /**
-   * Runs one round in each budget period until the epoch can start. Byzantine banks take part with the
+   * Runs one round each day until the epoch can start. Byzantine banks take part with the
    * records for which they have outputs.
    * @param plainDatasets the dataset of each bank. One that already has OPRF outputs is left unchanged.
    * @param isAway returns whether a bank is down throughout
@@ -116,7 +114,7 @@ export class OprfRounds {
   ): { datasets: Dataset[]; record: OprfRecord } {
     const { adversaries, oprf } = this.options;
     this.#epoch = epoch;
-    if (this.#period.epochs >= (oprf?.epochsPerPeriod ?? 1)) this.#nextPeriod();
+    if (this.#today.epochs >= (oprf?.epochsPerDay ?? 1)) this.#nextDay();
     const lacking = () =>
       plainDatasets.map((dataset, bank) => {
         if (isAway(bank)) return null;
@@ -128,14 +126,11 @@ export class OprfRounds {
     let wanted = lacking();
     const asked = wanted.map(count);
     let crashes = 0;
-    let periodsWaited = 0;
-    let stalledPeriods = 0;
+    let daysWaited = 0;
+    let stalledDays = 0;
     let short: number[];
     for (;;) {
-      this.#checker.beginRound(
-        wanted.map((digests, bank) => digests && this.#readExport(bank, plainDatasets[bank]!, digests)),
-        periodEndAt(oprfTermsOf(this.options.consortium.manifest), this.#period.start),
-      );
+      this.#checker.beginRound(wanted, this.#today.day);
       const { nodes, traffic } = this.#exchange(plainDatasets, wanted, forged);
       volume.messages += traffic.total.messages;
       volume.bytes += traffic.total.bytes;
@@ -149,14 +144,14 @@ export class OprfRounds {
       this.#checker.checkGuessBound();
       wanted = left;
       short = honest.filter((bank) => count(left[bank]) > 0);
-      stalledPeriods = honest.some((bank) => got[bank]! > 0) ? 0 : stalledPeriods + 1;
-      if (short.length <= maxSittingOut || stalledPeriods > MAX_STALLED_PERIODS) break;
-      this.#nextPeriod();
-      periodsWaited++;
+      stalledDays = honest.some((bank) => got[bank]! > 0) ? 0 : stalledDays + 1;
+      if (short.length <= maxSittingOut || stalledDays > MAX_STALLED_DAYS) break;
+      this.#nextDay();
+      daysWaited++;
     }
     if (short.length > maxSittingOut)
-      this.#alarm('termination', 'banks wait for OPRF outputs that no budget renewal provides');
-    this.#period.epochs++;
+      this.#alarm('termination', 'banks wait for OPRF outputs that no refill provides');
+    this.#today.epochs++;
     const datasets = plainDatasets.map((dataset, bank) => {
       if (dataset.oprf) return dataset;
       const { cache } = this.#storages[bank]!;
@@ -167,22 +162,21 @@ export class OprfRounds {
       return withOutputs;
     });
     const got = asked.map((total, bank) => total - count(wanted[bank]));
-    const { guesses, confirmedGuesses, periods, grants } = this.#checker;
+    const { guesses, confirmedGuesses, days } = this.#checker;
     const proven = new Map(this.#proven);
     return {
       datasets,
       record: {
         asked,
         got,
-        periodsWaited,
+        daysWaited,
         sittingOut: short,
         volume,
         crashes,
         guesses,
         byzantineOutputs: confirmedGuesses,
         proven,
-        periods,
-        grants,
+        days,
       },
     };
   }
@@ -194,7 +188,8 @@ export class OprfRounds {
 
   /** Erases a bank's OPRF elements and budget counters. */
   loseStorage(bank: number): void {
-    this.#storages[bank] = this.#emptyStorage('lost');
+    this.#storages[bank] = this.#emptyStorage(null);
+    this.#checker.onStorageLoss(bank);
   }
 
   #storeElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
@@ -202,9 +197,8 @@ export class OprfRounds {
     this.#storages[bank]!.cache.add(digest, element);
   }
 
-  #nextPeriod(): void {
-    const { period } = oprfTermsOf(this.options.consortium.manifest);
-    this.#period = { start: 1000 * periodEndAt({ period }, this.#period.start), epochs: 0 };
+  #nextDay(): void {
+    this.#today = { day: this.#today.day + 1, epochs: 0 };
   }
 
   /** Runs one round on a fresh network until no events are left. */
@@ -224,7 +218,7 @@ export class OprfRounds {
         bank,
         secrets: secrets[bank]!,
         identity: suite.identity,
-        now: this.#period.start,
+        now: this.#today.day * DAY_MS,
       };
       return new OprfNode({
         party,
@@ -267,7 +261,7 @@ export class OprfRounds {
 
   #attackOf(party: OprfParty, dataset: Dataset, forged: OprfElementCache): OprfNodeOptions['byzantine'] {
     const { adversaries, consortium, random } = this.options;
-    const { bank: index, now, manifest } = party;
+    const { bank: index, manifest } = party;
     const epoch = this.#epoch;
     if (!adversaries.has(index)) return null;
     return {
@@ -276,7 +270,6 @@ export class OprfRounds {
         index,
         epoch,
         round: this.#round,
-        periodEnd: periodEndAt(oprfTermsOf(manifest), now),
         manifest,
         dataset,
         group: this.#group,
@@ -308,19 +301,8 @@ export class OprfRounds {
     return effects;
   }
 
-  /** Counts the digests that a bank lacks for the first time as its need. The table size is that of its dataset. */
-  #readExport(bank: number, { size: tableSize }: Dataset, digests: Uint8Array): OprfDemand {
-    const storage = this.#storages[bank]!;
-    const before = storage.counted.size;
-    for (let at = 0; at < digests.length; at += DIGEST)
-      storage.counted.add(toHex(digests.subarray(at, at + DIGEST)));
-    const need = oprfCost(storage.counted.size - before, this.#batchSize);
-    storage.figures = { need: storage.figures.need + need, tableSize };
-    return { digests, need, tableSize };
-  }
-
   #emptyStorage(counts: OprfStorage['counts']): OprfStorage {
-    return { cache: this.#emptyCache(), counts, counted: new Set(), figures: { need: 0, tableSize: 0 } };
+    return { cache: this.#emptyCache(), counts };
   }
 
   #emptyCache(): OprfElementCache {

@@ -1,10 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import {
-  bucketCapacity,
-  dailyFloor,
-  type OprfTerms,
-  tokensForNeed,
-} from '../../consortium/manifest/oprf-terms.js';
+import { bucketCapacity, guessBound, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -14,14 +9,13 @@ import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto
 import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/voprf.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
-import type { OprfRecord } from '../../protocol/local/epoch-record.js';
-import { GrantBound } from '../../protocol/local/grant-bound.js';
 import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
 import {
   batchId,
   batchOf,
   type OprfClientMessage,
   type OprfRequest,
+  oprfCost,
   oprfMessageCodec,
 } from '../../protocol/oprf/messages.js';
 import type { Alarm } from './facts.js';
@@ -37,51 +31,29 @@ export interface OprfFacts {
   readonly batchSize: number;
 }
 
-/** Counts OPRF evaluations by budget period. A repeated batch counts only for its new elements. */
+/** Counts OPRF evaluations. A repeated batch counts only for its new elements. */
 class EvaluationCounter {
   total = 0;
   readonly batches = new Map<string, number>();
-  readonly #periods = new Map<number, number>();
 
-  add(period: number, id: Uint8Array, count: number): number {
+  add(id: Uint8Array, count: number): number {
     const batch = toHex(id);
     const known = this.batches.get(batch) ?? 0;
     if (count <= known) return 0;
     this.batches.set(batch, count);
-    this.#periods.set(period, this.within(period) + count - known);
     this.total += count - known;
     return count - known;
   }
-
-  within(period: number): number {
-    return this.#periods.get(period) ?? 0;
-  }
-}
-
-/** One bank's export at the start of a round. */
-export interface OprfDemand {
-  /** The concatenated digests for which the bank lacks outputs. */
-  readonly digests: Uint8Array;
-  /** The evaluations for those digests that it has not lacked before. */
-  readonly need: number;
-  readonly tableSize: number;
-}
-
-/** The figures of a server's own exports, which it must honour whichever announcements reach it. */
-interface OwnExports {
-  readonly period: number;
-  /** The need in that period. */
-  readonly need: number;
-  /** The smallest table size in that period. */
-  readonly size: number;
-  /** The smallest table size under this key. */
-  readonly leastSize: number;
 }
 
 /** The evaluations that one client has requested from one server, and been granted, under one key. */
 interface EvaluationAccount {
   readonly asked: EvaluationCounter;
   readonly granted: EvaluationCounter;
+  /** The least that the client's bucket holds, if every request has been charged. */
+  credit: number;
+  /** The most that the server may have granted. */
+  limit: number;
 }
 
 /** Interpolates the shares of the given banks. The result is the OPRF key if there are enough of them. */
@@ -96,7 +68,7 @@ const ELEMENT_BYTES = 32;
 
 /**
  * Checks the threshold OPRF: budgets, the bound on guesses, and the correctness of outputs. It counts
- * evaluations on the wire, trusts neither a server's counters nor the period that a server names, and
+ * evaluations on the wire, does not trust a server's counters, and
  * computes the true outputs from the whole key.
  */
 export class OprfChecker {
@@ -104,23 +76,21 @@ export class OprfChecker {
   readonly #key: bigint;
   /** The accounts by server name and client name. They carry over to the next manifest if the key does. */
   readonly #accounts: Map<string, EvaluationAccount>;
-  readonly #bound: GrantBound;
-  /** The exports of each honest server, by name. */
-  readonly #exports: Map<string, OwnExports>;
-  /** The end of the last period that `#bound` covers, or null before the first round under this key. */
-  #boundUntil: number | null;
+  /**
+   * The history of this key: the first and the current day, the number of times that a server has lost its counters,
+   * and the highest allowance that each bank has had, by name.
+   */
+  readonly #history: {
+    first: number | null;
+    day: number;
+    losses: number;
+    readonly highest: Map<string, number>;
+  };
   readonly #trueElements = new Map<string, Uint8Array>();
-  /** The end times of the budget periods under this manifest. The last period is the current one. */
-  readonly #periods: number[] = [];
   /** The message that each server is answering. */
   readonly #lastReceived: { readonly from: number; readonly bytes: Uint8Array }[] = [];
   /** The hashes (hex) of the requests that honest banks sent. */
   readonly #genuine = new Set<string>();
-  /**
-   * The servers that lost their counters under this key, by name, each with the last period in which it need
-   * not grant anything.
-   */
-  readonly #lost: Map<string, number>;
   /** The number of evaluations that each honest server has made for Byzantine banks under this manifest. */
   readonly #byzantineEvaluations = new Map<number, number>();
   /** The digests (hex) whose true OPRF elements Byzantine banks have computed. */
@@ -151,11 +121,10 @@ export class OprfChecker {
     this.#key = keyOf(manifest.size);
     const isKept = previous && previous.#key === this.#key;
     this.#accounts = isKept ? previous.#accounts : new Map();
-    this.#bound = isKept ? previous.#bound : new GrantBound(this.#terms);
-    this.#bound.terms = this.#terms;
-    this.#boundUntil = isKept ? previous.#boundUntil : null;
-    this.#exports = isKept ? previous.#exports : new Map();
-    this.#lost = isKept ? previous.#lost : new Map();
+    this.#history = isKept ? previous.#history : { first: null, day: 0, losses: 0, highest: new Map() };
+    const { highest } = this.#history;
+    for (const [bank, { id }] of manifest.banks.entries())
+      highest.set(id, Math.max(highest.get(id) ?? 0, this.#terms.allowances[bank]!));
     if (!equalBytes(group.multiplyBase(this.#key), this.#terms.commitments[0]!))
       alarm('oprf', 'the shares do not match the OPRF key');
     if (manifest.faults > 0 && keyOf(2 * manifest.faults) === this.#key)
@@ -185,50 +154,40 @@ export class OprfChecker {
     return this.#confirmed.size;
   }
 
-  /** The number of budget periods under this manifest so far. */
-  get periods(): number {
-    return this.#periods.length;
-  }
-
-  /** The most evaluations that a server may grant one bank. */
-  get grants(): OprfRecord['grants'] {
-    return { perPeriod: this.#bound.perPeriod, soFar: this.#bound.soFar };
-  }
-
-  get #period(): number {
-    return this.#periods.at(-1)!;
+  /** The number of days since the first round under this key. */
+  get days(): number {
+    const { first, day } = this.#history;
+    return day - (first ?? day);
   }
 
   /**
    * Starts a round of requests.
-   * @param wanted the export of each bank, or null if the bank is down
-   * @param periodEnd the true end of the current budget period
+   * @param wanted the concatenated digests for which each bank lacks outputs, or null if the bank is down
+   * @param day the current day, from 0
    */
-  beginRound(wanted: readonly (OprfDemand | null)[], periodEnd: number): void {
+  beginRound(wanted: readonly (Uint8Array | null)[], day: number): void {
     const { honest, group } = this.facts;
     const present = honest.filter((bank) => wanted[bank]);
-    if (periodEnd !== this.#period) this.#periods.push(periodEnd);
-    if (periodEnd > (this.#boundUntil ?? periodEnd)) this.#bound.nextPeriod();
-    this.#boundUntil = periodEnd;
-    for (const bank of present) this.#onExport(this.#name(bank), wanted[bank]!);
+    const passed = this.#history.first === null ? 0 : day - this.#history.day;
+    for (const server of this.facts.manifest.banks.keys()) this.#refill(server, passed);
+    this.#history.first ??= day;
+    this.#history.day = day;
     for (const { asked } of this.#accounts.values()) asked.batches.clear();
     this.#clients = new Map();
     for (const client of present) {
-      const credits = new Map(present.map((server) => [server, this.#credit(server, client)]));
-      const { digests } = wanted[client]!;
+      const credits = new Map(present.map((server) => [server, this.#between(server, client).credit]));
+      const digests = wanted[client]!;
       const count = digests.length / ELEMENT_BYTES;
       const bare = count > 0 ? hashToGroup(group, digests.subarray(0, ELEMENT_BYTES)) : undefined;
       this.#clients.set(client, { wanted: count, credits, asked: new EvaluationCounter(), unblinded: bare });
     }
   }
 
-  /**
-   * Records that a server starts without its counters. It need not grant anything in this period or the next,
-   * and its buckets then start empty.
-   */
-  onStorageLoss(bank: number): void {
-    this.#lost.set(this.#name(bank), this.#period + this.#terms.period);
-    for (const { credits } of this.#clients.values()) credits.delete(bank);
+  /** Records that a server loses its counters, which may give every bank one more full bucket. */
+  onStorageLoss(server: number): void {
+    this.#history.losses++;
+    for (const [client, allowance] of this.#terms.allowances.entries())
+      this.#between(server, client).limit += bucketCapacity(allowance);
   }
 
   /** Records the delivery of a message. */
@@ -239,7 +198,8 @@ export class OprfChecker {
   /** Records the delivery of a request or a progress report that really came from this client. */
   onRequest(client: number, server: number, body: OprfClientMessage): void {
     const { batch, count } = batchOf(body);
-    this.#between(server, client).asked.add(this.#period, batch, count);
+    const account = this.#between(server, client);
+    account.credit = Math.max(0, account.credit - account.asked.add(batch, count));
   }
 
   /** Checks a message that an honest bank sends, including one to itself. */
@@ -249,7 +209,7 @@ export class OprfChecker {
     if (body.type !== 'request') return;
     const { asked, unblinded: bare } = this.#clients.get(from)!;
     this.#genuine.add(toHex(hash('simulation', bytes)));
-    asked.add(0, batchId(body.blinded), body.blinded.length / ELEMENT_BYTES);
+    asked.add(batchId(body.blinded), body.blinded.length / ELEMENT_BYTES);
     if (bare && equalBytes(bare, body.blinded.subarray(0, ELEMENT_BYTES)))
       this.alarm('confidentiality', `${this.#name(from)} requests an evaluation without blinding`);
   }
@@ -287,12 +247,12 @@ export class OprfChecker {
   checkBank(bank: number, got: number, charged: readonly number[]): void {
     const { wanted, credits, asked } = this.#clients.get(bank)!;
     const credit = [...credits.values()].sort((a, b) => b - a)[2 * this.facts.manifest.faults] ?? 0;
-    // Every batch ends with one extra element that verifies the others.
-    const due = Math.min(wanted, credit - Math.floor(credit / (this.facts.batchSize + 1)));
+    const capacity = bucketCapacity(this.#terms.allowances[bank]!);
+    const cost = oprfCost(wanted, Math.min(this.facts.batchSize, capacity - 1));
     const name = this.#name(bank);
-    if (got < due)
-      this.alarm('termination', `${name} got ${got} OPRF outputs, where its budget covers ${due}`);
-    if (asked.total > wanted + Math.ceil(wanted / this.facts.batchSize))
+    if (got < wanted && credit >= cost)
+      this.alarm('termination', `${name} got ${got} OPRF outputs, where its budget covers ${wanted}`);
+    if (asked.total > cost)
       this.alarm('budget', `${name} asks for ${asked.total} evaluations for ${wanted} OPRF outputs`);
     for (const client of this.facts.honest)
       if (charged[client]! > this.#between(bank, client).asked.total)
@@ -312,14 +272,10 @@ export class OprfChecker {
       this.alarm('oprf', `${this.#name(bank)} has a record with a false OPRF output`);
   }
 
-  /**
-   * Checks the bound on guesses. Each of f Byzantine banks can spend its budget at n − f honest
-   * servers, and one guess needs f + 1 of these servers.
-   */
+  /** Checks the bound on guesses that the notice states. Each loss of counters adds a bucket, which is four days' refill. */
   checkGuessBound(): void {
-    const { size, faults } = this.facts.manifest;
-    const credit = this.#bound.soFar;
-    const most = Math.floor((faults * (size - faults) * credit) / (faults + 1));
+    const { highest, losses } = this.#history;
+    const most = guessBound([...highest.values()], this.facts.manifest.faults, this.days + 4 * losses);
     const guesses = Math.max(this.guesses, this.confirmedGuesses);
     if (guesses > most)
       this.alarm('guessing', `Byzantine banks can test ${guesses} guesses, where ${most} is the bound`);
@@ -337,38 +293,19 @@ export class OprfChecker {
     if (from !== client) wrong('what another bank sent');
     if (request.server !== server) wrong('what was asked of another server');
     if (request.version !== version) wrong('what was asked under another key');
-    if (request.periodEnd !== this.#period) wrong('what was asked for another period');
-    const { granted } = this.#between(server, client);
-    const fresh = granted.add(this.#period, batchId(request.blinded), count);
-    if (granted.total > this.#bound.soFar || granted.within(this.#period) > this.#bound.perPeriod)
-      wrong('more than its budget');
+    const { granted, limit } = this.#between(server, client);
+    const fresh = granted.add(batchId(request.blinded), count);
+    if (granted.total > limit) wrong('more than its budget');
     if (!isHonest)
       this.#byzantineEvaluations.set(server, (this.#byzantineEvaluations.get(server) ?? 0) + fresh);
   }
 
-  /** Returns the minimum number of evaluations that a server must still grant a client in this period. */
-  #credit(server: number, client: number): number {
-    const closedThrough = this.#lost.get(this.#name(server));
-    if (closedThrough !== undefined && this.#period <= closedThrough) return 0;
-    const { asked } = this.#between(server, client);
-    const { need, size, leastSize } = this.#exports.get(this.#name(server))!;
-    const gain = Math.min(dailyFloor(size) + tokensForNeed(need), this.#terms.maxDailyGain ?? Infinity);
-    const ofPeriod = Math.min(gain, bucketCapacity(size)) - asked.within(this.#period);
-    const ofFirstFill = closedThrough === undefined ? bucketCapacity(leastSize) - asked.total : 0;
-    return Math.max(0, ofPeriod, ofFirstFill);
-  }
-
-  #onExport(name: string, { need, tableSize }: OprfDemand): void {
-    const size = Math.max(tableSize, this.#terms.minTableSize);
-    const before = this.#exports.get(name);
-    const ofPeriod = before?.period === this.#period ? before : { need: 0, size };
-    this.#bound.addExport(name, tableSize, need);
-    this.#exports.set(name, {
-      period: this.#period,
-      need: ofPeriod.need + need,
-      size: Math.min(ofPeriod.size, size),
-      leastSize: Math.min(before?.leastSize ?? size, size),
-    });
+  #refill(server: number, days: number): void {
+    for (const [client, allowance] of this.#terms.allowances.entries()) {
+      const account = this.#between(server, client);
+      account.credit = Math.min(account.credit + days * allowance, bucketCapacity(allowance));
+      account.limit += days * allowance;
+    }
   }
 
   #trueElement(digest: Uint8Array): Uint8Array {
@@ -380,8 +317,14 @@ export class OprfChecker {
 
   #between(server: number, client: number): EvaluationAccount {
     const name = `${this.#name(server)}\0${this.#name(client)}`;
+    const full = bucketCapacity(this.#terms.allowances[client]!);
     if (!this.#accounts.has(name))
-      this.#accounts.set(name, { asked: new EvaluationCounter(), granted: new EvaluationCounter() });
+      this.#accounts.set(name, {
+        asked: new EvaluationCounter(),
+        granted: new EvaluationCounter(),
+        credit: full,
+        limit: full,
+      });
     return this.#accounts.get(name)!;
   }
 

@@ -34,10 +34,6 @@ export interface ConsortiumSettings extends NetworkOptions {
    * unresolved. The default is that of a real bank.
    */
   readonly disclosureRateLimit?: number;
-  /** Under `private`, the least table size that OPRF servers assume, for banks of very unequal size; 0 by default. */
-  readonly oprfMinTableSize?: number;
-  /** Under `private`, the most tokens that an OPRF budget gains in a day, which is one epoch here. By default there is no ceiling. */
-  readonly oprfMaxDailyGain?: number;
   /**
    * Whether banks must prove their statistics in zero knowledge; `none` by default. `required` needs `prover`.
    * @experimental

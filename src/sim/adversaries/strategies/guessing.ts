@@ -48,17 +48,9 @@ const REQUEST_DELTAS = [2, 9, 70];
 /** The times at which the coalition requests more than its budget, in Δ. */
 const OVERDRAW_DELTAS = [30, 120];
 
-/** Announces inflated figures to each honest server, and sends an empty request, whose refusal reports the budget. */
-function probes(context: OprfAttackContext): OprfSend[] {
-  const { index: client, periodEnd, manifest, round, sign } = context;
-  const need = MAX_EVALUATIONS * round;
-  const header = { client, periodEnd, version: manifest.oprf!.version };
-  const figures = { need, periodNeed: need, tableSize: need, wantsReply: false };
-  return honestServers(context).flatMap((server) => [
-    { to: server, bytes: sign({ type: 'announcement', server, ...header, ...figures }) },
-    signRequest(server, context, { blinded: new Uint8Array(0) }),
-  ]);
-}
+/** Sends each honest server an empty request, whose refusal reports the budget. */
+const probes = (context: OprfAttackContext): OprfSend[] =>
+  honestServers(context).map((server) => signRequest(server, context, { blinded: new Uint8Array(0) }));
 
 /** The Byzantine banks of one round, which pool their key shares and budgets to test guesses. */
 class GuessingCoalition {
@@ -95,13 +87,10 @@ class GuessingCoalition {
     return [...this.#open.values()].flatMap(({ client, send }) => (client === member.index ? [send] : []));
   }
 
-  /** Returns further requests to every honest server, for this budget period and the next. */
+  /** Returns further requests to every honest server. */
   overdraw(member: OprfAttackContext): OprfSend[] {
-    const next = member.periodEnd + member.manifest.oprf!.period;
-    return [member.periodEnd, next].flatMap((periodEnd) => {
-      const guesses = this.#take(2);
-      return honestServers(member).flatMap((server) => this.#order(member, server, guesses, periodEnd));
-    });
+    const guesses = this.#take(2);
+    return honestServers(member).flatMap((server) => this.#order(member, server, guesses));
   }
 
   onReply(reply: Extract<OprfMessageBody, { type: 'answer' | 'refusal' }>): void {
@@ -129,8 +118,7 @@ class GuessingCoalition {
     const row = Array.from({ length: this.#needed }, () => guesses).flat();
     for (const server of servers) {
       const piece = row.splice(0, Math.min(room, guesses.length));
-      for (const member of this.members)
-        this.#order(member, server, piece.splice(0, credit), member.periodEnd);
+      for (const member of this.members) this.#order(member, server, piece.splice(0, credit));
     }
   }
 
@@ -138,11 +126,11 @@ class GuessingCoalition {
    * Creates the requests for some guesses. They need neither blinding nor the extra element that verifies a
    * batch, because the coalition has nothing to hide and honest servers answer correctly.
    */
-  #order(member: OprfAttackContext, server: number, all: readonly Guess[], periodEnd: number): OprfSend[] {
+  #order(member: OprfAttackContext, server: number, all: readonly Guess[]): OprfSend[] {
     return Array.from({ length: Math.ceil(all.length / OPRF_BATCH_SIZE) }, (_, i) => {
       const guesses = all.slice(OPRF_BATCH_SIZE * i, OPRF_BATCH_SIZE * (i + 1));
       const blinded = joinBytes(guesses.map(({ element }) => element));
-      const send = signRequest(server, member, { blinded, periodEnd });
+      const send = signRequest(server, member, { blinded });
       this.#open.set(`${member.index}/${server}/${toHex(batchId(blinded))}`, {
         client: member.index,
         send,

@@ -53,22 +53,20 @@ const SERVER_LIES = {
     later(SLOW_ANSWER_DELTAS, () => [{ to: answer.client, bytes: sign(answer) }]);
     return null;
   },
-  /** Only the first element is evaluated, as if the budget ended there. */
+  /** Only the first element is evaluated. */
   stingy: (answer, blinded, { group, shares, index }) => ({
     ...answer,
     ...blindEvaluate(group, shares.get(index)!, blinded.subarray(0, ELEMENT_LENGTH)),
     left: 0,
   }),
-  refusal: ({ client, server, periodEnd, version, batch, used }, _, { random }) => ({
+  refusal: ({ client, server, version, batch }, _, { random }) => ({
     type: 'refusal',
     client,
     server,
     version,
     batch,
-    used,
     left: 0,
     reason: random.chance(0.5) ? 'budget' : random.pick(OPRF_REFUSALS),
-    periodEnd: periodEnd + random.pick([0, 1e9]),
     sequence: Number.MAX_SAFE_INTEGER,
   }),
 } satisfies Record<
@@ -114,7 +112,7 @@ const REPLAYED_REQUESTS = 3;
 
 /** Returns every replay and forgery that can be made from one request or progress report of an honest bank. */
 function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext): OprfSend[] {
-  const { random, periodEnd, group, manifest } = context;
+  const { random, group, manifest } = context;
   const { body, signature } = decode(oprfMessageCodec, bytes);
   if (!isFromClient(body) || Math.max(body.client, body.server) >= manifest.size) return [];
   const { client: as, server: to } = body;
@@ -126,17 +124,16 @@ function misuses(bytes: Uint8Array, isPaid: boolean, context: OprfAttackContext)
     { to, bytes },
     { to: other, as, bytes },
     { to: other, as, bytes: altered({ server: other }) },
-    { to, as, bytes: altered({ periodEnd: periodEnd + manifest.oprf!.period }) },
     { to, as, bytes: altered(body.type === 'request' ? { blinded: element } : { batch: element }) },
     { ...signRequest(to, context, { client: as }), as },
-    // Delivering an unanswered request late, within its period, is ordinary network behaviour and does not
+    // Delivering an unanswered request late is ordinary network behaviour and does not
     // count as theft.
-    ...(isPaid || body.periodEnd !== periodEnd ? [{ to, as, bytes }] : []),
+    ...(isPaid ? [{ to, as, bytes }] : []),
   ];
 }
 
 function replayRequests(context: OprfAttackContext): OprfSend[] {
-  const { intercepted, random, periodEnd, manifest } = context;
+  const { intercepted, random } = context;
   const bodies = intercepted.map(oprfBodyOf);
   const isPaid = (request: OprfClientMessage, { batch, count } = batchOf(request)) =>
     bodies.some(
@@ -148,12 +145,7 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
     );
   const requests = intercepted.filter((_, i) => isFromClient(bodies[i]!));
   const stolen = random.shuffle(requests).slice(0, REPLAYED_REQUESTS);
-  return [
-    ...stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfClientMessage), context)),
-    ...honestServers(context).map((to) =>
-      signRequest(to, context, { periodEnd: periodEnd + manifest.oprf!.period }),
-    ),
-  ];
+  return stolen.flatMap((bytes) => misuses(bytes, isPaid(oprfBodyOf(bytes) as OprfClientMessage), context));
 }
 
 /**
@@ -163,7 +155,7 @@ function replayRequests(context: OprfAttackContext): OprfSend[] {
 export const budgetThief = defineAdversary({
   name: 'budget-thief',
   description:
-    "private profile: forges other banks' OPRF requests, and replays them at other servers, in other periods and under other manifests",
+    "private profile: forges other banks' OPRF requests, and replays them at other servers, on later days and under other manifests",
   oprf: (outgoing, context) => {
     if (context.isFirstStep)
       for (const deltas of REPLAY_DELTAS) context.later(deltas, () => replayRequests(context));

@@ -10,22 +10,13 @@ const FIRST_SEQUENCE = 2 ** 20;
 
 /** Signs a request for one random element. It is valid unless `given` overrides some of its fields. */
 export function signRequest(to: number, context: OprfAttackContext, given: Partial<OprfRequest>): OprfSend {
-  const { index, periodEnd, manifest, memory, group, random, sign } = context;
+  const { index, manifest, memory, group, random, sign } = context;
   const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
   memory.set('sequence', sequence);
   const blinded = given.blinded ?? group.fromUniform(random.bytes(64));
   const { version } = manifest.oprf!;
   return {
     to,
-    bytes: sign({
-      type: 'request',
-      client: index,
-      server: to,
-      periodEnd,
-      version,
-      sequence,
-      blinded,
-      ...given,
-    }),
+    bytes: sign({ type: 'request', client: index, server: to, version, sequence, blinded, ...given }),
   };
 }
