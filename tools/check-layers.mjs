@@ -27,7 +27,7 @@ const LAYERS = {
   system: ['crypto'],
   sources: ['crypto', 'data', 'system'],
   zk: [...SHARED, 'protocol', 'system'],
-  report: [...CORE, 'dry-run', 'system', 'sources'],
+  report: [...CORE, 'virtual', 'dry-run', 'system', 'sources'],
   root: [...CORE, 'dry-run', 'report'],
   sim: [...CORE, 'dry-run', 'host', 'virtual', 'report'],
   node: [...CORE, 'host', 'system', 'sources', 'zk', 'report'],

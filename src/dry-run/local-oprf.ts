@@ -1,30 +1,25 @@
+import { invariant } from '../consortium/signing/invariant.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { OprfElementCache } from '../data/oprf/element-cache.js';
-import { optionError } from '../data/option-error.js';
 import type { Dataset } from '../data/records/dataset.js';
-import type { HostedStep } from '../host/host.js';
 import type { Consortium } from '../protocol/local/consortium.js';
 import type { OprfRecord } from '../protocol/local/epoch-record.js';
-import { GrantBound } from '../protocol/local/grant-bound.js';
-import type { OprfCountsSource, OprfOwnFigures } from '../protocol/oprf/budget-counts.js';
-import { OprfClient } from '../protocol/oprf/client.js';
-import type { OprfEffect } from '../protocol/oprf/effects.js';
-import { runOprfJob } from '../protocol/oprf/effects.js';
-import { isOprfRequest, oprfCost } from '../protocol/oprf/messages.js';
-import { oprfTermsOf, periodEndAt } from '../protocol/oprf/oprf.js';
-import { OprfServer } from '../protocol/oprf/server.js';
-import { volatileHost } from './volatile-host.js';
+import { Random } from '../protocol/local/random.js';
+import { oprfTermsOf } from '../protocol/oprf/oprf.js';
+import type { OprfOutput, OprfParticipant } from '../protocol/oprf/participant.js';
+import { synchronousNetwork } from '../virtual/network.js';
+import { OprfProcess } from '../virtual/oprf-process.js';
+import { World } from '../virtual/world.js';
 
-/** The bytes of an OPRF input, of an OPRF element and of an OPRF output. */
-const ITEM_BYTES = 32;
+/** The limits with which a world takes one event. */
+const ONE_EVENT = { maxTimeMs: Number.POSITIVE_INFINITY, maxEvents: 1 };
 
 /**
- * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. If the budget runs
- * out, the virtual clock jumps to the next budget period.
+ * Obtains the OPRF outputs of all datasets by running every bank's OPRF client against every bank's server. A full bucket pays
+ * for a whole dataset at the proposed allowance.
  *
  * @param host.pause is awaited between two steps; `host.onMessages` is told the number of messages so far, from 0
  * @returns the datasets with their OPRF outputs, and what the evaluation cost
- * @throws `OPTION_INVALID` if a whole period's budget yields no output
  */
 export async function evaluateLocally(
   consortium: Consortium,
@@ -32,52 +27,22 @@ export async function evaluateLocally(
   datasets: readonly Dataset[],
   host: { readonly pause: () => Promise<void>; readonly onMessages: (count: number) => void },
 ): Promise<{ readonly datasets: Dataset[]; readonly oprf: OprfRecord }> {
-  host.onMessages(0);
-  const terms = oprfTermsOf(consortium.manifest);
-  const caches = datasets.map(() => new OprfElementCache(terms.commitments[0]!));
-  const counts = datasets.map((): OprfCountsSource => 'new');
-  const volume = { messages: 0, bytes: 0 };
-  const missingInputs = () => datasets.map((dataset, bank) => caches[bank]!.missing(dataset).digests);
-
-  let wanted = missingInputs();
-  const asked = wanted.map(({ length }) => length / ITEM_BYTES);
-  const figures = datasets.map(({ size }, bank) => ({ need: oprfCost(asked[bank]!), tableSize: size }));
-  const bound = new GrantBound(terms);
-  for (const [bank, { tableSize, need }] of figures.entries())
-    bound.addExport(consortium.manifest.banks[bank]!.id, tableSize, need);
-  let periods = 0;
-  for (let now = 0; periods === 0 || totalLength(wanted) > 0; now = 1000 * periodEndAt(terms, now)) {
-    if (periods > 0) bound.nextPeriod();
-    await exchange(consortium, suite, {
-      now,
-      counts,
-      figures,
-      begin: (client, bank) => client.request(wanted[bank]!),
-      pause: host.pause,
-      onEffect: (effect, bank) => {
-        if (effect.type === 'persist') counts[bank] = effect.counts;
-        if (effect.type === 'outputs') store(caches[bank]!, effect);
-      },
-      onMessage: (bytes) => {
-        volume.bytes += bytes.length;
-        host.onMessages(++volume.messages);
-      },
-    });
-    const left = missingInputs();
-    if (periods > 0 && totalLength(left) === totalLength(wanted))
-      optionError('oprfMaxDailyGain', 'is too small to obtain any OPRF output');
-    wanted = left;
-    periods++;
-  }
+  let delivered = 0;
+  host.onMessages(delivered);
+  const { world, caches } = createWorld(consortium, suite, {
+    request: (participant, bank) => participant.request(datasets[bank]!),
+    onDeliver: () => host.onMessages(++delivered),
+  });
+  while (world.run(ONE_EVENT) === 'events') await host.pause();
+  const asked = caches.map(({ size }) => size);
   return {
     datasets: datasets.map((dataset, bank) => caches[bank]!.withOprfOutputs(dataset)),
     oprf: {
       asked,
       got: asked,
-      periods,
-      grants: { perPeriod: bound.perPeriod, soFar: bound.soFar },
-      periodsWaited: periods - 1,
-      volume,
+      days: 0,
+      daysWaited: 0,
+      volume: world.traffic.total,
       sittingOut: [],
       crashes: 0,
       byzantineOutputs: 0,
@@ -91,126 +56,48 @@ export async function evaluateLocally(
  * Returns the transcript that proves the OPRF output of a key's digest. The first bank requests it from servers that have
  * granted nothing yet, so it is never refused for lack of budget.
  */
-export async function localTranscript(
-  consortium: Consortium,
-  suite: Suite,
-  digest: Uint8Array,
-): Promise<Uint8Array> {
-  const transcripts: Uint8Array[] = [];
-  await exchange(consortium, suite, {
-    now: 0,
-    counts: consortium.secrets.map(() => 'new'),
-    begin: (client, bank) => (bank === 0 ? client.requestTranscript(digest) : []),
-    onEffect: (effect) => {
-      if (effect.type === 'transcript') transcripts.push(effect.transcript);
+export function localTranscript(consortium: Consortium, suite: Suite, digest: Uint8Array): Uint8Array {
+  let transcript!: Uint8Array;
+  const { world } = createWorld(consortium, suite, {
+    request: (participant, bank) => bank === 0 && participant.handle({ type: 'transcript-request', id: 0, digest }),
+    onOutput(output) {
+      if (output.type === 'transcript') transcript = output.result as Uint8Array;
     },
   });
-  return transcripts[0]!;
+  while (world.run(ONE_EVENT) === 'events');
+  return transcript;
 }
 
-/** The inputs of one exchange among all banks' OPRF clients and servers, and the ways to observe it. */
-interface ExchangeOptions {
-  /** The virtual time in milliseconds. */
-  readonly now: number;
-  /** The counts with which each bank's server starts. */
-  readonly counts: readonly OprfCountsSource[];
-  /** The need and the table size of each bank, if it has a table. */
-  readonly figures?: readonly OprfOwnFigures[];
-  /** Makes the requests of one bank's client. */
-  readonly begin: (client: OprfClient, bank: number) => readonly OprfEffect[];
-  /** Receives each effect that is not a job. */
-  readonly onEffect: (effect: OprfEffect, bank: number) => void;
-  /** Receives each message between two different banks. */
-  readonly onMessage?: (bytes: Uint8Array) => void;
-  /** Awaited between two steps. */
-  readonly pause?: () => Promise<void>;
+/** The requests of the banks, and the ways to observe them. */
+interface Exchange {
+  request(participant: OprfParticipant, bank: number): void;
+  onOutput?(output: OprfOutput): void;
+  onDeliver?(): void;
 }
 
-/** A call of a bank's OPRF client or server. It is their host's only input: no message is lost, so no timer is set. */
-interface OprfCall {
-  readonly machine: OprfServer | OprfClient;
-  readonly call: () => readonly OprfEffect[];
-}
-
-interface OprfStep extends HostedStep, Pick<OprfCall, 'machine'> {
-  readonly effects: readonly OprfEffect[];
-}
-
-/** Creates the host of one bank's OPRF client and server. Each job is a step of its own. */
-function oprfHost(suite: Suite, onEffect: (effect: OprfEffect) => void) {
-  const hosted = volatileHost<OprfCall, OprfStep>(
-    (input) => {
-      const { machine, call } = input as OprfCall;
-      const effects = call();
-      return { machine, effects, send: effects.filter((effect) => effect.type === 'send'), timers: [] };
-    },
-    ({ machine, effects }) => {
-      for (const effect of effects) {
-        if (effect.type !== 'job') onEffect(effect);
-        else
-          hosted.host.add({
-            machine,
-            call: () => machine.finish(effect.id, runOprfJob(suite.ristretto, effect.job)),
-          });
-      }
-    },
+/** Creates every bank's OPRF process, with full buckets and no elements. A wait for tokens would never end, so it throws. */
+function createWorld({ manifest, secrets, shares }: Consortium, suite: Suite, exchange: Exchange) {
+  const caches = secrets.map(() => new OprfElementCache(oprfTermsOf(manifest).commitments[0]!));
+  const nodes = secrets.map(
+    (secret, bank) =>
+      new OprfProcess({
+        party: { manifest, bank, secrets: secret, identity: suite.identity, now: 0 },
+        share: shares![bank]!,
+        storage: { cache: caches[bank]!, counts: null },
+        group: suite.ristretto,
+        request: (participant) => exchange.request(participant, bank),
+        onOutput(output) {
+          invariant(output.type !== 'waiting', 'the allowances of a dry run pay for its datasets');
+          exchange.onOutput?.(output);
+        },
+      }),
   );
-  return hosted;
-}
-
-/** Lets each bank make its requests, and delivers messages until none is left. */
-async function exchange(
-  { manifest, secrets, shares }: Consortium,
-  suite: Suite,
-  { now, counts, figures = [], begin, onEffect, onMessage, pause }: ExchangeOptions,
-): Promise<void> {
-  const parties = secrets.map((secret, bank) => ({
-    manifest,
-    bank,
-    secrets: secret,
-    identity: suite.identity,
-    now,
-  }));
-  const servers = parties.map(
-    (party, bank) => new OprfServer({ ...party, share: shares![bank]!, counts: counts[bank]! }),
-  );
-  const clients = parties.map((party) => new OprfClient(party));
-  const inFlight: { readonly from: number; readonly to: number; readonly bytes: Uint8Array }[] = [];
-  const hosts = parties.map(({ bank }) => oprfHost(suite, (effect) => onEffect(effect, bank)));
-  async function deliver(bank: number, input: OprfCall): Promise<void> {
-    const { host, environment } = hosts[bank]!;
-    host.add(input);
-    while (environment.runTurn()) await pause?.();
-    for (const message of environment.take().send) inFlight.push({ ...message, from: bank });
-  }
-  for (const [bank, own] of figures.entries())
-    await deliver(bank, { machine: servers[bank]!, call: () => servers[bank]!.setOwnFigures(own) });
-  for (const [bank, client] of clients.entries())
-    await deliver(bank, { machine: client, call: () => begin(client, bank) });
-  async function deliverAll(): Promise<void> {
-    for (let message = inFlight.shift(); message; message = inFlight.shift()) {
-      const { from, to, bytes } = message;
-      if (from !== to) onMessage?.(bytes);
-      const machine = isOprfRequest(bytes) ? servers[to]! : clients[to]!;
-      await deliver(to, { machine, call: () => machine.receive(from, bytes) });
-    }
-  }
-  await deliverAll();
-  // As in a node, a client that was refused asks once more, and a server that still refuses polls the others.
-  for (const [bank, client] of clients.entries())
-    await deliver(bank, { machine: client, call: () => client.tick() });
-  await deliverAll();
-  for (const [bank, server] of servers.entries())
-    await deliver(bank, { machine: server, call: () => server.tick() });
-  await deliverAll();
-}
-
-const totalLength = (lists: readonly Uint8Array[]): number =>
-  lists.reduce((sum, { length }) => sum + length, 0);
-
-function store(cache: OprfElementCache, effect: Extract<OprfEffect, { type: 'outputs' }>): void {
-  for (let at = 0; at < effect.inputs.length; at += ITEM_BYTES) {
-    const item = (items: Uint8Array) => items.subarray(at, at + ITEM_BYTES);
-    cache.add(item(effect.inputs), item(effect.elements), item(effect.outputs));
-  }
+  const world = new World({
+    nodes,
+    network: synchronousNetwork(0),
+    random: new Random(0),
+    label: () => 'oprf',
+    onTrace: ({ kind }) => kind === 'deliver' && exchange.onDeliver?.(),
+  });
+  return { world, caches };
 }

@@ -298,3 +298,32 @@ export function networkError(parameter: string, reason: string): never {
     `network: ${parameter} ${reason}`,
   );
 }
+
+/** Returns the parameters of a model by name, formatted for a report. */
+export function describeNetwork(model: NetworkModel): Record<string, number | string> {
+  const { bandwidthBytesPerMs: rate } = model;
+  return {
+    name: model.name,
+    latencyMinMs: model.latencyMs.min,
+    latencyMaxMs: model.latencyMs.max,
+    regionsMs: model.regionsMs.map((row) => row.join(' ')).join(' / ') || 'none',
+    jitterMs: model.jitterMs,
+    loss: model.loss,
+    duplicate: model.duplicate,
+    reorder: model.reorder,
+    reorderMs: model.reorderMs,
+    bandwidthBytesPerMs: rate === Infinity ? 'unlimited' : rate,
+    retransmitMs: model.retransmitMs,
+    partitions: model.partitions.map(describePartition).join('; ') || 'none',
+    ...(model.unstable && { unstable: describeInstability(model.unstable) }),
+    deltaMs: model.deltaMs,
+  };
+}
+
+function describeInstability({ untilMs, drop, late, lateMs }: Instability): string {
+  return `until ${untilMs} ms: ${drop} lost permanently, ${late} up to ${lateMs} ms late`;
+}
+
+function describePartition({ fromMs, untilMs, groups }: Partition): string {
+  return `${fromMs} to ${untilMs} ms: ${groups.map((group) => group.join(' ')).join(' | ')}`;
+}

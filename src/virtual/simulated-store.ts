@@ -47,7 +47,7 @@ export class SimulatedStore {
   }
 
   /** Returns the input, if any, that deletes the bases of the epochs that are no longer kept once `epoch` is sealed. */
-  pruningAfter(epoch: number): Input[] {
+  pruningAfter(epoch: number): Extract<Input, { type: 'prune-bases' }>[] {
     const before = this.#baseRoots.get(epoch + 1 - this.keepEpochs);
     return before ? [{ type: 'prune-bases', before }] : [];
   }
@@ -81,7 +81,7 @@ export class SimulatedStore {
   }
 
   /** Returns the input that answers another bank's request for sealed epochs. */
-  answerHistoryRequest(request: HistoryRequest): Input {
+  answerHistoryRequest(request: HistoryRequest): ReturnType<typeof historyResponse> {
     const epochs = request.epoch >= this.#firstAvailable ? this.historyPage(request.epoch) : null;
     return historyResponse(request, epochs, { first: this.#firstAvailable, checkpoints: this.#checkpoints });
   }

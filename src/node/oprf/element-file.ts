@@ -1,15 +1,6 @@
 import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import {
-  bytes,
-  type Decoded,
-  decode,
-  encode,
-  list,
-  struct,
-  u53,
-  union,
-} from '../../crypto/encoding/encoding.js';
+import { bytes, type Decoded, decode, encode, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { type Claims, hasNumber } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -17,10 +8,9 @@ import { KeyIndex } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
-import type { OprfOwnFigures } from '../../protocol/oprf/budget-counts.js';
-import { oprfCost } from '../../protocol/oprf/messages.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import type { OprfFolder, OprfHostContext } from './context.js';
+import type { NodeOprfEvent, OprfLocation } from './types.js';
+import { SerialQueue } from '../../system/serial-queue.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 
 const codec = union<{
@@ -29,13 +19,10 @@ const codec = union<{
   begun: { readonly inputs: Uint8Array };
   /** The number of records in the largest table that went into an epoch. */
   largest: { readonly records: number };
-  /** The bank's figures after an export, and the fingerprints of the digests that it added to the need. */
-  need: OprfOwnFigures & { readonly counted: readonly number[] };
 }>({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
   largest: struct({ records: u53 }),
-  need: struct({ need: u53, tableSize: u53, counted: list(u53, 1 << 27, 'fingerprints') }),
 });
 type Entry = Decoded<typeof codec>;
 
@@ -57,13 +44,6 @@ const SLACK = 1024;
 const SPARE = 1 << 14;
 /** The average number of bytes per element above which the file is compacted. */
 const ROW_BYTES = 256;
-/** The least number of counted digests to remember that no longer occur in the export, and were never evaluated. */
-const MIN_ABANDONED = 1 << 20;
-
-/** Splits bytes into pieces of 32. */
-export const split32 = (row: Uint8Array): Uint8Array[] =>
-  Array.from({ length: row.length / 32 }, (_, i) => row.subarray(32 * i, 32 * i + 32));
-const keyOf = (piece: Uint8Array): string => Buffer.from(piece).toString('latin1');
 
 /** Returns the first 48 bits of each of these concatenated digests. */
 function fingerprintsOf(digests: Uint8Array): Float64Array {
@@ -94,12 +74,6 @@ function elementsInBase({ base, records }: Claims, cache: OprfElementCache) {
   return known;
 }
 
-/** Returns the number of claimed records whose keys the base lacks. */
-function countNewKeys(base: Claims['base'], records: Dataset): number {
-  if (base.summary.rows === 0) return records.size;
-  return records.rows.reduce((sum, row) => sum + Number(!base.find(keyDigestAt(records, row))), 0);
-}
-
 /** Returns an index of concatenated digests. */
 function indexOf(digests: Uint8Array): KeyIndex {
   const index = new KeyIndex({ keyDigests: digests });
@@ -109,7 +83,7 @@ function indexOf(digests: Uint8Array): KeyIndex {
 
 /** Returns the number of elements that a node would request for these claims. It changes no file. */
 export async function countMissingElements(
-  { fs, name, directory, manifest }: OprfFolder,
+  { fs, name, directory, manifest }: OprfLocation,
   claims: Claims,
 ): Promise<number> {
   const cache = new OprfElementCache(oprfTermsOf(manifest).commitments[0]!);
@@ -130,7 +104,7 @@ export async function countMissingElements(
 
 /**
  * The file of OPRF elements that a bank has obtained under one key, appended batch by batch. Its name on disk
- * is `witnesses`. Calls must not overlap.
+ * is `witnesses`.
  *
  * An epoch needs only the elements of the bank's claims, so the others leave the memory, and the file that has them
  * becomes the archive `witnesses-N`. Without archives, a new manifest under the same key would cost the budget of a
@@ -139,27 +113,28 @@ export async function countMissingElements(
 export class OprfElementFile {
   readonly cache: OprfElementCache;
   largest = 0;
-  /** The bank's cumulative need under this key, and the size of its latest table. */
-  figures: OprfOwnFigures = { need: 0, tableSize: 0 };
-  /** The fingerprints of the digests that count as need and have no element yet, oldest first. */
-  readonly #counted = new Set<number>();
   #file: LogFile | null = null;
-  #begun: Uint8Array[] = [];
+  /** The inputs of the latest batches that may have been charged. */
+  begun: Uint8Array[] = [];
   #archives = 0;
   /** The sorted fingerprints of each archive that has been read, 8 bytes an element, so that new rows cause no further read. */
   readonly #fingerprints = new Map<number, Float64Array>();
   readonly #path: string;
   readonly #identity: LogIdentity;
+  readonly #queue = new SerialQueue();
 
-  constructor(private readonly context: Pick<OprfHostContext, 'fs' | 'options' | 'party' | 'name' | 'emit'>) {
-    this.cache = new OprfElementCache(oprfTermsOf(context.party.manifest).commitments[0]!);
-    this.#path = join(context.options.directory, 'witnesses');
-    this.#identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: context.name };
+  constructor(
+    private readonly location: OprfLocation,
+    private readonly emit: (event: NodeOprfEvent) => void,
+  ) {
+    this.cache = new OprfElementCache(oprfTermsOf(location.manifest).commitments[0]!);
+    this.#path = join(location.directory, 'witnesses');
+    this.#identity = { kind: 'witnesses', consortiumId: this.cache.publicKey, bank: location.name };
   }
 
   /** Loads the file. If it is damaged, the elements before the damage are kept. */
   async open(): Promise<void> {
-    const { fs, emit } = this.context;
+    const { fs } = this.location;
     const path = this.#path;
     const identity = this.#identity;
     while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives))))
@@ -169,107 +144,51 @@ export class OprfElementFile {
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
     if (found === 'damaged' || found === 'other-key')
-      emit({ type: 'cache-dropped', reason: found, kept: this.cache.size });
-  }
-
-  /** Stores elements, and returns the number that were new. */
-  async add(
-    all: Iterable<{ digest: Uint8Array; oprfElement: Uint8Array; output?: Uint8Array }>,
-  ): Promise<number> {
-    const { size } = this.cache;
-    for (const { digest, oprfElement, output } of all) this.cache.add(digest, oprfElement, output);
-    if (this.cache.size > size) {
-      const rows = this.cache.toBytes(size);
-      this.#settleNeed(rows);
-      await this.#append({ type: 'elements', rows });
-    }
-    return this.cache.size - size;
+      this.emit({ type: 'cache-dropped', reason: found, kept: this.cache.size });
   }
 
   /** Adds the elements of these claims that need no evaluation: those of the base's keys, and archived ones. */
-  async recall(claims: Claims): Promise<void> {
-    const known = elementsInBase(claims, this.cache);
-    if (known.length > 0) await this.add(known);
-    await this.#readArchives(claims.records);
-  }
-
-  /**
-   * Durably adds the digests that these claims lack to the bank's need. A digest counts once, however often it is
-   * read, because need buys guesses for all other banks. Call `recall` first.
-   */
-  async countNeed({ base, records, removed }: Claims): Promise<void> {
-    const lacking = fingerprintsOf(this.cache.missing(records).digests);
-    const counted = [...lacking.filter((each) => !this.#counted.has(each))];
-    const { rows } = base.summary;
-    const tableSize = Math.max(rows, rows - removed.length + countNewKeys(base, records));
-    if (counted.length === 0 && tableSize === this.figures.tableSize) return;
-    await this.record({
-      type: 'need',
-      need: this.figures.need + oprfCost(counted.length),
-      tableSize,
-      counted,
+  recall(claims: Claims): Promise<void> {
+    return this.#queue.run(async () => {
+      const { cache } = this;
+      const { size } = cache;
+      for (const { digest, oprfElement, output } of elementsInBase(claims, cache))
+        cache.add(digest, oprfElement, output);
+      if (cache.size > size) await this.#append({ type: 'elements', rows: cache.toBytes(size) });
+      await this.#readArchives(claims.records);
     });
-    this.#forgetAbandoned(lacking.sort());
   }
 
+  /** Stores a batch that is about to be sent, or elements that have been added to the cache. */
   record(entry: Entry): Promise<void> {
-    this.#apply(entry);
-    return this.#append(entry);
+    if (entry.type !== 'elements') this.#apply(entry);
+    return this.#queue.run(() => this.#append(entry));
   }
 
-  /**
-   * Groups the missing inputs into requests. Servers answer a batch that they have already charged for free,
-   * but only if it is repeated exactly. Unfinished batches therefore go first and unchanged, unless the
-   * dataset no longer needs most of the inputs that they still lack.
-   */
-  plan(lacking: Uint8Array): Uint8Array[] {
-    const open = this.#begun
-      .map((inputs) => ({
-        inputs,
-        owed: split32(inputs)
-          .filter((each) => !this.cache.get(each))
-          .map(keyOf),
-      }))
-      .filter(({ owed: missing }) => missing.length > 0);
-    if (open.length === 0) return [lacking];
-    const rest = new Set(split32(lacking).map(keyOf));
-    const again: Uint8Array[] = [];
-    for (const { inputs, owed: missing } of open) {
-      if (2 * missing.filter((name) => rest.has(name)).length < missing.length) continue;
-      for (const name of missing) rest.delete(name);
-      again.push(inputs);
-    }
-    return [...again, new Uint8Array(Buffer.from([...rest].join(''), 'latin1'))];
-  }
-
-  /**
-   * Returns the claims with their OPRF outputs, and prunes the cache if it has grown too large.
-   * @throws `OPRF_ELEMENTS_MISSING`
-   */
-  async withOutputs(claims: Claims): Promise<Claims> {
-    const { cache } = this;
-    const { base, records } = claims;
-    const evaluated = { ...claims, records: cache.withOprfOutputs(records) };
+  /** Prunes the cache if it has grown too large for these plain claims, which go into an epoch. */
+  async prune({ base, records }: Claims): Promise<void> {
     const tableSize = Math.max(records.size, base.summary.rows);
     if (tableSize > this.largest) await this.record({ type: 'largest', records: tableSize });
-    if (base.summary.rows > 0) {
-      if (cache.size <= 4 * records.size + 2 * SPARE) return evaluated;
-      const archive = this.#archive(this.#archives++);
-      await fileOperation(archive, 'link', () => this.context.fs.link(this.#path, archive));
-      await this.#prune(records, SPARE);
-      return evaluated;
-    }
-    // Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the
-    // real dataset.
-    const isUsual = records.size >= 0.9 * this.largest;
-    if (cache.size > (isUsual ? 3 : 6) * this.largest + SLACK)
-      await this.#prune(records, Math.ceil(this.largest / 2));
-    if (isUsual) await this.#removeArchives();
-    return evaluated;
+    await this.#queue.run(() => (base.summary.rows > 0 ? this.#pruneClaims(records) : this.#pruneTable(records)));
   }
 
-  async close(): Promise<void> {
-    await this.#file?.close();
+  close(): Promise<void> {
+    return this.#queue.run(() => this.#file?.close());
+  }
+
+  async #pruneClaims(records: Dataset): Promise<void> {
+    if (this.cache.size <= 4 * records.size + 2 * SPARE) return;
+    const archive = this.#archive(this.#archives++);
+    await fileOperation(archive, 'link', () => this.location.fs.link(this.#path, archive));
+    await this.#prune(records, SPARE);
+  }
+
+  /** Evaluations are expensive, so one day's truncated or wrong export must not evict the elements of the real table. */
+  async #pruneTable(records: Dataset): Promise<void> {
+    const isUsual = records.size >= 0.9 * this.largest;
+    if (this.cache.size > (isUsual ? 3 : 6) * this.largest + SLACK)
+      await this.#prune(records, Math.ceil(this.largest / 2));
+    if (isUsual) await this.#removeArchives();
   }
 
   #archive(number: number): string {
@@ -294,7 +213,7 @@ export class OprfElementFile {
   /** Adds the wanted elements of one archive, and keeps the fingerprints of all. */
   async #readArchive(number: number, wanted: KeyIndex): Promise<void> {
     const fingerprints: number[] = [];
-    const found = await openOptionalFile(this.context.fs, this.#archive(number), this.#identity, (record) => {
+    const found = await openOptionalFile(this.location.fs, this.#archive(number), this.#identity, (record) => {
       const entry = decode(codec, record);
       if (entry.type !== 'elements') return;
       this.cache.load(entry.rows, wanted);
@@ -309,57 +228,35 @@ export class OprfElementFile {
     this.#fingerprints.clear();
     while (this.#archives > 0) {
       const archive = this.#archive(--this.#archives);
-      await fileOperation(archive, 'remove', () => this.context.fs.remove(archive));
+      await fileOperation(archive, 'remove', () => this.location.fs.remove(archive));
     }
   }
 
   async #prune(dataset: Dataset, spare: number): Promise<void> {
     this.cache.prune(dataset, spare);
-    this.#begun = [];
+    this.begun = [];
     await this.#file!.replace(this.#records());
   }
 
-  /** Forgets the fingerprints of elements that have arrived, since the elements now keep their digests from counting. */
-  #settleNeed(rows: Uint8Array): void {
-    if (this.#counted.size === 0) return;
-    for (const each of fingerprintsOfRows(rows)) this.#counted.delete(each);
-  }
-
-  /** Bounds the fingerprints of exports that were replaced before their evaluation. The oldest go first. */
-  #forgetAbandoned(lacking: Float64Array): void {
-    for (const each of this.#counted) {
-      if (this.#counted.size <= lacking.length + Math.max(MIN_ABANDONED, 2 * this.largest)) return;
-      if (!hasNumber(lacking, each)) this.#counted.delete(each);
-    }
-  }
-
   #apply(entry: Entry): void {
-    if (entry.type === 'elements') {
-      this.cache.load(entry.rows);
-      this.#settleNeed(entry.rows);
-    } else if (entry.type === 'need') {
-      this.figures = { need: entry.need, tableSize: entry.tableSize };
-      for (const each of entry.counted) this.#counted.add(each);
-    } else if (entry.type === 'largest') this.largest = entry.records;
+    if (entry.type === 'elements') this.cache.load(entry.rows);
+    else if (entry.type === 'largest') this.largest = entry.records;
     else
-      this.#begun = [...this.#begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
+      this.begun = [...this.begun.filter((each) => !equalBytes(each, entry.inputs)), entry.inputs].slice(
         -MAX_BEGUN,
       );
   }
 
   async #append(entry: Entry): Promise<void> {
     const file = this.#file!;
-    const fingerprintBytes = 8 * this.#counted.size;
-    if (file.size > ROW_BYTES * (this.cache.size + SLACK) + 2 * fingerprintBytes)
-      await file.replace(this.#records());
+    if (file.size > ROW_BYTES * (this.cache.size + SLACK)) await file.replace(this.#records());
     else await file.append(encode(codec, entry));
   }
 
   *#records(): Iterable<Uint8Array> {
     yield encode(codec, { type: 'largest', records: this.largest });
-    yield encode(codec, { type: 'need', ...this.figures, counted: [...this.#counted] });
     for (let from = 0; from < this.cache.size; from += SEGMENT)
       yield encode(codec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
-    for (const inputs of this.#begun) yield encode(codec, { type: 'begun', inputs });
+    for (const inputs of this.begun) yield encode(codec, { type: 'begun', inputs });
   }
 }

@@ -1,6 +1,7 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import type { Claims } from '../../data/base/claims.js';
-import type { OprfUsage } from '../../protocol/oprf/server.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import type { FileSystem } from '../../host/storage/file-system.js';
+import type { OprfEvent } from '../../protocol/oprf/participant.js';
 
 /** The OPRF settings that a node needs under the `private` profile. */
 export interface OprfOptions {
@@ -11,16 +12,10 @@ export interface OprfOptions {
   readonly share: Uint8Array | null;
   /**
    * The folder for the files `counts` (the evaluations granted to each bank) and `witnesses` (the OPRF
-   * elements obtained, and the need). It must be **the same under every manifest** of this bank, and not a store's
+   * elements obtained). It must be **the same under every manifest** of this bank, and not a store's
    * directory.
    */
   readonly directory: string;
-  /**
-   * Whether this is the bank's first share of this OPRF key, so that no `counts` file is expected when the
-   * store is first opened. The default is true at genesis. Under a successor manifest it is required if the
-   * file is missing; false then treats the counts as lost. A wrong `true` then fills all buckets again.
-   */
-  readonly isFirstShare?: boolean | undefined;
   /**
    * The maximum number of threads for OPRF arithmetic; the number of cores by default. With 0, the arithmetic
    * blocks the main thread.
@@ -31,96 +26,28 @@ export interface OprfOptions {
    * least 30 s.
    */
   readonly patienceMs?: number | undefined;
-  /** The wall clock that renews budgets, in Unix milliseconds; `Date.now` by default. */
-  readonly now?: (() => number) | undefined;
+  /** The milliseconds that another bank may take for each evaluation; 5n by default. */
+  readonly evaluationMs?: number | undefined;
   /** Receives OPRF events. If it throws, the node stops. */
-  readonly onEvent?: (event: OprfEvent) => void;
+  readonly onEvent?: (event: NodeOprfEvent) => void;
 }
 
-/** An event of a node's OPRF client or server. Banks are named by index. */
-export type OprfEvent =
-  /** `done` of the `total` outputs that a dataset lacked have been obtained and stored. */
-  | { readonly type: 'progress'; readonly done: number; readonly total: number }
-  /** The servers grant no more evaluations for now. The node keeps what it has, and retries by itself. */
-  | ({ readonly type: 'waiting' } & OprfWait)
-  /** A server signed a false answer. The evidence is for `verifyOprfEvidence`; the node does not store it. */
-  | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
-  /** A server has not replied for `patienceMs`. This is not proof of a fault. */
-  | { readonly type: 'silent'; readonly server: number }
-  /** A message was dropped. */
-  | { readonly type: 'refused'; readonly from: number; readonly code: string }
-  /**
-   * This server's usage counts are lost. It grants nothing in this period and the next, and then
-   * starts from empty buckets.
-   */
-  | { readonly type: 'counts-lost'; readonly reason: 'missing' | 'damaged' | 'old' | 'log-lost' }
+/** An event of a node's OPRF client or server, or of their files. */
+export type NodeOprfEvent =
+  | OprfEvent
+  /** This server's counts are damaged, so it has started with full buckets. */
+  | { readonly type: 'counts-lost' }
   /** Only `kept` of the stored elements are usable. The others are requested again. */
   | { readonly type: 'cache-dropped'; readonly reason: 'damaged' | 'other-key'; readonly kept: number };
 
-/**
- * A bank's wait for evaluations that the servers do not grant yet. Times are in Unix milliseconds, as the
- * servers claim them.
- */
-export interface OprfWait {
-  /** The number of OPRF outputs that the dataset still lacks. */
-  readonly lacking: number;
-  /** The names of the banks whose servers say that the budget is used up. */
-  readonly refusedBy: readonly string[];
-  /**
-   * The time at which the buckets next gain their daily floor. Null if the servers refuse without saying that it is exhausted.
-   */
-  readonly renewsAt: number | null;
+/** The place of a bank's OPRF files. */
+export interface OprfLocation {
+  readonly fs: FileSystem;
+  readonly directory: string;
+  /** The bank's name. */
+  readonly name: string;
+  readonly manifest: Manifest;
 }
-
-/** The result of requesting the evaluations for one dataset. */
-export interface OprfEvaluationResult {
-  /** The outcome: `done` if every record has its outputs, or `superseded` if another dataset was passed. */
-  readonly end: 'done' | 'superseded';
-  /** The number of new outputs obtained. */
-  readonly obtained: number;
-}
-
-/** The state of a bank's OPRF client and server. It contains no secret. */
-export interface OprfStatus {
-  /** The evaluations that this bank's server has granted to each bank; empty without a key share. */
-  readonly usage: readonly OprfUsage[];
-  /** The table size and this period's need that the server has accepted; zeros without a key share. */
-  readonly figures: { readonly tableSize: number; readonly need: number };
-  /** Whether the usage counts under this key were lost. */
-  readonly countsLost: boolean;
-  /** The number of cached OPRF elements. */
-  readonly cached: number;
-  /** Whether the bank has not yet contributed records to an epoch under this key. */
-  readonly isFirst: boolean;
-  /** The name of the Ristretto implementation in use; null before the first job. */
-  readonly backend: string | null;
-  /** The number of threads started for OPRF arithmetic. */
-  readonly threads: number;
-}
-
-/**
- * The OPRF interface of a node. Methods reject with {@link OprfHostError}, or with the error that stopped the
- * node.
- */
-export interface NodeOprf {
-  /**
-   * Obtains the OPRF outputs that these plain claims lack, ahead of their epoch. Otherwise `reconcile`
-   * obtains them, and starts that much later than the other banks. It waits until all have arrived: through
-   * budget renewals, and while more than f servers are silent.
-   */
-  evaluate(claims: Claims): Promise<OprfEvaluationResult>;
-  /**
-   * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest. A
-   * receipt of absence needs it, and `verifyOprfTranscript` checks it. It costs one evaluation. It waits
-   * for this bank's other requests, and costs another evaluation if one for a dataset interrupts it.
-   */
-  transcript(keyDigest: Uint8Array): Promise<Uint8Array>;
-  /** Returns the state of the client and server. */
-  status(): Promise<OprfStatus>;
-}
-
-/** The code under which a host reports a dropped message, by the reason that its client or server gives. */
-export const DROP_CODES = { unsigned: 'OPRF_UNSIGNED', misdirected: 'OPRF_MISDIRECTED' } as const;
 
 /** An error of a node's OPRF host. Its files throw `LogError`, and its state machines `OprfProtocolError`. */
 export interface OprfHostError {

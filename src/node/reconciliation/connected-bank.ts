@@ -14,7 +14,7 @@ import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { existsSync } from '../../system/files.js';
 import { Node, type NodeOptions } from '../epochs/node.js';
-import type { OprfEvent, OprfOptions } from '../oprf/types.js';
+import type { NodeOprfEvent, OprfOptions } from '../oprf/types.js';
 import type { NodeConfig } from '../service/config.js';
 import { hasLog, storeFolder } from '../service/config.js';
 import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../service/job.js';
@@ -43,7 +43,7 @@ export interface ConnectedBank {
 
 /** The ways in which a bank reaches its session. */
 interface SessionCalls extends Required<Pick<NodeOptions, 'barrier' | 'runs' | 'recover' | 'onOutput' | 'onStart'>> {
-  onOprf(event: OprfEvent): void;
+  onOprf(event: NodeOprfEvent): void;
   /** Returns whether a bank that writes under the previous manifest is to be sent the reconfiguration now. */
   mayForwardTo(from: number): boolean;
 }
@@ -136,17 +136,12 @@ async function oprfOptionsOf(
   consortium: ConsortiumConfiguration,
   { config, log }: SessionDependencies,
 ): Promise<OprfOptions> {
-  const before = consortium.previous?.manifest;
   return {
     share: await keyring.shareOf(consortium, (reason) =>
       log.alert('error', 'OPRF share missing', { reason }),
     ),
     // The name of this folder is part of the on-disk format.
     directory: join(config.directory, 'oprf'),
-    isFirstShare:
-      !before ||
-      before.indexOf(config.bank) < 0 ||
-      before.oprf?.version !== consortium.manifest.oprf!.version,
     threads: config.oprfThreads,
     evaluationMs: config.epochs.evaluationMs,
   };

@@ -41,7 +41,7 @@ export class EpochReporter {
     if (base.name === 'fetching' && !isCatchingUp) return 'it is fetching the sealed table from the other banks';
     if (base.name === 'unavailable' && !isCatchingUp) return this.#describeLostBase(base.lacking);
     if (this.#unreadable?.epoch === epoch) return `its records cannot be read (${this.#unreadable.code})`;
-    if (oprf?.wait) return describeWait(oprf.wait);
+    if (oprf?.wait) return describeWait(oprf.wait, this.service.config.bank);
     return isCatchingUp ? 'it is catching up' : null;
   }
 

@@ -107,7 +107,10 @@ export class ReconciliationJob implements MainJob {
   /** The state that the page and the metrics show. */
   get details(): EpochDetails {
     const session = this.#session;
-    return session ? { oprf: session.oprf, feed: session.reader.feed, evidence: session.node?.machine.parts.bank.evidence ?? [] } : {};
+    if (!session) return {};
+    const { node, oprf: tracker, reader } = session;
+    const oprf = node && tracker?.detailsOf(node);
+    return { oprf: oprf ?? null, feed: reader.feed, evidence: node?.machine.parts.bank.evidence ?? [] };
   }
 
   /**

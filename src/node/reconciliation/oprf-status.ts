@@ -1,187 +1,84 @@
 import { dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Claims } from '../../data/base/claims.js';
-import { OPRF_BATCH_SIZE } from '../../protocol/oprf/messages.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
-import { monotonicTime, wallTime } from '../../system/time.js';
+import { monotonicTime } from '../../system/time.js';
+import type { ExportSnapshot } from '../../protocol/machine/effects.js';
+import type { OprfWait } from '../../protocol/oprf/participant.js';
+import type { Node } from '../epochs/node.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
-import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
-import type { LogFields } from '../service/logger.js';
+import type { NodeOprfEvent } from '../oprf/types.js';
+import type { ServiceCalls } from '../service/job.js';
 import { nextAttemptAt } from '../service/schedule.js';
 
-type LogMethod<Level> = (level: Level, event: string, fields: LogFields) => void;
-
-/** The parts of the node service that {@link OprfStatusTracker} uses. */
-interface Dependencies {
-  readonly config: {
-    readonly results: string;
-    readonly epochs: {
-      readonly oprfPrefetch?: 'first' | 'always' | 'never' | undefined;
-      readonly evaluationMs?: number | undefined;
-    };
-  };
-  readonly log: {
-    write: LogMethod<'info'>;
-    throttled: LogMethod<'info'>;
-    alert: LogMethod<'warn' | 'error'>;
-  };
-  wake(): void;
-  fail(failure: unknown): void;
-}
-
-/** The bank's records as they were read from its export, the source that `node.json` names. */
-interface ExportSnapshot {
-  readonly claims: Claims;
-  isCurrent(): boolean;
-}
-
-/** The interval at which the OPRF usage counters are read. */
-const POLL_MS = 1000;
 /** The shortest interval at which an export is reread for prefetching. */
 const REREAD_MS = 5000;
 
-/** The consequence of lost OPRF usage counters, and the advice to the operator. */
-export const COUNTS_LOST_ADVICE =
-  'this bank grants no evaluations in that period and the next, and then starts from empty budgets; do not restore a backup. If a bank then lacks OPRF outputs, agree on a new key';
+/** Tells the operator of a bank that is short of `tokens` what helps. */
+export const topUpAdvice = (bank: string, tokens: number): string =>
+  `check that the export is right; then wait for the refill, or ask the operators to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
 
-const timeText = (time: number | null): string | null => (time === null ? null : new Date(time).toJSON());
-
-/** Describes for the operator how many OPRF outputs are missing, who refuses them, and what to do. */
-export function describeWait({ lacking, refusedBy, renewsAt }: OprfWait): string {
+/** Describes for the operator of `bank` how many OPRF outputs are missing, who refuses them, and what to do. */
+export function describeWait({ lacking, refusedBy, shortfall }: OprfWait, bank: string): string {
   const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
-  if (renewsAt === null) return `${missing}, which too few banks grant; it keeps asking`;
-  const remedy =
-    'check that the export is right and that those banks have read theirs; then wait, or agree on a manifest with a higher "oprfMinTableSize" (or "oprfMaxDailyGain", if it has one)';
-  return `${missing}; its budget grows when other banks read as many changes, and at ${timeText(renewsAt)}. Refused by ${refusedBy.join(', ')}: ${remedy}`;
+  if (shortfall === 0) return `${missing}, which too few banks grant; it keeps asking`;
+  return `${missing}, and has too few tokens at ${refusedBy.join(', ')}: ${topUpAdvice(bank, shortfall)}`;
 }
 
-/**
- * Requests the OPRF outputs for a node's records, and tracks progress, budgets and faulty servers under one
- * manifest.
- */
+/** Prefetches the OPRF outputs for a node's records, and reports progress, budgets and faulty servers under one manifest. */
 export class OprfStatusTracker {
-  status: OprfStatus | null = null;
-  /** The progress of the running request. */
-  progress: { readonly done: number; readonly total: number } | null = null;
-  /** The wait for a budget renewal, while the servers refuse the evaluations that this bank lacks. */
-  wait: OprfWait | null = null;
   /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
   /** The servers that are proven to have answered falsely, by bank index. */
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
   readonly #unwritten = new Map<number, Uint8Array>();
-  #request: { readonly claims: WeakRef<Claims>; isOver: boolean } | null = null;
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
-  /** The evaluations that each bank had been granted before this epoch. */
-  #grantedBefore: readonly number[] | undefined;
-  #pollAt = 0;
   #readAt = 0;
 
   constructor(
     private readonly manifest: Manifest,
-    private readonly dependencies: Dependencies,
+    private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'wake'>,
   ) {
     for (const server of manifest.banks.keys())
       if (existsSync(this.#evidenceFile(server))) this.#syncEvidence(server);
-  }
-
-  /** Whether this bank is waiting for OPRF budget, so that other banks should not wait for it. */
-  get isOutOfBudget(): boolean {
-    return this.wait !== null && wallTime() < (this.wait.renewsAt ?? Number.POSITIVE_INFINITY);
-  }
-
-  /**
-   * Returns how long to wait for banks that claim to be requesting OPRF evaluations. That is the time for one
-   * batch, plus the time for the most evaluations that this node has granted any of them since the last seal.
-   * A node without its key share or its counters cannot check the claim, so it waits without limit, until f +
-   * 1 other nodes end the wait.
-   */
-  allowedWaitMs(banks: readonly number[]): number {
-    if (banks.length === 0) return 0;
-    if (!this.status?.usage.length || this.status.countsLost) return Number.POSITIVE_INFINITY;
-    const { usage: meters } = this.status;
-    // The default grows with n, because a node's threads evaluate for all n banks.
-    const { evaluationMs = 5 * this.manifest.size } = this.dependencies.config.epochs;
-    const granted = banks.map((bank) => meters[bank]!.total - this.#grantedBefore![bank]!);
-    return evaluationMs * (OPRF_BATCH_SIZE + 1 + Math.max(...granted));
-  }
-
-  /** Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. */
-  onEpochSealed(): void {
-    this.#grantedBefore = this.status?.usage.map(({ total }) => total);
-  }
-
-  /**
-   * Returns whether every claimed record has its OPRF outputs. The first call for these claims starts
-   * requesting them.
-   */
-  ensureOutputs(host: NodeOprf, claims: Claims): boolean {
-    if (this.#request?.claims.deref() === claims) return this.#request.isOver;
-    const { log, wake, fail } = this.dependencies;
-    const request = { claims: new WeakRef(claims), isOver: false };
-    const start = monotonicTime();
-    this.#request = request;
-    this.wait = null;
-    host.evaluate(claims).then(
-      (report) => {
-        if (this.#request !== request) return;
-        request.isOver = true;
-        this.progress = null;
-        this.#pollAt = 0;
-        this.wait = null;
-        log.write('info', 'OPRF outputs complete', {
-          ...report,
-          durationMs: Math.round(monotonicTime() - start),
-        });
-        wake();
-      },
-      (error) => {
-        // The bank is requesting the evaluations of an epoch that has begun. A later tick asks again.
-        if (isConcordatError(error, 'OPRF_UNAVAILABLE')) this.#request = null;
-        else fail(error);
-      },
-    );
-    return false;
   }
 
   /**
    * Requests OPRF outputs ahead of an epoch, as the setting `epochs.oprfPrefetch` directs. An unreadable
    * export is ignored, because it need not exist yet. Calls during a read do nothing.
    */
-  async prefetch(host: NodeOprf, epoch: number, read: () => Promise<ExportSnapshot | null>): Promise<void> {
+  async prefetch(node: Node, read: () => Promise<ExportSnapshot | null>): Promise<void> {
     const start = monotonicTime();
     if (start < this.#readAt) return;
+    const { epoch } = node.machine.state;
     const { oprfPrefetch = 'first' } = this.dependencies.config.epochs;
     const isDue =
       oprfPrefetch === 'always'
         ? this.#prefetched?.epoch !== epoch || !this.#prefetched.isCurrent()
-        : oprfPrefetch === 'first' && !this.#request && this.status?.isFirst;
+        : oprfPrefetch === 'first' && !this.#prefetched && node.oprf!.elements.largest === 0;
     if (!isDue) return;
     this.#readAt = Number.POSITIVE_INFINITY;
     const found = await read().catch(() => null);
     this.#readAt = nextAttemptAt(start, REREAD_MS);
     if (!found) return;
     this.#prefetched = { epoch, isCurrent: found.isCurrent };
-    this.ensureOutputs(host, found.claims);
+    node.provide({ type: 'prefetch', claims: found.claims });
   }
 
-  /** Whether the usage counters are too old to decide how long to wait for other banks. */
-  get isPollDue(): boolean {
-    return monotonicTime() >= this.#pollAt;
+  /** Returns the state that the page and the metrics show. It contains no secret. */
+  detailsOf({ machine, oprf }: Node) {
+    const { usage, progress, wait } = machine.parts.oprf!;
+    const { backend, threads } = oprf!.pool;
+    const status = { usage, cached: oprf!.elements.cache.size, backend, threads };
+    return { status, progress, wait, silent: this.silent, proven: this.proven };
   }
 
-  /** Reads the usage counters, and retries writing any unwritten evidence. */
-  async poll(host: NodeOprf): Promise<void> {
-    if (!this.isPollDue) return;
-    this.#pollAt = monotonicTime() + POLL_MS;
-    this.status = await host.status();
-    this.#grantedBefore ??= this.status.usage.map(({ total, used }) => total - used);
+  /** Retries writing any unwritten evidence. */
+  tick(): void {
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
   }
 
@@ -192,22 +89,29 @@ export class OprfStatusTracker {
     return { oprf };
   }
 
-  onEvent(event: Exclude<OprfEvent, { type: 'refused' }>): void {
+  onEvent(event: NodeOprfEvent): void {
     const { log } = this.dependencies;
     const peer = 'server' in event ? this.manifest.banks[event.server]!.id : '';
     switch (event.type) {
       case 'progress':
-        this.progress = event.done < event.total ? event : null;
-        this.wait = null;
         log.throttled('info', 'OPRF progress', { done: event.done, total: event.total });
         break;
+      case 'complete':
+        log.write('info', 'OPRF outputs complete', { obtained: event.obtained, durationMs: event.durationMs });
+        break;
+      case 'funded':
+        if (event.isLow)
+          log.alert('warn', 'OPRF budget low', {
+            left: event.left,
+            reason: 'less than one daily allowance will remain, so a busy day can make this bank wait',
+          });
+        break;
       case 'waiting':
-        this.wait = event;
         log.alert('warn', 'OPRF outputs missing', {
           lacking: event.lacking,
           refusedBy: event.refusedBy,
-          renewsAt: timeText(event.renewsAt),
-          reason: `this bank takes no part in epochs: ${describeWait(event)}`,
+          shortfall: event.shortfall,
+          reason: `this bank takes no part in epochs: ${describeWait(event, this.dependencies.config.bank)}`,
         });
         this.dependencies.wake();
         break;
@@ -228,7 +132,7 @@ export class OprfStatusTracker {
         this.#syncEvidence(event.server);
         break;
       case 'counts-lost':
-        log.alert('error', 'OPRF counts lost', { code: event.reason, reason: COUNTS_LOST_ADVICE });
+        log.alert('warn', 'OPRF counts lost', { reason: 'they were damaged, so every budget starts full' });
         break;
       case 'cache-dropped':
         if (event.reason === 'other-key') log.write('info', 'OPRF cache cleared', {});

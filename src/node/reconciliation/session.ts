@@ -203,7 +203,7 @@ export class Session {
     if (last?.epoch !== epoch || last.mayEnter !== mayEnter || last.isRequested !== isRequested)
       await node.call({ type: 'decide' });
     const { base } = node.machine.state;
-    oprf?.tick(node);
+    oprf?.tick();
     if (oprf && mayEnter && node.machine.isIdle && base.name === 'held')
       oprf
         .prefetch(node, () => this.reader.readAhead(this.epoch, this.barrier.status.wish, base.base))

@@ -52,7 +52,7 @@ export interface MachineParts {
 
 /** A bank's records as one read of its export found them. */
 export interface ExportSnapshot {
-  /** Plain claims. They may have their OPRF outputs already, if the host has another way to get those. */
+  /** Plain claims or, for a machine without an OPRF part, claims with their OPRF outputs. */
   readonly claims: Claims;
   /** The wall-clock time after which the records are too old, or null. */
   readonly expiresAt: number | null;

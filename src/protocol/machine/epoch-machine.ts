@@ -141,7 +141,7 @@ export class EpochMachine {
         if (input.epoch === this.#state.epoch) this.#onRecords(input.run, input.snapshot);
         return;
       case 'prefetch':
-        if (this.isIdle) oprf?.prefetch(input.claims);
+        if (this.isIdle) oprf?.prefetch(input.claims.records);
         return;
       case 'consent':
         if (input.epoch === this.#state.epoch) this.#consent(input.successor);
@@ -286,9 +286,9 @@ export class EpochMachine {
     const { barrier, oprf } = this.parts;
     if (state.records.name !== 'evaluating') return;
     const { run, snapshot } = state.records;
-    const claims = oprf && !snapshot.claims.records.oprf ? oprf.withOutputs(snapshot.claims) : snapshot.claims;
-    if (!claims) return;
-    state.records = { name: 'ready', run, snapshot, claims };
+    const records = oprf ? oprf.withOutputs(snapshot.claims.records) : snapshot.claims.records;
+    if (!records) return;
+    state.records = { name: 'ready', run, snapshot, claims: { ...snapshot.claims, records } };
     this.#decideSoon();
     if (barrier) return;
     this.#perform({ type: 'store', epoch: state.epoch, run });

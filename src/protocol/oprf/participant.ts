@@ -5,9 +5,9 @@
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import { equalBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
-import type { Claims } from '../../data/base/claims.js';
 import type { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { LearnedElement } from '../../data/outcome/outcome.js';
+import type { Dataset } from '../../data/records/dataset.js';
 import type { Instant } from '../barrier/time.js';
 import { OprfClient, type OprfClientOptions } from './client.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
@@ -17,7 +17,8 @@ import { defaultPatienceMs, OprfRetryTimer } from './timers.js';
 
 /** The start of the ids of all timers of a participant. */
 export const OPRF_TIMER_PREFIX = 'oprf/';
-const RETRY_TIMER = `${OPRF_TIMER_PREFIX}retry`;
+/** The timer after which the client repeats its requests. */
+export const RETRY_TIMER = `${OPRF_TIMER_PREFIX}retry`;
 
 /** The code under which a dropped message is reported, by the reason that the client or the server gives. */
 const DROP_CODES = { unsigned: 'OPRF_UNSIGNED', misdirected: 'OPRF_MISDIRECTED' } as const;
@@ -87,10 +88,10 @@ export type OprfInput =
   /** The operator adds tokens to the bucket of a client at this bank's server. */
   | { readonly type: 'top-up'; readonly client: number; readonly tokens: number };
 
-/** The request for the outputs that a bank's claims lack. A prefetch gives up where another request would wait. */
-interface ClaimsTask {
-  readonly type: 'claims';
-  claims: Claims;
+/** The request for the outputs that a bank's records lack. A prefetch gives up where another request would wait. */
+interface RecordsTask {
+  readonly type: 'records';
+  records: Dataset;
   readonly isPrefetch: boolean;
   readonly total: number;
   obtained: number;
@@ -105,7 +106,7 @@ export class OprfParticipant {
   readonly #server: OprfServer | null;
   readonly #retry: OprfRetryTimer;
   readonly #patienceMs: number;
-  #task: ClaimsTask | { readonly type: 'transcript'; readonly id: number } | null = null;
+  #task: RecordsTask | { readonly type: 'transcript'; readonly id: number } | null = null;
   /** The digests whose transcripts are yet to be delivered, by the id of their request. */
   readonly #transcripts = new Map<number, Uint8Array>();
   /** The servers with an outstanding reply. Each has a timer. */
@@ -140,13 +141,13 @@ export class OprfParticipant {
 
   /** The wait of the bank's records for evaluations, or null. Other banks should not wait for this one meanwhile. */
   get wait(): OprfWait | null {
-    return this.#task?.type === 'claims' ? this.#task.wait : null;
+    return this.#task?.type === 'records' ? this.#task.wait : null;
   }
 
   /** The progress of the evaluations for the bank's records, or null if none are running. */
   get progress(): { readonly done: number; readonly total: number } | null {
     const task = this.#task;
-    return task?.type === 'claims' ? { done: Math.min(task.obtained, task.total), total: task.total } : null;
+    return task?.type === 'records' ? { done: Math.min(task.obtained, task.total), total: task.total } : null;
   }
 
   /** Returns the effects so far, and forgets them. */
@@ -179,18 +180,17 @@ export class OprfParticipant {
     this.#grantedBefore = this.usage.map(({ total }) => total);
   }
 
-  /** Returns plain claims with their OPRF outputs. While some are missing, it requests them and returns null. */
-  withOutputs(claims: Claims): Claims | null {
+  /** Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null. */
+  withOutputs(records: Dataset): Dataset | null {
     const task = this.#task;
-    if (task?.type === 'claims' && !task.isPrefetch && areEqualClaims(task.claims, claims)) task.claims = claims;
-    else if (!this.#request(claims, false))
-      return { ...claims, records: this.options.cache.withOprfOutputs(claims.records) };
+    if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records)) task.records = records;
+    else if (!this.request(records)) return this.options.cache.withOprfOutputs(records);
     return null;
   }
 
-  /** Requests the outputs of plain claims ahead of their epoch, if the bank can spare the tokens. */
-  prefetch(claims: Claims): void {
-    if (this.#task?.type !== 'claims' || this.#task.isPrefetch) this.#request(claims, true);
+  /** Requests the outputs of plain records ahead of their epoch, if the bank can spare the tokens. */
+  prefetch(records: Dataset): void {
+    if (this.#task?.type !== 'records' || this.#task.isPrefetch) this.request(records, true);
   }
 
   /** Keeps elements that the bank has not requested, such as those that came with other banks' records. */
@@ -254,13 +254,13 @@ export class OprfParticipant {
     this.#server?.erase();
   }
 
-  /** Makes the outputs that these claims lack the client's task, and returns whether they lack any. */
-  #request(claims: Claims, isPrefetch: boolean): boolean {
+  /** Makes the outputs that these plain records lack the client's task, and returns whether they lack any. */
+  request(records: Dataset, isPrefetch = false): boolean {
     const { cache } = this.options;
-    const { digests, total } = cache.missing(claims.records);
-    if (total === 0 && this.#task?.type !== 'claims') return false;
+    const { digests, total } = cache.missing(records);
+    if (total === 0 && this.#task?.type !== 'records') return false;
     this.cancel();
-    this.#task = { type: 'claims', claims, isPrefetch, total, obtained: 0, since: this.#elapsed, wait: null };
+    this.#task = { type: 'records', records, isPrefetch, total, obtained: 0, since: this.#elapsed, wait: null };
     this.#outbox.output({ type: 'progress', done: 0, total });
     const effects = planRequests(digests, this.options).flatMap((inputs) => this.#client.request(inputs, isPrefetch));
     this.#retry.start(total);
@@ -272,7 +272,7 @@ export class OprfParticipant {
   #applyClient(effects: readonly OprfEffect[]): void {
     this.#apply('client', effects);
     const task = this.#task;
-    if (task?.type === 'claims') this.#review(task);
+    if (task?.type === 'records') this.#review(task);
     else if (task && this.#client.status.state === 'exhausted') this.#answer(task.id, 'the budget is used up');
     const [next] = this.#transcripts;
     if (this.#task || !next) return;
@@ -283,7 +283,7 @@ export class OprfParticipant {
   }
 
   /** Ends a task, or reports how many outputs are missing and who refuses them, unless that is unchanged. */
-  #review(task: ClaimsTask): void {
+  #review(task: RecordsTask): void {
     const { state, short, shortfall, lacking } = this.#client.status;
     if (state === 'asking' && this.#retry.refusedMs < this.#patienceMs) return;
     if (state === 'done')
@@ -319,12 +319,12 @@ export class OprfParticipant {
       } else if (effect.type === 'job') {
         if (role === 'client') this.#jobs++;
         outbox.output({ type: 'job', id: { role, number: effect.id }, client, job: effect.job });
-      } else if (this.#task?.type === 'claims') this.#onProgress(this.#task, effect);
+      } else if (this.#task?.type === 'records') this.#onProgress(this.#task, effect);
       else if (this.#task && effect.type === 'transcript') this.#answer(this.#task.id, effect.transcript);
     }
   }
 
-  #onProgress(task: ClaimsTask, effect: OprfEffect): void {
+  #onProgress(task: RecordsTask, effect: OprfEffect): void {
     if (effect.type === 'funded') this.#outbox.output(effect);
     else if (effect.type === 'outputs') {
       const elements = split32(effect.elements);
@@ -373,9 +373,8 @@ function planRequests(lacking: Uint8Array, { cache, begun }: OprfParticipantOpti
   return [...again, joinBytes([...rest.values()])];
 }
 
-/** Returns whether two claims have the same records, so that the evaluation of the first need not start over. */
-function areEqualClaims(a: Claims, b: Claims): boolean {
-  if (a === b) return true;
-  const bytesAt = ({ records }: Claims, i: number) => records.store.bytes(records.rows[i]!);
-  return a.records.size === b.records.size && a.records.rows.every((_, i) => equalBytes(bytesAt(a, i), bytesAt(b, i)));
+/** Returns whether two datasets have the same records, so that the evaluation of the first need not start over. */
+function areEqual(a: Dataset, b: Dataset): boolean {
+  const bytesAt = ({ store, rows }: Dataset, i: number) => store.bytes(rows[i]!);
+  return a === b || (a.size === b.size && a.rows.every((_, i) => equalBytes(bytesAt(a, i), bytesAt(b, i))));
 }

@@ -38,6 +38,6 @@ export function historyResponse(
   request: HistoryRequest,
   epochs: Uint8Array[] | null,
   offer: Extract<Input, { type: 'pruned' }>['offer'],
-): Input {
+): Extract<Input, { request: HistoryRequest }> {
   return epochs ? { type: 'history-response', request, epochs } : { type: 'pruned', request, offer };
 }

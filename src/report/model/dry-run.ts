@@ -1,6 +1,7 @@
 import { expectKnownOptions } from '../../data/option-error.js';
 import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../dry-run/run-locally.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../protocol/local/options.js';
+import { describeNetwork } from '../../virtual/network.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 
 /**
@@ -20,7 +21,7 @@ export async function dryRun(options: DatasetsOptions): Promise<ReconcileOutcome
     consortium,
     last: record,
     adversaries: new Map(),
-    network: LOCAL_NETWORK,
+    network: describeNetwork(LOCAL_NETWORK),
     startedAt,
   };
   return dryRunOutcome(finished, dryRunReport(finished), null);

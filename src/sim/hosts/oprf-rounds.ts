@@ -1,5 +1,6 @@
+import { DAY_MS } from '../../consortium/manifest/oprf-terms.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { LearnedElement } from '../../data/outcome/outcome.js';
@@ -9,16 +10,18 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { OprfFault } from '../../protocol/oprf/evidence.js';
-import { OPRF_BATCH_SIZE, oprfCost, signOprfMessage } from '../../protocol/oprf/messages.js';
-import { type OprfParty, oprfTermsOf, periodEndAt } from '../../protocol/oprf/oprf.js';
+import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
+import { type OprfParty, oprfTermsOf } from '../../protocol/oprf/oprf.js';
+import { split32 } from '../../protocol/oprf/participant.js';
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
-import { OprfChecker, type OprfDemand } from '../invariants/oprf.js';
+import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { healedAtMs, type NetworkModel } from '../../virtual/network.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import { type NodeEffects, observeNode, SILENT_NODE, World } from '../../virtual/world.js';
 import type { SimulatedOprfOptions } from './consortium-options.js';
-import { OprfNode, type OprfNodeOptions, type OprfStorage } from './oprf-node.js';
+import { CheckedOprfProcess, type OprfScenario } from './checked-oprf-process.js';
+import type { OprfProcessOptions, OprfStorage } from '../../virtual/oprf-process.js';
 
 /** The options of {@link OprfRounds}. */
 export interface OprfRoundsOptions {
@@ -42,11 +45,8 @@ export interface OprfRoundsOptions {
 const MAX_INTERCEPTED = 1024;
 /** The limit on events in one round, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 200_000;
-/**
- * The most consecutive budget periods that an epoch waits without any new OPRF output. A server that lost its
- * counters grants nothing for two periods.
- */
-const MAX_STALLED_PERIODS = 3;
+/** The most consecutive days that an epoch waits without any new OPRF output. An empty bucket fills in four. */
+const MAX_STALLED_DAYS = 4;
 
 /** Returns the records for which the cache has both OPRF elements, as a dataset with OPRF outputs. */
 function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Dataset {
@@ -60,7 +60,7 @@ function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Data
 
 /**
  * Runs the OPRF protocol before each epoch. In one round all banks request the outputs that they lack, and
- * further rounds follow in later budget periods while too many banks still lack some. Each round has its own
+ * further rounds follow on later days while too many banks still lack some. Each round has its own
  * clock that starts at 0, so the network model's partitions and instability recur in every round, and their
  * timing in the epochs is unchanged.
  */
@@ -75,14 +75,14 @@ export class OprfRounds {
   readonly #proven = new Map<number, OprfFault['fault']>();
   #epoch: number;
   #round = 0;
-  /** The current budget period: its start in milliseconds, and the epochs that were begun in it. */
-  #period: { readonly start: number; epochs: number };
+  /** The current day, from 0, and the epochs that were begun on it. */
+  #today: { readonly day: number; epochs: number };
 
   constructor(private readonly options: OprfRoundsOptions) {
     const { consortium, oprf, adversaries, previous, epoch } = options;
     const { manifest, shares = [] } = consortium;
     this.#epoch = epoch;
-    this.#period = previous ? { ...previous.#period } : { start: 0, epochs: 0 };
+    this.#today = previous ? { ...previous.#today } : { day: 0, epochs: 0 };
     this.#group = options.suite.ristretto;
     this.#batchSize = oprf?.batchSize ?? OPRF_BATCH_SIZE;
     this.#intercepted = previous ? [...previous.#intercepted] : [];
@@ -91,7 +91,7 @@ export class OprfRounds {
     this.#checker = new OprfChecker(facts, this.#alarm, previous ? previous.#checker : undefined);
     this.#storages = manifest.banks.map(({ id }, bank): OprfStorage => {
       const place = previous?.options.consortium.manifest.banks.findIndex((each) => each.id === id) ?? -1;
-      if (!previous || place < 0) return this.#emptyStorage('new');
+      if (!previous || place < 0) return this.#emptyStorage(null);
       const old = previous.#storages[place]!;
       this.#former[bank] = { share: previous.options.consortium.shares![place]!, cache: old.cache };
       const isSameKey = equalBytes(old.cache.publicKey, oprfTermsOf(manifest).commitments[0]!);
@@ -100,7 +100,7 @@ export class OprfRounds {
   }
 
   /**
-   * Runs one round in each budget period until the epoch can start. Byzantine banks take part with the
+   * Runs one round each day until the epoch can start. Byzantine banks take part with the
    * records for which they have outputs.
    * @param plainDatasets the dataset of each bank. One that already has OPRF outputs is left unchanged.
    * @param isAway returns whether a bank is down throughout
@@ -116,7 +116,7 @@ export class OprfRounds {
   ): { datasets: Dataset[]; record: OprfRecord } {
     const { adversaries, oprf } = this.options;
     this.#epoch = epoch;
-    if (this.#period.epochs >= (oprf?.epochsPerPeriod ?? 1)) this.#nextPeriod();
+    if (this.#today.epochs >= (oprf?.epochsPerDay ?? 1)) this.#nextDay();
     const lacking = () =>
       plainDatasets.map((dataset, bank) => {
         if (isAway(bank)) return null;
@@ -128,35 +128,33 @@ export class OprfRounds {
     let wanted = lacking();
     const asked = wanted.map(count);
     let crashes = 0;
-    let periodsWaited = 0;
-    let stalledPeriods = 0;
+    let daysWaited = 0;
+    let stalledDays = 0;
     let short: number[];
     for (;;) {
-      this.#checker.beginRound(
-        wanted.map((digests, bank) => digests && this.#readExport(bank, plainDatasets[bank]!, digests)),
-        periodEndAt(oprfTermsOf(this.options.consortium.manifest), this.#period.start),
-      );
+      this.#checker.beginRound(wanted, this.#today.day);
       const { nodes, traffic } = this.#exchange(plainDatasets, wanted, forged);
       volume.messages += traffic.total.messages;
       volume.bytes += traffic.total.bytes;
+      for (const [bank, digests] of wanted.entries()) this.#checkElements(bank, digests);
       const left = lacking();
       const got = left.map((digests, bank) => count(wanted[bank]) - count(digests));
       const honest = [...nodes.keys()].filter((bank) => nodes[bank] && !adversaries.has(bank));
       for (const bank of honest) {
         crashes += nodes[bank]!.crashes;
-        this.#checker.checkBank(bank, got[bank]!, nodes[bank]!.charged);
+        this.#checker.checkBank(bank, got[bank]!, nodes[bank]!.participant.usage.map(({ total }) => total));
       }
       this.#checker.checkGuessBound();
       wanted = left;
       short = honest.filter((bank) => count(left[bank]) > 0);
-      stalledPeriods = honest.some((bank) => got[bank]! > 0) ? 0 : stalledPeriods + 1;
-      if (short.length <= maxSittingOut || stalledPeriods > MAX_STALLED_PERIODS) break;
-      this.#nextPeriod();
-      periodsWaited++;
+      stalledDays = honest.some((bank) => got[bank]! > 0) ? 0 : stalledDays + 1;
+      if (short.length <= maxSittingOut || stalledDays > MAX_STALLED_DAYS) break;
+      this.#nextDay();
+      daysWaited++;
     }
     if (short.length > maxSittingOut)
-      this.#alarm('termination', 'banks wait for OPRF outputs that no budget renewal provides');
-    this.#period.epochs++;
+      this.#alarm('termination', 'banks wait for OPRF outputs that no refill provides');
+    this.#today.epochs++;
     const datasets = plainDatasets.map((dataset, bank) => {
       if (dataset.oprf) return dataset;
       const { cache } = this.#storages[bank]!;
@@ -167,22 +165,21 @@ export class OprfRounds {
       return withOutputs;
     });
     const got = asked.map((total, bank) => total - count(wanted[bank]));
-    const { guesses, confirmedGuesses, periods, grants } = this.#checker;
+    const { guesses, confirmedGuesses, days } = this.#checker;
     const proven = new Map(this.#proven);
     return {
       datasets,
       record: {
         asked,
         got,
-        periodsWaited,
+        daysWaited,
         sittingOut: short,
         volume,
         crashes,
         guesses,
         byzantineOutputs: confirmedGuesses,
         proven,
-        periods,
-        grants,
+        days,
       },
     };
   }
@@ -194,7 +191,8 @@ export class OprfRounds {
 
   /** Erases a bank's OPRF elements and budget counters. */
   loseStorage(bank: number): void {
-    this.#storages[bank] = this.#emptyStorage('lost');
+    this.#storages[bank] = this.#emptyStorage(null);
+    this.#checker.onStorageLoss(bank);
   }
 
   #storeElement(bank: number, digest: Uint8Array, element: Uint8Array): void {
@@ -202,9 +200,16 @@ export class OprfRounds {
     this.#storages[bank]!.cache.add(digest, element);
   }
 
-  #nextPeriod(): void {
-    const { period } = oprfTermsOf(this.options.consortium.manifest);
-    this.#period = { start: 1000 * periodEndAt({ period }, this.#period.start), epochs: 0 };
+  /** Shows the checker the elements that a bank has obtained for these digests. */
+  #checkElements(bank: number, digests: Uint8Array | null): void {
+    for (const digest of digests ? split32(digests) : []) {
+      const held = this.#storages[bank]!.cache.get(digest);
+      if (held) this.#checker.onElement(bank, digest, held);
+    }
+  }
+
+  #nextDay(): void {
+    this.#today = { day: this.#today.day + 1, epochs: 0 };
   }
 
   /** Runs one round on a fresh network until no events are left. */
@@ -217,30 +222,35 @@ export class OprfRounds {
     const { manifest, secrets, shares } = consortium;
     this.#round++;
     const crashes = (oprf?.crashes ?? []).filter(({ bank }) => !this.options.adversaries.has(bank));
-    const nodes = wanted.map((digests, bank): OprfNode | null => {
+    const nodes = wanted.map((digests, bank): CheckedOprfProcess | null => {
       if (!digests) return null;
       const party = {
         manifest,
         bank,
         secrets: secrets[bank]!,
         identity: suite.identity,
-        now: this.#period.start,
+        now: this.#today.day * DAY_MS,
       };
-      return new OprfNode({
+      const dataset = plainDatasets[bank]!;
+      const process: OprfProcessOptions = {
         party,
         share: shares![bank]!,
         storage: this.#storages[bank]!,
         group: this.#group,
         batchSize: this.#batchSize,
-        wanted: digests,
-        crashes: crashes.filter((crash) => crash.bank === bank),
+        // Of several crashes at the same step, the first one applies.
+        crashes: crashes.filter((crash) => crash.bank === bank).map((crash) => ({ ...crash, during: 'send' as const })).reverse(),
+        request: (participant) => digests.length > 0 && participant.request(dataset),
+        onOutput: (output) => {
+          if (output.type !== 'evidence' || this.options.adversaries.has(bank)) return;
+          const proven = this.#checker.onEvidence(bank, output.server, output.evidence);
+          if (proven) this.#proven.set(output.server, proven.fault);
+        },
+      };
+      return new CheckedOprfProcess(process, {
         disruptionMs: crashes.reduce((sum, { downMs }) => sum + downMs, healedAtMs(network)),
         checker: this.#checker,
-        byzantine: this.#attackOf(party, plainDatasets[bank]!, forged[bank]!),
-        onEvidence: (server, evidence) => {
-          const proven = this.#checker.onEvidence(bank, server, evidence);
-          if (proven) this.#proven.set(server, proven.fault);
-        },
+        byzantine: this.#attackOf(party, dataset, forged[bank]!),
         spoof: ({ as, to, bytes }) =>
           world.after(1, () => {
             if (nodes[to] && !world.isDown(to))
@@ -265,9 +275,9 @@ export class OprfRounds {
     return { nodes, traffic: world.traffic };
   }
 
-  #attackOf(party: OprfParty, dataset: Dataset, forged: OprfElementCache): OprfNodeOptions['byzantine'] {
+  #attackOf(party: OprfParty, dataset: Dataset, forged: OprfElementCache): OprfScenario['byzantine'] {
     const { adversaries, consortium, random } = this.options;
-    const { bank: index, now, manifest } = party;
+    const { bank: index, manifest } = party;
     const epoch = this.#epoch;
     if (!adversaries.has(index)) return null;
     return {
@@ -276,7 +286,6 @@ export class OprfRounds {
         index,
         epoch,
         round: this.#round,
-        periodEnd: periodEndAt(oprfTermsOf(manifest), now),
         manifest,
         dataset,
         group: this.#group,
@@ -308,19 +317,8 @@ export class OprfRounds {
     return effects;
   }
 
-  /** Counts the digests that a bank lacks for the first time as its need. The table size is that of its dataset. */
-  #readExport(bank: number, { size: tableSize }: Dataset, digests: Uint8Array): OprfDemand {
-    const storage = this.#storages[bank]!;
-    const before = storage.counted.size;
-    for (let at = 0; at < digests.length; at += DIGEST)
-      storage.counted.add(toHex(digests.subarray(at, at + DIGEST)));
-    const need = oprfCost(storage.counted.size - before, this.#batchSize);
-    storage.figures = { need: storage.figures.need + need, tableSize };
-    return { digests, need, tableSize };
-  }
-
   #emptyStorage(counts: OprfStorage['counts']): OprfStorage {
-    return { cache: this.#emptyCache(), counts, counted: new Set(), figures: { need: 0, tableSize: 0 } };
+    return { cache: this.#emptyCache(), counts };
   }
 
   #emptyCache(): OprfElementCache {

@@ -1,6 +1,7 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
+import { describeNetwork } from '../../virtual/network.js';
 import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
 import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
@@ -28,7 +29,6 @@ import { ProcessorMeter } from '../metrics/processor-meter.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
 import type { NetworkModel } from '../../virtual/network.js';
 import {
-  describeNetwork,
   MAX_LATENCY_MS,
   NETWORK_PRESETS,
   type NetworkPreset,

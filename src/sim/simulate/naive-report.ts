@@ -11,7 +11,7 @@ import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { accuracyOf } from '../metrics/measure.js';
-import { describeNetwork } from '../network/presets.js';
+import { describeNetwork } from '../../virtual/network.js';
 import type { SimulationPlan } from './measured-consortium.js';
 
 /**

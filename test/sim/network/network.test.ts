@@ -9,7 +9,8 @@ import {
   type NetworkModel,
   propagationBoundMs,
 } from '../../../src/virtual/network.js';
-import { describeNetwork, NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
+import { describeNetwork } from '../../../src/virtual/network.js';
+import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
 
 const QUIET: NetworkModel = {
   name: 'test',
