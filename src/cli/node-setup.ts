@@ -9,10 +9,12 @@ import * as v from 'valibot';
 import { integerIn } from '../consortium/manifest/document-shapes.js';
 import { manifestDocument } from '../consortium/manifest/documents.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
+import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { defaultSuite } from '../consortium/signing/suite.js';
 import { loadBls } from '../crypto/bls/load.js';
 import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
+import { isConcordatError } from '../crypto/encoding/error.js';
 import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
@@ -34,6 +36,7 @@ import {
   storeFolder,
   strictSection,
 } from '../node/service/config.js';
+import { readRecords } from '../node/service/data-source.js';
 import type { NodeSetup } from '../node/service/job.js';
 import {
   type ConsortiumConfiguration,
@@ -84,7 +87,7 @@ import {
 } from '../system/output.js';
 import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
-import { emptyStartOption, wholeNumber } from './options.js';
+import { type AllowanceFlags, addAllowanceOptions, emptyStartOption, wholeNumber } from './options.js';
 import type { JsonFlag } from './output.js';
 import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
@@ -130,8 +133,7 @@ export function defineSetupCommands(node: Command): void {
       .option('--json', 'print the result as JSON');
   const creating = (name: string): Command =>
     exchanging(
-      node
-        .command(name)
+      addAllowanceOptions(node.command(name), 'those of --data')
         .requiredOption('--bank <name>', 'this bank’s name')
         .option(
           '--data <source>',
@@ -203,7 +205,7 @@ export function defineSetupCommands(node: Command): void {
     );
 }
 
-interface InitFlags {
+interface InitFlags extends AllowanceFlags {
   readonly bank: string;
   readonly data?: string;
   readonly export?: string;
@@ -229,7 +231,6 @@ export const consortiumSchema = strictSection({
       : v.record(v.string(), address, 'must be an object of addresses by bank, or a list of names'),
   ),
   ...settingMembers,
-  records: v.optional(v.unknown()),
   partitions: v.optional(
     v.union([integerIn(1), v.array(v.string())], 'must be a number, or a list of bounds as strings'),
   ),
@@ -268,14 +269,13 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
   const folder = new NewNodeFolder(flags, exchange, count);
 
-  if (terms.records !== undefined)
-    warn(`${file}: "records" is ignored, because the OPRF budget follows the table`);
+  const allowance = agreed.oprf && (await ownAllowance(flags, schema));
   // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids.map((id) => ({ id })) });
   const suite = defaultSuite(await loadBls());
   const secrets = await folder.openKeys(suite);
   const manifests = await withComplaintFile(exchange, async () => {
-    const among = { ...folder.exchange, ids };
+    const among = { ...folder.exchange, ids, allowance };
     const manifest = await runSetupExchange({ agreed, settings }, among, secrets, suite);
     return count ? exchangePartitions(manifest, among, secrets) : [manifest];
   }).finally(() => secrets.erase());
@@ -288,6 +288,18 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   };
   if (count) await folder.finishPartitions(manifests, config);
   else await folder.finish(genesisConfiguration(manifests[0]!), config);
+}
+
+/** Returns the OPRF allowance that this bank proposes, from `--rows` or else from its export. */
+async function ownAllowance({ bank, data, rows, dailyChanges }: InitFlags, schema: Schema): Promise<number> {
+  if (rows !== undefined) return proposedAllowance(rows, dailyChanges);
+  const source = data?.replaceAll('{partition}', '0');
+  const settings = { bank, data: source ? { source, skipBadRows: true } : undefined };
+  const read = await readRecords(settings, { schema, proofs: null }, 0).catch((error) => {
+    if (!isConcordatError(error)) throw error;
+    warn('no export can be read yet: if this bank has more than 1,000 rows, stop and state them with --rows');
+  });
+  return proposedAllowance(read?.dataset.size ?? 0, dailyChanges);
 }
 
 /** Returns the schema of partition 0 under the member `partitions` of consortium.json. */
@@ -336,8 +348,13 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
       usageError('--data: the consortium runs no epochs');
     const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
     showPrivacyNotice({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
+    const { oprf, schema } = inForce.manifest;
+    // Members refuse an outsized allowance, and a change of members cannot name one. A later manifest can raise it.
+    const allowance = oprf
+      ? Math.min(await ownAllowance(flags, schema), usualLimit(oprf.allowances))
+      : undefined;
     const manifest = await withComplaintFile(exchange, () =>
-      runSetupExchange(terms, { ...folder.exchange, ids }, secrets, suite),
+      runSetupExchange(terms, { ...folder.exchange, ids, allowance }, secrets, suite),
     );
 
     const admission = admissionFile(exchange);

@@ -1,6 +1,6 @@
 // Parsers for option values, the options that several commands share, and the quoting of command lines for
 // reports.
-import { InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { PROFILES, STATISTICS_MODES } from '../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../consortium/manifest/proof-terms.js';
 import { PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
@@ -180,6 +180,22 @@ export const profileOption = (defaultProfile = 'shared'): Option =>
     '--profile <name>',
     `shared: any member can run a dictionary attack, and Byzantine members can obtain any record; private: guesses cost a limited budget, and only keys that f + 1 honest banks hold can be disclosed (default: ${defaultProfile})`,
   ).argParser(oneOf(PROFILES));
+
+/** The parsed options of {@link addAllowanceOptions}. */
+export interface AllowanceFlags {
+  readonly rows?: number;
+  readonly dailyChanges?: number;
+}
+
+/** Adds the options from which a bank proposes its OPRF allowance. */
+export const addAllowanceOptions = (command: Command, defaultRows: string): Command =>
+  command
+    .option(
+      '--rows <n>',
+      `rows that this bank holds, for its OPRF allowance (default: ${defaultRows})`,
+      wholeNumber(0),
+    )
+    .option('--daily-changes <n>', 'rows that change in a day, for the same (default: 0)', wholeNumber(0));
 
 /** The option for the manifest parameter `disclosureRateLimit`. */
 export const rateLimitOption = (): Option =>

@@ -1,4 +1,5 @@
 import { loadSuite } from '../consortium/manifest/load-suite.js';
+import { MAX_BANKS } from '../consortium/manifest/manifest.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
@@ -130,7 +131,11 @@ async function clusterOptionsOf(
   loadSqlite();
   return {
     banks,
-    terms: { schema, parameters, oprf: profile === 'private' ? {} : undefined },
+    terms: {
+      schema,
+      parameters,
+      oprf: profile === 'private' ? { allowances: Array(MAX_BANKS).fill(TEST_ALLOWANCE) } : undefined,
+    },
     records: recordsOf(options),
     suite: memoisedSuite(await loadSuite({ profile })),
     random: new Random(seed),
@@ -142,6 +147,9 @@ async function clusterOptionsOf(
     onError: (bank, error) => onError?.(error, bank),
   };
 }
+
+/** The daily OPRF allowance of every bank. The records are not known in advance, so it exceeds any table of a test. */
+const TEST_ALLOWANCE = 1_000_000;
 
 /** Turns each form of the option `records` into one function. */
 function recordsOf({ records, schema, banks }: TestConsortiumOptions): ClusterOptions['records'] {

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
+import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import type { Profile } from '../../consortium/manifest/parameters.js';
 import { type SetupKeys, setupKeys } from '../../consortium/setup/setup.js';
 import { keysDocument, readSetupDocument } from '../../consortium/setup/setup-documents.js';
@@ -28,12 +29,20 @@ import {
   pinFileOption,
   showMnemonic,
 } from '../keystore.js';
-import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
+import {
+  type AllowanceFlags,
+  addAllowanceOptions,
+  lostShareOption,
+  oneOf,
+  sharesOption,
+  succeedsOption,
+  wholeNumber,
+} from '../options.js';
 import { printPage } from '../output.js';
 import { PASSWORD_HELP } from '../secret-input.js';
 import { SETTINGS } from '../settings.js';
 
-interface KeygenFlags extends UnlockOptions {
+interface KeygenFlags extends UnlockOptions, AllowanceFlags {
   readonly profile?: Profile;
   readonly succeeds?: string;
   readonly shares?: string;
@@ -76,7 +85,7 @@ ${PASSWORD_HELP.trimStart()}`;
 
 /** `concordat keygen`: generates a bank's encrypted keystore and its public-key file. */
 export function define(command: Command): void {
-  command
+  addAllowanceOptions(command, '1000')
     .option('--id <name>', 'name of the bank (default: taken from the keystore’s file name)')
     .option('--words <n>', 'length of a new mnemonic; only 24 is supported', oneOf(['24']))
     .option(
@@ -129,7 +138,10 @@ async function run(flags: KeygenFlags): Promise<void> {
   const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
   const shares = new ShareFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
-  const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
+  const offer = profile === 'private' && {
+    keyOffer: shares.offer(predecessor, flags.lostShare),
+    allowance: proposedAllowance(flags.rows ?? 0, flags.dailyChanges),
+  };
   const keys = keysDocument({ ...publicKeysOf(bls, secrets, id), ...offer });
   // Parse the document as the other banks will, before anything is written.
   readSetupDocument(keys);

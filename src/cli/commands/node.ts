@@ -4,11 +4,13 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RunningBank } from '../../node/bank/running-bank.js';
 import { inspectNode, suiteLoader } from '../../node/jobs/inspect.js';
-import { kindOf } from '../../node/jobs/registry.js';
+import { genesisConfiguration, kindOf } from '../../node/jobs/registry.js';
+import { orderTopUp } from '../../node/oprf/top-ups.js';
 import type { BankError } from '../../node/service/bank-error.js';
 import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
-import { readManifestFile } from '../../node/service/reconfiguration.js';
+import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
+import { MAX_TOP_UP } from '../../protocol/oprf/server.js';
 import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { openLogger } from '../node-logger.js';
@@ -53,7 +55,30 @@ export function define(command: Command): void {
     .option('--config <file>', 'the node’s configuration', 'node.json')
     .option('--json', 'print the result as JSON')
     .action(confirmExport);
+  command
+    .command('top-up')
+    .description('Add OPRF tokens for a bank that is short, at this bank’s node.')
+    .argument('<bank>', 'the bank that is short')
+    .argument('<tokens>', 'the number that its node names; each can test a guess', wholeNumber(1, MAX_TOP_UP))
+    .requiredOption('--reason <text>', 'why the bank needs them, for the audit log')
+    .option('--config <file>', 'the node’s configuration', 'node.json')
+    .option('--json', 'print the result as JSON')
+    .action(topUp);
   defineSetupCommands(command);
+}
+
+async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: string }): Promise<void> {
+  const config = readConfig(flags.config).orThrow();
+  const suite = await suiteLoader()();
+  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
+  const { manifest } = latestConfiguration(genesis, config.successors, suite);
+  if (!manifest.oprf) usageError('only the private profile has OPRF budgets');
+  if (manifest.indexOf(bank) < 0) usageError(`${bank} is not a bank of the manifest in force`);
+  if (flags.reason.trim() === '') usageError('--reason must say why the bank needs the tokens');
+  const user = process.env.USER ?? process.env.USERNAME ?? 'unknown';
+  const file = orderTopUp(config.directory, { bank, tokens, reason: flags.reason, user });
+  const line = `Recorded in ${file}. The running node applies it within seconds, and logs "OPRF top-up".`;
+  printLines(flags, { bank, tokens, file }, [line]);
 }
 
 async function confirmExport(digest: string, flags: NodeFlags): Promise<void> {

@@ -60,13 +60,12 @@ export function allowancesOf(
 /** Returns the tokens up to which a bucket refills. At the proposed allowance they pay for a new table about twice. */
 export const bucketCapacity = (allowance: number): number => 4 * allowance;
 
-/** Returns the median of some allowances. Of two middle values it is the lower, so a minority cannot raise it. */
-const medianAllowance = (allowances: readonly number[]): number =>
-  [...allowances].sort((a, b) => a - b)[(allowances.length - 1) >> 1]!;
-
-/** Returns whether an allowance is more than twice the median, which every bank should question before it signs. */
-export const isOutsized = (allowance: number, all: readonly number[]): boolean =>
-  allowance > 2 * medianAllowance(all);
+/**
+ * Returns twice the median of the allowances, beyond which every bank should question one before it signs. The median
+ * is the lower of two middle values, so a minority cannot raise it.
+ */
+export const usualLimit = (allowances: readonly number[]): number =>
+  2 * [...allowances].sort((a, b) => a - b)[(allowances.length - 1) >> 1]!;
 
 /** Returns the number of key shares that an OPRF evaluation needs: t = 2f + 1. */
 export const oprfThreshold = (faults: number): number => 2 * faults + 1;

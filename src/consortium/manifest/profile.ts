@@ -4,7 +4,7 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, type Schema } from '../../data/schema/schema.js';
-import { guessBound, isOutsized, NOTICE_DAYS, type OprfLimits } from './oprf-terms.js';
+import { guessBound, NOTICE_DAYS, type OprfLimits, usualLimit } from './oprf-terms.js';
 import type { Profile, ProtocolParameters } from './parameters.js';
 
 /** The profile of a real consortium whose creators name none. Dry runs default to `shared`. */
@@ -133,7 +133,7 @@ export function allowanceNotice({ banks, faults, schema, oprf }: PrivacyTerms): 
   if (allowances.length < banks.length)
     return `Each bank's daily allowance is about its number of rows, and all are listed once the banks have sent their keys. With ${grouped(EXAMPLE_ROWS)} rows${scope}, ${bound(banks.map(() => EXAMPLE_ROWS))}.`;
   const listed = allowances.map((allowance, i) => {
-    const flag = isOutsized(allowance, allowances) ? ' (MORE THAN TWICE THE MEDIAN)' : '';
+    const flag = allowance > usualLimit(allowances) ? ' (MORE THAN TWICE THE MEDIAN)' : '';
     return `${banks[i]!.id} ${grouped(allowance)}${flag}`;
   });
   return `The daily allowances${scope} are: ${listed.join(', ')}. With them, ${bound(allowances)}.`;

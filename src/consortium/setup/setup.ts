@@ -23,7 +23,7 @@ import {
   type ManifestBody,
   manifestDigest,
 } from '../manifest/manifest.js';
-import { allowancesOf, isOutsized } from '../manifest/oprf-terms.js';
+import { allowancesOf, usualLimit } from '../manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from '../manifest/parameters.js';
 import { defaultProfile, profileError, profileFault } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
@@ -222,7 +222,7 @@ export function withProfileDefaults({
   for (const [i, { id }] of options.banks.entries()) {
     const isAgreed =
       oprf?.allowances?.[i] !== undefined || oprf?.predecessor?.banks.some((bank) => bank.id === id);
-    if (!isAgreed && isOutsized(allowances[i]!, allowances))
+    if (!isAgreed && allowances[i]! > usualLimit(allowances))
       dkgError(
         { code: 'OPRF_KEY_PLAN_INVALID' },
         `${id} proposes a daily OPRF allowance of ${allowances[i]}, more than twice the median: if its table is that large, every bank must name that allowance in "oprfAllowances" or --oprf-allowances, and run this step again`,

@@ -11,8 +11,9 @@ import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
+import { takeTopUp } from '../oprf/top-ups.js';
 import type { NodeOprf, OprfEvent, OprfStatus, OprfWait } from '../oprf/types.js';
-import type { LogFields } from '../service/logger.js';
+import { errorFields, type LogFields } from '../service/logger.js';
 import { nextAttemptAt } from '../service/schedule.js';
 
 type LogMethod<Level> = (level: Level, event: string, fields: LogFields) => void;
@@ -21,6 +22,7 @@ type LogMethod<Level> = (level: Level, event: string, fields: LogFields) => void
 interface Dependencies {
   readonly config: {
     readonly bank: string;
+    readonly directory: string;
     readonly results: string;
     readonly epochs: {
       readonly oprfPrefetch?: 'first' | 'always' | 'never' | undefined;
@@ -28,7 +30,7 @@ interface Dependencies {
     };
   };
   readonly log: {
-    write: LogMethod<'info'>;
+    write: LogMethod<'info' | 'warn'>;
     throttled: LogMethod<'info'>;
     alert: LogMethod<'warn' | 'error'>;
   };
@@ -177,13 +179,27 @@ export class OprfStatusTracker {
     return monotonicTime() >= this.#pollAt;
   }
 
-  /** Reads the usage counters, and retries writing any unwritten evidence. */
+  /** Applies a pending top-up, reads the usage counters, and retries writing any unwritten evidence. */
   async poll(host: NodeOprf): Promise<void> {
     if (!this.isPollDue) return;
     this.#pollAt = monotonicTime() + POLL_MS;
+    if (this.status?.usage.length) await this.#applyTopUp(host);
     this.status = await host.status();
     this.#grantedBefore ??= this.status.usage.map(({ total }) => total);
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
+  }
+
+  async #applyTopUp(host: NodeOprf): Promise<void> {
+    const { config, log } = this.dependencies;
+    try {
+      const order = takeTopUp(config.directory, this.manifest);
+      if (!order) return;
+      const { bank: peer, tokens, reason, user } = order;
+      await host.topUp(this.manifest.indexOf(peer), tokens);
+      log.write('warn', 'OPRF top-up', { peer, tokens, reason, user });
+    } catch (error) {
+      log.alert('error', 'OPRF top-up failed', errorFields(error));
+    }
   }
 
   /** Returns the OPRF details for `epoch.json`, and clears them. */

@@ -134,7 +134,7 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
  */
 export async function readRecords(
   settings: ExportSettings,
-  manifest: Manifest,
+  manifest: Pick<Manifest, 'proofs' | 'schema'>,
   epoch: number,
   onBadRow?: BadRowHandler,
 ): Promise<WholeRecords> {
@@ -145,7 +145,7 @@ export async function readRecords(
 export async function readLocated(
   { table, expiresAt, isCurrent, expectUnchanged }: ReturnType<typeof locateExport>,
   settings: ExportSettings,
-  manifest: Manifest,
+  manifest: Pick<Manifest, 'proofs' | 'schema'>,
   onBadRow?: BadRowHandler,
 ): Promise<WholeRecords> {
   const { schema } = manifest;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { allowanceNotice } from '../../consortium/manifest/profile.js';
 import { dkgOf, keySharingOf } from '../../consortium/setup/manifest-proposal.js';
 import {
   assembleManifest,
@@ -52,6 +53,8 @@ interface Exchange {
   readonly shares: string;
   /** Whether the bank has lost its share of the OPRF key of the manifest in force. */
   readonly lostShare?: boolean | undefined;
+  /** The daily OPRF allowance that a new member proposes for itself. */
+  readonly allowance?: number | undefined;
   /** The path of the exchange folder. */
   readonly exchange: string;
   /** Receives a line whenever the files to send or to wait for change. */
@@ -84,7 +87,10 @@ export async function runSetupExchange(
   const keys = setupKeys(bls, secrets, bank, earlier?.genesisNonce ?? new Uint8Array(randomBytes(32)));
   const own = {
     ...keys,
-    ...(oprf && { keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare) }),
+    ...(oprf && {
+      keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare),
+      allowance: earlier?.allowance ?? among.allowance,
+    }),
   };
   const banks = await round(among, 'keys', keysDocument(own), ({ keys }, file) => {
     const problem = keysProblem?.(keys);
@@ -105,6 +111,7 @@ export async function runSetupExchange(
     },
     bls,
   );
+  if (oprf) among.onStatus(allowanceNotice(proposal));
   const dkg = dkgOf(proposal);
   const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be repeated once its one-time secret is erased, so an existing one is reused.

@@ -145,7 +145,10 @@ export function ownNamedRows(
  * Checks that every number in a dataset can be proven, if proofs are required.
  * @throws `VALUE_INVALID` for a number of more than 64 bits
  */
-export function expectProvable({ proofs, schema }: Manifest, dataset: Dataset): void {
+export function expectProvable(
+  { proofs, schema }: Pick<Manifest, 'proofs' | 'schema'>,
+  dataset: Dataset,
+): void {
   if (!proofs) return;
   const fields = statisticsFields(schema);
   const indices = fields.map((field) => schema.fields.indexOf(field));
