@@ -13,8 +13,12 @@ import type { Node } from '../epochs/node.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import type { NodeOprfEvent } from '../oprf/types.js';
 import type { ServiceCalls } from '../service/job.js';
+import { takeTopUp } from '../oprf/top-ups.js';
+import { errorFields } from '../service/logger.js';
 import { nextAttemptAt } from '../service/schedule.js';
 
+/** The interval at which the folder of top-ups is read. */
+const POLL_MS = 1000;
 /** The shortest interval at which an export is reread for prefetching. */
 const REREAD_MS = 5000;
 
@@ -37,6 +41,7 @@ export class OprfStatusTracker {
   readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
   readonly #unwritten = new Map<number, Uint8Array>();
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
+  #pollAt = 0;
   #readAt = 0;
 
   constructor(
@@ -77,9 +82,26 @@ export class OprfStatusTracker {
     return { status, progress, wait, silent: this.silent, proven: this.proven };
   }
 
-  /** Retries writing any unwritten evidence. */
-  tick(): void {
+  /** Applies a pending top-up, and retries writing any unwritten evidence. It does so once a second. */
+  async tick(node: Node): Promise<void> {
+    if (monotonicTime() < this.#pollAt) return;
+    this.#pollAt = monotonicTime() + POLL_MS;
     for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
+    // A bank without its share grants nothing, so an order stays pending.
+    if (node.machine.parts.oprf!.usage.length > 0) await this.#applyTopUp(node);
+  }
+
+  async #applyTopUp(node: Node): Promise<void> {
+    const { config, log } = this.dependencies;
+    try {
+      const order = takeTopUp(config.directory, this.manifest);
+      if (!order) return;
+      const { bank: peer, tokens, reason, user } = order;
+      await node.call({ type: 'top-up', client: this.manifest.indexOf(peer), tokens });
+      log.write('warn', 'OPRF top-up', { peer, tokens, reason, user });
+    } catch (error) {
+      log.alert('error', 'OPRF top-up failed', errorFields(error));
+    }
   }
 
   /** Returns the OPRF details for `epoch.json`, and clears them. */

@@ -203,11 +203,11 @@ export class Session {
     if (last?.epoch !== epoch || last.mayEnter !== mayEnter || last.isRequested !== isRequested)
       await node.call({ type: 'decide' });
     const { base } = node.machine.state;
-    oprf?.tick();
     if (oprf && mayEnter && node.machine.isIdle && base.name === 'held')
       oprf
         .prefetch(node, () => this.reader.readAhead(this.epoch, this.barrier.status.wish, base.base))
         .catch(this.dependencies.fail);
+    await oprf?.tick(node);
     await collector.tick(this.epoch);
   }
 
