@@ -25,7 +25,7 @@ export interface ResponseCost {
 
 interface Bucket {
   /** The amount that has been spent and not yet refilled. */
-  amount: number;
+  spent: number;
   readonly refill: number;
   /** The number of timer ticks until the next refill. */
   ticksLeft: number;
@@ -53,17 +53,11 @@ export class ResponseRateLimiter {
   /**
    * Charges a response to its bucket. Returns false, and charges nothing, if the bucket cannot pay for it.
    */
-  take({
-    to,
-    resource: what,
-    amount = 1,
-    burst: most = DEFAULT_BURST,
-    refill: back = 1,
-  }: ResponseCost): boolean {
-    const name = `${to}/${what}`;
-    const bucket = this.#buckets.get(name) ?? { amount: 0, refill: back, ticksLeft: 1, interval: 1 };
-    if (bucket.amount + amount > most) return false;
-    bucket.amount += amount;
+  take({ to, resource, amount = 1, burst = DEFAULT_BURST, refill = 1 }: ResponseCost): boolean {
+    const name = `${to}/${resource}`;
+    const bucket = this.#buckets.get(name) ?? { spent: 0, refill, ticksLeft: 1, interval: 1 };
+    if (bucket.spent + amount > burst) return false;
+    bucket.spent += amount;
     this.#buckets.set(name, bucket);
     this.#arm();
     return true;
@@ -73,12 +67,12 @@ export class ResponseRateLimiter {
   onTimer(): void {
     this.#armed = false;
     for (const bucket of this.#buckets.values()) {
-      if (bucket.amount <= 0 || --bucket.ticksLeft > 0) continue;
-      bucket.amount = Math.max(0, bucket.amount - bucket.refill);
+      if (bucket.spent <= 0 || --bucket.ticksLeft > 0) continue;
+      bucket.spent = Math.max(0, bucket.spent - bucket.refill);
       bucket.interval = Math.min(2 * bucket.interval, 2 ** MAX_DOUBLINGS);
       bucket.ticksLeft = bucket.interval;
     }
-    if ([...this.#buckets.values()].some(({ amount }) => amount > 0)) this.#arm();
+    if ([...this.#buckets.values()].some(({ spent }) => spent > 0)) this.#arm();
   }
 
   /** Refills all buckets, at the start of an epoch. */
