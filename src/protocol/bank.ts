@@ -28,7 +28,7 @@ import { EvidencePool } from './evidence-pool.js';
 import { RunSelector } from './runs.js';
 import { expectProvable } from './statistics/rows.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from './sync/base-fetcher.js';
-import { BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
+import { BASE_RENEW_TIMER, BASE_SERVE_TIMER, BaseServer } from './sync/base-server.js';
 import {
   type BankError,
   EPOCH_SYNC_TIMERS,
@@ -100,6 +100,7 @@ const BANK_TIMERS: ReadonlySet<string> = new Set([
   RATE_LIMIT_TIMER,
   BASE_FETCH_TIMER,
   BASE_SERVE_TIMER,
+  BASE_RENEW_TIMER,
   RELEASE_TIMER,
 ]);
 
@@ -377,6 +378,8 @@ export class Bank {
     this.#drain();
     const needed = this.#epoch?.awaitedBase ?? this.next.base;
     this.#baseFetcher.want(needed && !this.#bases.get(needed.root) ? needed : null);
+    const isStalled = input.type === 'stalled' && input.epoch === this.next.epoch;
+    this.#baseServer.onEpoch(this.next.epoch, isStalled || this.#epoch?.finished === false);
     if (this.#epoch?.finished) this.#accusations.onSealed(this.#epoch.seal!.evidence);
     if (this.#epoch !== alreadyFinished && isLargeAndFinished(this.#epoch))
       this.#outbox.timer(RELEASE_TIMER, gracePeriodOf(this.options.manifest));
@@ -563,6 +566,7 @@ export class Bank {
     else if (id === RELEASE_TIMER) this.#releaseLargeEpoch();
     else if (id === BASE_FETCH_TIMER) this.#baseFetcher.onTimer();
     else if (id === BASE_SERVE_TIMER) this.#baseServer.onTimer();
+    else if (id === BASE_RENEW_TIMER) this.#baseServer.onRenewalTimer();
     else if (EPOCH_SYNC_TIMERS.has(id)) this.#epochSync.onTimer(id);
     else if (id.startsWith(prefix))
       this.#guard(this.options.index, () => this.#epoch?.onTimer(id.slice(prefix.length)));

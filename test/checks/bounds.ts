@@ -68,6 +68,11 @@ export const BOUNDS: readonly Bound[] = [
     code: { 'src/protocol/wire/response-rate-limiter.ts': ['ResponseRateLimiter'] },
   },
   {
+    resource: 'Serving the base',
+    bound: 'Three tables to each bank in an epoch, renewed only while a due epoch stays unsealed.',
+    code: { 'src/protocol/sync/base-server.ts': ['BaseServer'] },
+  },
+  {
     resource: 'Fetching the common set',
     bound: 'Ten attempts for each input, each of at most 12Δ and four rounds.',
     code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync'] },

@@ -941,6 +941,16 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: { 'test/protocol/sync/base-fetcher.test.ts': [], 'test/model/base.test.ts': [] },
       mutations: ['base-parts-unverified'],
     },
+    {
+      rule: 'A peer gets at most three tables in an epoch, and more only if that epoch is due and stays unsealed.',
+      attack: 'A member draws tables without end, or a bank that lost its parts halts the chain.',
+      code: { 'src/protocol/sync/base-server.ts': ['BaseServer'] },
+      tests: {
+        'test/protocol/sync/base-fetcher.test.ts': ['at most three tables', 'only while the epoch is due'],
+        'test/protocol/sync/missing-base.test.ts': ['lost parts have used up its allowance'],
+      },
+      mutations: ['base-served-without-limit'],
+    },
   ],
 };
 

@@ -90,6 +90,8 @@ export interface Base {
   readonly statistics: readonly bigint[];
   /** @internal The length in bytes of the longest record, or 0 if there is none. */
   readonly longestRecord: number;
+  /** @internal The total length in bytes of all {@link encodedLeaves}. */
+  readonly leafBytes: number;
   /** @internal The numbers of the suspended rows, ascending. */
   readonly suspended: readonly number[];
   /** @internal Returns the row with this number, or null for the sentinel, a tombstone or a number beyond the tree. */

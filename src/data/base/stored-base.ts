@@ -1,7 +1,7 @@
 import { copyBytes, equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { HASH_LENGTH, layerAbove } from '../../crypto/merkle/layers.js';
-import type { WireRecordFormat } from '../oprf/wire-record.js';
+import { OPRF_ELEMENT_LENGTH, type WireRecordFormat } from '../oprf/wire-record.js';
 import type { Base, BaseRow, BaseSummary, ChangeSet, RowDifference } from './base.js';
 import { DigestIndex, floorLeaf } from './digest-index.js';
 import {
@@ -28,6 +28,7 @@ export class StoredBase implements Base {
   readonly blinding: Uint8Array;
   readonly statistics: readonly bigint[];
   readonly longestRecord: number;
+  readonly leafBytes: number;
   readonly suspended: readonly number[];
   readonly #versions: Versions;
   readonly #keyIndex: DigestIndex;
@@ -44,6 +45,9 @@ export class StoredBase implements Base {
     this.blinding = hash('base-secret', state.secret, state.root, utf8('blinding'));
     this.statistics = state.statistics;
     this.longestRecord = state.lengths.reduce((longest, { length }) => Math.max(longest, length), 0);
+    const recordBytes = state.lengths.reduce((sum, { length, count }) => sum + length * count, 0);
+    const elementBytes = format.oprf ? OPRF_ELEMENT_LENGTH * state.rows : 0;
+    this.leafBytes = AT.body * state.leaves + state.secret.length + recordBytes + elementBytes;
     this.suspended = state.suspended;
     this.#versions = versions;
     const index = (firstPage: number) =>

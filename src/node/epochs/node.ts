@@ -352,6 +352,11 @@ export class Node {
     this.#host.add({ type: 'catch-up' });
   }
 
+  /** Reports that an epoch is due and cannot begin, so that a bank that lacks the base is served again. */
+  reportStall(epoch: number): void {
+    this.#host.add({ type: 'stalled', epoch });
+  }
+
   /**
    * Returns a page of encoded sealed epochs from `epoch` on, or null if the stored history starts later.
    * @throws `LogError`

@@ -540,6 +540,10 @@ export class Session {
       case 'catch-up':
         node.catchUp();
         return;
+      case 'stalled':
+        node.reportStall(output.epoch);
+        this.#report(output);
+        return;
       case 'check-forwarded':
         this.#checkForwarded(output);
         return;

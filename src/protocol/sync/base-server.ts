@@ -12,9 +12,17 @@ import {
   topHeight,
 } from '../wire/base-messages.js';
 
-/** The timer that renews every peer's allowance of bytes. */
+/** The timer that ends the Δ over which parts are paced. */
 export const BASE_SERVE_TIMER = 'base-serve';
+/** The timer that renews the allowances in an epoch that is due and does not get sealed. */
+export const BASE_RENEW_TIMER = 'base-renew';
 
+/** A peer's allowance in an epoch, as a multiple of the bytes of the base's leaves. Hashes are charged to it too. */
+export const TABLES_PER_EPOCH = 3;
+/** The first wait for a renewal in Δ, for each of the f + 1 views that an epoch may need. */
+const RENEWAL_DELTAS = 32;
+/** The wait for a renewal doubles at most this often. */
+const MAX_DOUBLINGS = 7;
 /** The bytes of parts after which a peer must wait for the next Δ. */
 const BYTES_PER_DELTA = 8 * PART_BYTES;
 /** The most times in a row that pruning is postponed, so that a Byzantine peer cannot prevent it for good. */
@@ -25,24 +33,59 @@ export const MAX_POSTPONEMENTS = 256;
  * bank of the manifest is entitled. Of the bases of earlier manifests it serves only the inherited one, because a
  * bank that has joined is not entitled to the table's past.
  *
- * Two limits protect against amplification. The rate limiter grants each peer about two whole tables in an epoch.
- * They are paced at {@link BYTES_PER_DELTA}, so that serving a large table does not hold up the epoch.
+ * Two limits protect against amplification. Each peer gets at most {@link TABLES_PER_EPOCH} whole tables between two
+ * seals. They are paced at {@link BYTES_PER_DELTA}, so that serving a large table does not hold up the epoch.
+ *
+ * An honest peer can use up its allowance too, through lost replies or restarts, and the next seal may depend on that
+ * peer. The allowances are therefore also renewed if a request is refused while the epoch is due, and the epoch is
+ * still unsealed 32(f + 1)Δ later. That wait doubles with each renewal. Neither time nor requests alone renew anything.
  */
 export class BaseServer {
-  /** The bytes sent to each peer since the timer last fired. */
+  #epoch = -1;
+  #isEpochDue = false;
+  /** The bytes charged to each peer's allowance. */
+  readonly #charged = new Map<number, number>();
+  /** The number of renewals in this epoch. */
+  #renewals = 0;
+  #isRenewalPending = false;
+  /** The bytes sent to each peer in the current Δ. */
   readonly #sent = new Map<number, number>();
-  /** The latest request of each peer that has used up its allowance. */
+  /** The latest request of each peer that must wait for the next Δ. */
   readonly #deferred = new Map<number, BaseRequestMessage>();
   /** Whether a part was sent since the host last asked to prune. */
   #hasServed = false;
   #postponements = 0;
 
   constructor(
-    private readonly context: Pick<BankContext, 'manifest' | 'sender' | 'outbox' | 'rateLimiter'>,
+    private readonly context: Pick<BankContext, 'manifest' | 'sender' | 'outbox'>,
     private readonly bases: BaseStore,
   ) {}
 
-  /** Answers a request, now or within Δ. Returns false if it names no subtree, or one that the base cannot have. */
+  /**
+   * Names the first unsealed epoch. A new one renews the allowances.
+   * @param isDue whether the bank has begun that epoch, or its host has waited in vain to begin it
+   */
+  onEpoch(epoch: number, isDue: boolean): void {
+    if (epoch !== this.#epoch) {
+      if (this.#isRenewalPending) this.context.outbox.timer(BASE_RENEW_TIMER, null);
+      this.onRenewalTimer();
+      this.#epoch = epoch;
+      this.#isEpochDue = false;
+      this.#renewals = 0;
+    }
+    this.#isEpochDue ||= isDue;
+  }
+
+  /** Renews the allowances. */
+  onRenewalTimer(): void {
+    this.#charged.clear();
+    this.#isRenewalPending = false;
+  }
+
+  /**
+   * Answers a request now or within Δ, unless the peer's allowance is used up. Returns false if the request names no
+   * subtree, or one that the base cannot have.
+   */
   onRequest(from: number, request: BaseRequestMessage): boolean {
     const { root, height, subtrees } = request;
     const [first] = subtrees;
@@ -60,7 +103,7 @@ export class BaseServer {
     return true;
   }
 
-  /** Renews the allowances, and answers the requests that waited for that. */
+  /** Begins the next Δ, and answers the requests that waited for it. */
   onTimer(): void {
     const deferred = [...this.#deferred];
     this.#sent.clear();
@@ -80,26 +123,36 @@ export class BaseServer {
   }
 
   #serve(to: number, base: Base, { root, height, subtrees }: BaseRequestMessage): void {
-    const { manifest, sender, outbox, rateLimiter } = this.context;
-    // This is at least the number of subtrees of all heights.
-    const whole = Math.ceil(base.summary.leaves / (FAN_OUT - 1)) + topHeight(base.summary.leaves);
+    const { manifest, sender, outbox } = this.context;
+    const charged = this.#charged.get(to) ?? 0;
+    const left = TABLES_PER_EPOCH * base.leafBytes - charged;
     const children: Uint8Array[][] = [];
     let size = 0;
     for (const index of subtrees) {
-      if (size >= PART_BYTES) break;
-      if (!rateLimiter.take({ to, resource: 'base', burst: 2 * whole, refill: whole })) break;
+      if (size >= PART_BYTES || size > left) break;
       children.push(childrenOf(base, height, index));
       size += bytesOfChildren(children.at(-1)!);
     }
-    if (size === 0) return;
+    // A part that does not fit is charged all the same, so that a peer cannot have the table read again and again.
+    this.#charged.set(to, charged + size);
+    if (size > left) {
+      this.#scheduleRenewal();
+      return;
+    }
     if (this.#sent.size === 0) outbox.timer(BASE_SERVE_TIMER, manifest.parameters.delta);
     this.#sent.set(to, (this.#sent.get(to) ?? 0) + size);
-    // The receiver would refuse a part that the rate limiter has cut short.
-    if (children.length < subtrees.length && size < PART_BYTES) return;
     this.#hasServed = true;
     sender.send(to, { type: 'base-part', root, height, first: subtrees[0]!, children });
     if (height === STEP_HEIGHT)
       outbox.output({ type: 'base-served', to, root, leaves: children.flat().length });
+  }
+
+  #scheduleRenewal(): void {
+    if (!this.#isEpochDue || this.#isRenewalPending) return;
+    const { manifest, outbox } = this.context;
+    const firstWait = RENEWAL_DELTAS * (manifest.faults + 1) * manifest.parameters.delta;
+    this.#isRenewalPending = true;
+    outbox.timer(BASE_RENEW_TIMER, firstWait * 2 ** Math.min(this.#renewals++, MAX_DOUBLINGS));
   }
 }
 

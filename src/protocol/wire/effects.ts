@@ -77,6 +77,11 @@ export type Input =
    */
   | { readonly type: 'catch-up' }
   /**
+   * Reports that this epoch is due, but that too few banks are ready to begin it. One of them may lack the base, so
+   * the bank goes on serving it beyond the limit for one epoch. A host that never delays `start` need not send it.
+   */
+  | { readonly type: 'stalled'; readonly epoch: number }
+  /**
    * Asks the bank to sign that `successor` replaces the current manifest from `epoch` on. The host must first
    * make sure that the banks agree on it, because a bank that signs no longer takes part in that epoch under
    * the old manifest.

@@ -88,6 +88,7 @@ export class Table {
     );
     expect(rows.map((row) => show(base.findByDigest(row.keyDigest)))).toEqual(rows.map(show));
     expect(base.suspended).toEqual(rows.filter((row) => row.isSuspended).map((row) => row.number));
+    expect(base.leafBytes).toBe(Buffer.concat(base.encodedLeaves(0, base.summary.leaves)).length);
     expect(base.longestRecord).toBe(Math.max(0, ...rows.map((row) => row.bytes.length)));
     const values = rows.map((row) => decodeRecord(schema, row.bytes));
     expect(base.statistics).toEqual(columnStatistics(Dataset.fromRecords(schema, values)));

@@ -19,7 +19,7 @@ import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { type KeyState, outcomesOf, requestFor, schema } from '../../data/outcome/history-fixture.js';
 import * as tables from '../../node/feeds/tables.js';
-import { consortium } from '../../protocol/fixtures/network.js';
+import { consortium, Net } from '../../protocol/fixtures/network.js';
 import { forgedReceipt } from '../../protocol/seal/receipts/forged-receipt.js';
 import type { Attacks } from './attack.js';
 
@@ -38,6 +38,7 @@ const violationIf = (isBroken: boolean, violation: string): string[] => (isBroke
 
 export async function baseAttacks(): Promise<Attacks> {
   const { manifest, suite, secrets } = await consortium(4, 1, { schema });
+  const sample = await consortium(4, 1);
 
   /** Returns a receipt that calls key 0 undecided, from an id that a Byzantine bank put into the conflict table. */
   function forgedUndecided(outcome: Outcome, id: Uint8Array): object {
@@ -97,6 +98,13 @@ export async function baseAttacks(): Promise<Attacks> {
         blindingOf({ base: one, records: none, removed: Uint32Array.of(1) }),
       ];
       return violationIf(new Set(blindings).size < 3, 'two tables have the same blinding');
+    },
+
+    'a bank asks for the whole base again and again'() {
+      const bank = new Net(sample).start().run().banks[0]!;
+      const bytes = sample.encode({ type: 'base-request', ...bank.next.base!, height: 4, subtrees: [0, 1] });
+      const parts = [1, 2, 3, 4].flatMap(() => bank.step({ type: 'message', from: 1, bytes }).send);
+      return violationIf(parts.length !== 3, `amplification: a bank draws ${parts.length} tables`);
     },
 
     'a bank predicts the order in which rows are charged'() {

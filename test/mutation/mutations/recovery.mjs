@@ -108,6 +108,16 @@ export const recovery = [
     alarm: /^the base of epoch 0 is served/,
   },
   {
+    name: 'base-served-without-limit',
+    fault: 'does not count the bytes of the base that a peer has drawn',
+    file: 'protocol/sync/base-server.ts',
+    find: 'this.#charged.set(to, charged + size);',
+    replace: '',
+    campaign: 'base',
+    attack: 'a bank asks for the whole base',
+    alarm: /^amplification/,
+  },
+  {
     name: 'committed-epoch-abandoned',
     fault: 'signs an empty start after it has voted to commit',
     file: 'protocol/wire/write-ahead-log.ts',

@@ -42,7 +42,7 @@ async function openSession() {
   onTestFinished(() => session.close());
   session.step({ type: 'sealed', next: 1, run: 0 });
   const connected = {
-    node: { next: { epoch: 1 }, base: null, mayAbandon: true },
+    node: { next: { epoch: 1 }, base: null, mayAbandon: true, reportStall: vi.fn() },
     linked: () => [1, 2],
     announce: vi.fn(),
   };
@@ -53,7 +53,7 @@ async function openSession() {
 }
 
 it('a bank that cannot get its base logs the remedy and the stall, and is not ready for both reasons', async () => {
-  const { session, clock, alert } = await openSession();
+  const { session, connected, clock, alert } = await openSession();
   expect(session.notReadyReason).toMatch(/^it is fetching/);
 
   const base = memoryBases(MANIFEST).empty.summary;
@@ -73,6 +73,7 @@ it('a bank that cannot get its base logs the remedy and the stall, and is not re
     ['warn', 'epoch not begun', { reason: expect.stringContaining('a (wish none, stage unavailable)') }],
   ]);
   expect(session.notReadyReason).toBe(alert.mock.calls.map(([, , { reason }]) => reason).join('; '));
+  expect(connected.node.reportStall.mock.calls).toEqual([[1]]);
 });
 
 it('a stream of messages does not postpone the decisions of the barrier', async () => {

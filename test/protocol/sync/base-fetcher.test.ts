@@ -7,11 +7,15 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { BASE_FETCH_TIMER, BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
-import { BASE_SERVE_TIMER, BaseServer, MAX_POSTPONEMENTS } from '../../../src/protocol/sync/base-server.js';
+import {
+  BASE_RENEW_TIMER,
+  BASE_SERVE_TIMER,
+  BaseServer,
+  MAX_POSTPONEMENTS,
+} from '../../../src/protocol/sync/base-server.js';
 import type { BasePartMessage, BaseRequestMessage } from '../../../src/protocol/wire/base-messages.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { MessageSender } from '../../../src/protocol/wire/message-sender.js';
-import { ResponseRateLimiter } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { consortium, DELTA, type Fixture } from '../fixtures/network.js';
 
 const schema = defineSchema({
@@ -52,8 +56,7 @@ beforeAll(async () => {
 function contextOf(self: number) {
   const outbox = new Outbox<Output>();
   const sender = new MessageSender(4, self, outbox);
-  const rateLimiter = new ResponseRateLimiter(outbox, DELTA);
-  return { manifest: fixture.manifest, self, outbox, sender, rateLimiter };
+  return { manifest: fixture.manifest, self, outbox, sender };
 }
 
 function serverOf(store: BaseStore) {
@@ -231,29 +234,63 @@ describe('a bank that serves a base', () => {
     expect(sent()).toEqual([]);
   });
 
-  it('sends a peer about two tables in an epoch, however often it asks', () => {
+  it('sends a peer at most three tables in an epoch, in bytes, however long it asks', () => {
+    const uneven = put(first, [0], 'x'.repeat(16_000));
+    const longest = Math.floor(
+      uneven.find(Dataset.fromRecords(schema, [[0n, 'x']]).entries[0]!.keyDigest)!.number / 16,
+    );
     const { server, sent } = serverOf(peers);
-    for (let i = 0; i < 20; i++) server.onRequest(0, request(first, 4, range(38)));
-    expect(sent()).toHaveLength(2);
-    server.onRequest(2, request(first, 4, range(38)));
-    expect(sent()).toHaveLength(1);
+    const draw = (peer: number): number => {
+      for (let i = 0; i < 200; i++) {
+        server.onRequest(peer, request(uneven, 4, [longest]));
+        server.onTimer();
+      }
+      return Buffer.concat(sent().flatMap(({ children }) => children.flat())).length / uneven.leafBytes;
+    };
+    const tables = draw(0);
+    expect(tables).toBeGreaterThan(2.5);
+    expect(tables).toBeLessThanOrEqual(3);
+    expect([draw(0), draw(2)]).toEqual([0, tables]);
+    server.onEpoch(1, false);
+    expect(draw(0)).toBe(tables);
+  });
+
+  it('renews the allowance only while the epoch is due, after waits that double', () => {
+    const { server, outbox } = serverOf(peers);
+    const waitsAfterBegging = () => {
+      for (let i = 0; i < 9; i++) server.onRequest(0, request(first, 4, range(38)));
+      const { send, timers } = outbox.take();
+      return [send.length, ...timers.filter(({ id }) => id === BASE_RENEW_TIMER).map(({ after }) => after)];
+    };
+    server.onEpoch(1, false);
+    expect(waitsAfterBegging()).toEqual([3]);
+    server.onEpoch(1, true);
+    server.onEpoch(1, false);
+    expect(waitsAfterBegging()).toEqual([0, 64 * DELTA]);
+    server.onRenewalTimer();
+    expect(waitsAfterBegging()).toEqual([3, 128 * DELTA]);
+    server.onEpoch(2, false);
+    expect(waitsAfterBegging()).toEqual([3, null]);
+    server.onEpoch(2, true);
+    expect(waitsAfterBegging()).toEqual([0, 64 * DELTA]);
   });
 
   it('defers a request once a peer has had 8 MiB within Δ', () => {
-    const { server, sent, outbox, rateLimiter } = serverOf(peers);
+    const { server, sent, outbox } = serverOf(peers);
     server.onRequest(0, request(heavy, 4, [1, 2, 3, 4]));
     expect(outbox.take().timers).toContainEqual({ id: BASE_SERVE_TIMER, after: DELTA });
-    for (let i = 0; i < 20; i++) server.onRequest(0, request(heavy, 4, [1, 2, 3, 4]));
+    for (let epoch = 0; epoch < 20; epoch++) {
+      server.onEpoch(epoch, false);
+      server.onRequest(0, request(heavy, 4, [1, 2, 3, 4]));
+    }
     expect(sent()).toHaveLength(8);
-    rateLimiter.reset();
     server.onTimer();
     expect(sent()).toHaveLength(1);
   });
 
   it('postpones pruning while a peer fetches, but not for good', () => {
-    const { server, rateLimiter } = serverOf(peers);
+    const { server } = serverOf(peers);
     const permitsAfterRequest = (): boolean => {
-      rateLimiter.reset();
       server.onRequest(0, request(first, 12, [0]));
       return server.permitsPruning();
     };

@@ -87,6 +87,32 @@ describe('a bank fetches the sealed base', () => {
     expect(returned.banks[victim]!.base!.summary).toEqual(sealed.seal.base);
   });
 
+  it.each(['start', 'stalled'] as const)(
+    'although lost parts have used up its allowance, if the others need it after a `%s`',
+    (type) => {
+      let isLossy = true;
+      const net = new Net(fixture, {
+        delay: ({ message }) => (isLossy && message.type === 'base-part' && message.height === 4 ? null : 1),
+      });
+      net.start().run();
+      const [down, ...servers] = others(fixture, victim);
+      net.crash(down!);
+      const bank = loseBases(net, victim);
+      net.input(victim, { type: 'start', dataset: net.dataset(victim) });
+      net.run(200 * DELTA);
+      isLossy = false;
+      for (const server of servers) net.input(server, { type: 'stalled', epoch: 0 });
+      net.run(1000 * DELTA);
+      expect(bank.base).toBeNull();
+      for (const server of servers)
+        net.input(server, type === 'start' ? { type, dataset: net.dataset(server) } : { type, epoch: 1 });
+      net.run(150 * DELTA);
+      expect(bank.base).not.toBeNull();
+      net.start().run(2000 * DELTA);
+      expect(net.output(victim, 'sealed')[1]!.inputs).toEqual(others(fixture, down!));
+    },
+  );
+
   it('if its own result is another', () => {
     const net = new Net(fixture);
     const bank = net.banks[victim]!;
