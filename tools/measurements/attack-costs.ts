@@ -5,13 +5,18 @@
 // Each strategy is compared with an honest run on the same records, so records that merely differ are not counted
 // as an attack. The Byzantine bank is once the last leader and once the first, and the most expensive seed counts.
 // The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
-// an exception, or if they buffer too many unverified bytes from the Byzantine bank.
+// an exception, or if they buffer too many unverified bytes from the Byzantine bank. Parts of the base that the
+// Byzantine bank draws have a bound of their own instead: three tables from each honest bank in an epoch.
 import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
+import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
+import { bytesOfChildren } from '../../src/protocol/wire/base-messages.js';
+import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import { adversaries, resolveAdversary } from '../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';
@@ -29,6 +34,8 @@ const { only, records, seeds } = parseArgs({
 
 /** The most bytes that honest banks may send per view, as a multiple of the bytes of an honest run. */
 const MAX_RATIO = 5;
+/** The most whole tables that one bank may draw from another in an epoch. */
+const MAX_TABLES = 3;
 /** The most bytes from one sender that a bank may buffer before it can verify them. */
 const MAX_BUFFERED_BYTES = 2 ** 25;
 /** The strategies that may exceed `MAX_RATIO`. docs/explanation/costs.md says why. */
@@ -52,6 +59,7 @@ const generated = [0, 1].map((seed) =>
 );
 const { schema } = generated[0]!;
 const datasetsByEpoch = generated.map(({ datasets }) => datasets);
+const codec = messageCodec(BANKS.length);
 const network = networkPreset('synchronous', { banks: BANKS.length });
 // All runs share one consortium, since generating its keys is slow.
 const consortium = createConsortium({
@@ -67,6 +75,9 @@ const consortium = createConsortium({
 /** Runs two epochs with these Byzantine banks. */
 function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Dataset[])[], seed = 1) {
   const sent = BANKS.map(() => 0);
+  /** The bytes of each base that each honest bank has served to the Byzantine one. */
+  const served = new Map<string, number>();
+  let servedBytes = 0;
   let buffered = 0;
   const simulation = new SimulatedConsortium({
     schema,
@@ -77,8 +88,14 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
     seed,
     banks: byEpoch[0]!.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     adversaries: byzantine,
-    onSend: (from, _, bytes) => {
+    onSend: (from, to, bytes) => {
       sent[from]! += bytes.length;
+      if (byzantine.has(from) || !byzantine.has(to)) return;
+      const message = decode(codec, bytes);
+      if (message.type !== 'base-part') return;
+      const name = `${from}/${toHex(message.root)}`;
+      served.set(name, (served.get(name) ?? 0) + bytesOfChildren(message.children.flat()));
+      servedBytes += bytes.length;
     },
   });
   const { checker } = simulation;
@@ -88,7 +105,15 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
     onBuffered(bank, sender, bytes);
   };
   const epochs = [simulation.runEpoch(), simulation.runEpoch(byEpoch[1])];
+  // Each of these bases is current for one epoch.
+  const tables = epochs.flatMap(({ sealed }) => {
+    const { base } = sealed.find((each, bank) => each?.outcome && !byzantine.has(bank))!.outcome!;
+    const tableBytes = bytesOfChildren(base.encodedLeaves(0, base.summary.leaves));
+    return BANKS.map((bank) => (served.get(`${bank}/${toHex(base.summary.root)}`) ?? 0) / tableBytes);
+  });
   return {
+    tables: Math.max(...tables),
+    servedBytes,
     bytesExcept: (bank: number) => sent.reduce((sum, bytes, i) => sum + (i === bank ? 0 : bytes), 0),
     buffered,
     ms: epochs.reduce((sum, { tookMs, views }) => sum + tookMs / views, 0),
@@ -108,6 +133,8 @@ function costOf(strategy: Adversary, bank: number) {
     const honest = strategy.records ? run(new Map(), attacked.datasets) : honestRun;
     return {
       bytesRatio: attacked.bytesExcept(bank) / honest.bytesExcept(bank),
+      servedRatio: attacked.servedBytes / honest.bytesExcept(bank),
+      tables: attacked.tables,
       timeRatio: attacked.ms / honest.ms,
       views: attacked.views,
       buffered: attacked.buffered,
@@ -121,18 +148,23 @@ const names =
   Object.keys(adversaries).filter(
     (name) => !resolveAdversary(name).description?.startsWith('private profile'),
   );
-printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'buffered, bytes']);
+printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'tables drawn', 'buffered, bytes']);
 for (const name of names) {
   const strategy = resolveAdversary(name);
   const costs = [honestRun.schedule.at(-1)!, honestRun.schedule[0]!].map((bank) => costOf(strategy, bank));
-  const max = (figure: 'views' | 'timeRatio' | 'buffered') => Math.max(...costs.map((cost) => cost[figure]));
+  const max = (figure: 'views' | 'timeRatio' | 'tables' | 'buffered') =>
+    Math.max(...costs.map((cost) => cost[figure]));
   printRow([
     `\`${name}\``,
     ...costs.map(({ bytesRatio }) => bytesRatio.toFixed(bytesRatio < 100 ? 1 : 0)),
     max('views'),
     max('timeRatio').toFixed(1),
+    max('tables').toFixed(1),
     max('buffered').toLocaleString('en'),
   ]);
-  const isTooExpensive = costs.some(({ bytesRatio, views }) => bytesRatio > MAX_RATIO * views);
-  if ((isTooExpensive && !EXCEPTIONS.has(name)) || max('buffered') > MAX_BUFFERED_BYTES) process.exitCode = 1;
+  const isTooExpensive = costs.some(
+    ({ bytesRatio, servedRatio, views }) => bytesRatio - servedRatio > MAX_RATIO * views,
+  );
+  if (isTooExpensive && !EXCEPTIONS.has(name)) process.exitCode = 1;
+  if (max('tables') > MAX_TABLES || max('buffered') > MAX_BUFFERED_BYTES) process.exitCode = 1;
 }

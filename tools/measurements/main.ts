@@ -46,7 +46,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   attacks: {
     title: 'Costs of attacks',
     legend:
-      'One of four banks with 200 records is Byzantine, and either follows or leads the first view. The bytes of the honest banks and the time of a view are multiples of those in an honest run.',
+      'One of four banks with 200 records is Byzantine, and either follows or leads the first view. The bytes of the honest banks and the time of a view are multiples of those in an honest run. The tables are the most that it draws from one bank in an epoch.',
     program: 'tools/run.mjs tools/measurements/attack-costs.ts',
   },
   privacy: {
