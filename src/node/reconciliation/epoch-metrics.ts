@@ -16,6 +16,8 @@ export interface EpochDetails {
   readonly feed?: FeedStatus | null;
   /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
+  /** The scheduled times that got no epoch of their own, since the node started or its manifest changed. */
+  readonly missedTimes?: number;
 }
 
 /** The state of a node, with that of its reconciliation job. */
@@ -78,6 +80,7 @@ export function measureEpochs(
   single('concordat_epoch', 'The current epoch, or the next.', epoch);
   labelled('concordat_epoch_phase', '1 for the phase of the latest epoch.', 'phase', phases);
   labelled('concordat_epochs_sealed_total', 'Seals, by whether this bank has the rows.', 'rows', seals);
+  single('concordat_schedule_missed_total', 'Scheduled times that got no epoch.', status.missedTimes);
   metrics.addEpochDurations();
   single('concordat_view_changes_total', 'Views entered after the first of an epoch.', totals.viewChanges);
   single('concordat_last_seal_timestamp_seconds', 'Time of the newest result.', unixSeconds(last?.at));

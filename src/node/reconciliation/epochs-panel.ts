@@ -71,7 +71,7 @@ async function epochsContent(
   return {
     kind: `profile ${status.manifest.profile}`,
     sections: [
-      { id: 'now', title: 'Now', content: progressSection(monitor) },
+      { id: 'now', title: 'Now', content: progressSection(monitor, status) },
       { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.inputs, faulty) },
       ...(status.manifest.oprf ? [{ id: 'oprf', title: 'OPRF', content: oprfSection(status) }] : []),
       { id: 'epochs', title: 'Past epochs', content: epochsSection(listed, all, first, monitor.bank) },
@@ -112,9 +112,8 @@ function describeProgress({ progress }: Monitor): string {
 }
 
 /** Renders the phases of the current epoch, with the time that each took. */
-function progressSection(monitor: Monitor): Html {
+function progressSection(monitor: Monitor, { nextAt, manifest, missedTimes }: EpochStatus): Html {
   const { progress } = monitor;
-  const { nextAt, manifest } = monitor.status();
   const reached = progress ? PHASES.indexOf(progress.phase) : -1;
   const isUnderWay = reached >= PHASES.indexOf('agreeing') && progress?.phase !== 'sealed';
   const starts = PHASES.map((phase) => progress?.began[phase]);
@@ -132,7 +131,8 @@ function progressSection(monitor: Monitor): Html {
       : html`<li class="done">${name} done in ${took}</li>`;
   });
   const next = nextAt ? html`The schedule asks next at ${time(nextAt)}.` : 'This node has no schedule.';
-  return html`<p>${describeProgress(monitor)}</p><ol class="steps">${steps}</ol>
+  const missed = missedTimes ? ` ${counted(missedTimes, 'scheduled time')} got no epoch.` : '';
+  return html`<p>${describeProgress(monitor)}${missed}</p><ol class="steps">${steps}</ol>
 <div class="actions"><button id="ask" class="main" aria-disabled="${String(isUnderWay)}">Ask for an epoch</button><span class="soft">One begins when ${manifest.faults + 1} of the banks ask. ${next}</span></div>`;
 }
 

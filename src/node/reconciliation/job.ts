@@ -108,7 +108,9 @@ export class ReconciliationJob implements MainJob {
   /** The state that the page and the metrics show. */
   get details(): EpochDetails {
     const session = this.#session;
-    return session ? { oprf: session.oprf, feed: session.reader.feed, evidence: session.evidence } : {};
+    if (!session) return {};
+    const { oprf, reader, evidence, barrier } = session;
+    return { oprf, feed: reader.feed, evidence, missedTimes: barrier.stalls.missedTimes };
   }
 
   get #isCollecting(): boolean {

@@ -38,7 +38,7 @@ import { basesPath } from '../storage/store.js';
 import { describeWait, OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
-import { describeStall } from './stall-text.js';
+import { describeBanks, describeStall } from './stall-text.js';
 import type { ConnectedBank, SessionDependencies } from './types.js';
 
 /** The errors of `reconcile` that say only that the epoch goes on in another way. */
@@ -566,6 +566,11 @@ export class Session {
         epoch: output.epoch,
         waitedMs: Math.round(output.waitedMs),
         reason: this.#describe(output),
+      });
+    else if (output.type === 'missed')
+      log.alert('warn', 'scheduled times missed', {
+        missed: output.missedTimes,
+        reason: `compare the clocks and schedules: ${describeBanks(output, (bank) => this.#name(bank))}`,
       });
     else if (output.type === 'served') {
       results.progress.served = output.run;

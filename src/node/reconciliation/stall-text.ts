@@ -3,10 +3,14 @@
 import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
 
 /** Says which epoch waits, and what each bank last announced. */
-export function describeStall({ epoch, banks }: Stall, nameOf: (bank: number) => string): string {
-  const described = banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank, epoch)})`);
-  return `epoch ${epoch} is due and has not begun: ${described.join(', ')}`;
-}
+export const describeStall = (stall: Stall, nameOf: (bank: number) => string): string =>
+  `epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
+
+/** Says what each bank last announced, and how far its clock is from this bank's. */
+export const describeBanks = (
+  { epoch, banks }: Omit<Stall, 'waitedMs'>,
+  nameOf: (bank: number) => string,
+): string => banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank, epoch)})`).join(', ');
 
 function describeBank({ isPresent, status, clockOffsetMs }: StalledBank, epoch: number): string {
   const facts = isPresent ? [] : ['not linked'];

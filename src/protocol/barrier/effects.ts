@@ -103,6 +103,8 @@ export type BarrierOutput =
   | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
   /** Warn the operator. The output is repeated every minute while the stall lasts. */
   | ({ readonly type: 'stalled' } & Stall)
+  /** Warn the operator that two more scheduled times got no epoch. `missedTimes` counts all. At most one a minute. */
+  | ({ readonly type: 'missed'; readonly missedTimes: number } & Omit<Stall, 'waitedMs'>)
   /** Ask the other banks for the seals that this one has missed. */
   | { readonly type: 'catch-up' }
   /** Keep these for the next start: the last sealed run, and the `since` of the schedule if it has moved. */

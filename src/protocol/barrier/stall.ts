@@ -1,4 +1,7 @@
-/** Notices an epoch that is due and does not begin. It only reports: no decision of the barrier depends on it. */
+/**
+ * Notices an epoch that is due and does not begin, and scheduled times that get no epoch. It only reports: no decision
+ * of the barrier depends on it.
+ */
 
 import type { Outbox } from '../../consortium/machine/effects.js';
 import type { BarrierOptions, BarrierOutput, Stall, StalledBank } from './effects.js';
@@ -9,11 +12,18 @@ import type { Instant } from './time.js';
 const READ_MS = 30_000;
 /** The time in Δ for meeting, also after rounding, and for the messages `ready` and `go`. */
 const START_DELTAS = 10;
-/** The interval at which a lasting stall is reported again. */
+/** The interval at which a lasting stall, or further missed times, are reported again. */
 const REPORT_INTERVAL_MS = 60_000;
+/** The number of missed times that make a warning. One slow epoch may cost one. */
+const MISSES_PER_WARNING = 2;
 
-/** Times the wait for a due epoch, and keeps the readings of the other banks' clocks. */
+/** Times the wait for a due epoch, counts missed times, and keeps the readings of the other banks' clocks. */
 export class StallDetector {
+  /** The number of scheduled times that came while this barrier ran, and got no epoch of their own. */
+  missedTimes = 0;
+  /** The scheduled times that may still get an epoch: how many, the latest, and the epoch at the last tick. */
+  private pending = { count: 0, due: 0, epoch: 0 };
+  private lastWarning = { missedTimes: 0, at: Number.NEGATIVE_INFINITY };
   /** Each peer's wall clock minus this bank's monotonic one, which stays right if this bank's wall clock is set. */
   private readonly clocks = new Map<number, number>();
   private wait: { readonly epoch: number; readonly since: number; reportedAt: number | null } | null = null;
@@ -26,6 +36,25 @@ export class StallDetector {
   /** Notes the time that a peer has stated in a status. */
   onClock(bank: number, wall: number, now: Instant): void {
     this.clocks.set(bank, wall - now.elapsed);
+  }
+
+  /**
+   * Counts missed times, and warns of them. Each seal serves one scheduled time. At most two can wait for one: that
+   * of the epoch in progress, and the latest. Times that pass between two ticks count as one.
+   * @param due the scheduled time that calls for an epoch, or 0 for none
+   */
+  onSchedule(epoch: number, due: number, outbox: Outbox<BarrierOutput>, now: Instant): void {
+    const { pending, lastWarning } = this;
+    const seals = epoch - pending.epoch;
+    const unserved = Math.max(0, pending.count - seals) + (due > pending.due ? 1 : 0);
+    const count = Math.min(unserved, seals === 0 ? 2 : Math.sign(due));
+    this.pending = { count, due, epoch };
+    this.missedTimes += unserved - count;
+    const { missedTimes } = this;
+    if (missedTimes - lastWarning.missedTimes < MISSES_PER_WARNING) return;
+    if (now.elapsed - lastWarning.at < REPORT_INTERVAL_MS) return;
+    this.lastWarning = { missedTimes, at: now.elapsed };
+    outbox.output({ type: 'missed', epoch, missedTimes, banks: this.#describeBanks(now) });
   }
 
   /** Ends the wait, because the epoch is under way, sealed or no longer due. */
@@ -47,19 +76,20 @@ export class StallDetector {
   /** Returns the stall, or null if no epoch has waited for longer than an ordinary start takes. */
   current(now: Instant): Stall | null {
     if (!this.wait) return null;
-    const { thresholds, delta, gatherMs = 2 * delta } = this.options;
+    const { delta, gatherMs = 2 * delta } = this.options;
     const waitedMs = now.elapsed - this.wait.since;
     if (waitedMs < READ_MS + START_DELTAS * delta + gatherMs) return null;
-    const banks = Array.from({ length: thresholds.size }, (_, bank) => this.#describe(bank, now));
-    return { epoch: this.wait.epoch, waitedMs, banks };
+    return { epoch: this.wait.epoch, waitedMs, banks: this.#describeBanks(now) };
   }
 
-  #describe(bank: number, now: Instant): StalledBank {
-    const clock = this.clocks.get(bank);
-    return {
-      isPresent: this.board.present.includes(bank),
-      status: this.board.statuses.get(bank) ?? null,
-      clockOffsetMs: clock === undefined ? null : Math.round(clock + now.elapsed - now.wall),
-    };
+  #describeBanks(now: Instant): StalledBank[] {
+    return Array.from({ length: this.options.thresholds.size }, (_, bank) => {
+      const clock = this.clocks.get(bank);
+      return {
+        isPresent: this.board.present.includes(bank),
+        status: this.board.statuses.get(bank) ?? null,
+        clockOffsetMs: clock === undefined ? null : Math.round(clock + now.elapsed - now.wall),
+      };
+    });
   }
 }

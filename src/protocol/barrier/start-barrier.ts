@@ -45,9 +45,9 @@ const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
  */
 export class StartBarrier {
   readonly board: StatusBoard;
+  readonly stalls: StallDetector;
   private readonly outbox = new Outbox<BarrierOutput>();
   private readonly forwarder = new ReconfigurationForwarder();
-  private readonly stalls: StallDetector;
   private readonly saved: BarrierEntry | null;
   private gate!: EpochGate;
   private handshake: ReconfigurationHandshake | null = null;
@@ -196,6 +196,7 @@ export class StartBarrier {
     const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
     if (isDue && !gate.isUnderWay) this.stalls.onWaiting(gate.epoch, outbox, now);
     else this.stalls.clear();
+    this.stalls.onSchedule(gate.epoch, due, outbox, now);
   }
 
   /**

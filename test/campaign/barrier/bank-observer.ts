@@ -10,11 +10,14 @@ import type { Input, Output } from '../../../src/protocol/wire/effects.js';
 import type { SimulatedNode } from '../../../src/testing/cluster.js';
 import type { Records } from './checker.js';
 import type { BarrierSimulation } from './run.js';
+import { MINUTE } from './scenario.js';
 
 /** The longest time for which a bank may wait for an epoch without a warning. */
 const MAX_SILENCE_MS = 60_000;
 /** The time that a node may need to notice a change and to tell its core. */
 const REACTION_MS = 500;
+/** The scheduled times that a bank need not have reported: two may wait for an epoch, and one miss is no warning. */
+const MAX_UNREPORTED_TIMES = 3;
 /** The log events that no scenario excuses. Byzantine banks sign nothing false in an epoch. */
 const FAILURES = ['failed', 'out of service', 'result differs from the seal', 'evidence'];
 
@@ -46,6 +49,19 @@ class EpochObservations {
   }
 }
 
+/** The observations of one session's schedule. */
+class ScheduleObservations {
+  /** The scheduled times that have come on the bank's clock, and those of them that no sealed run had passed. */
+  times = 0;
+  dueTimes = 0;
+  /** The number of missed times in the latest warning. */
+  reported = 0;
+  /** The time since which the bank has owed a warning. */
+  silentSince: number | null = null;
+
+  constructor(readonly firstEpoch: number) {}
+}
+
 /** Reports to the checker what one bank does, and checks that its records are fresh and that it never waits in silence. */
 export class BankObserver {
   current = new EpochObservations(0);
@@ -53,6 +69,7 @@ export class BankObserver {
   requested = -1;
   readonly reads: Records[] = [];
   #catchUps = 0;
+  #schedule = new ScheduleObservations(0);
 
   constructor(
     private readonly simulation: BarrierSimulation,
@@ -64,6 +81,7 @@ export class BankObserver {
   onSession(epoch: number): void {
     this.current = new EpochObservations(epoch);
     this.#catchUps = 0;
+    this.#schedule = new ScheduleObservations(epoch);
   }
 
   onStatus(manifest: Manifest, status: BarrierStatus): void {
@@ -108,6 +126,16 @@ export class BankObserver {
           () => `false alarm: bank ${bank} warns of an epoch that it has begun`,
         );
         current.silentSince = null;
+        break;
+      case 'scheduled times missed':
+        facts.add('a missed scheduled time');
+        this.#schedule.reported = fields.missed as number;
+        this.#schedule.silentSince = null;
+        // One time may be due when the session opens, and one may have come since the last poll.
+        checker.require(
+          this.#hasClockError || this.#schedule.reported <= this.#schedule.times + 2,
+          () => `false alarm: ${text()}`,
+        );
         break;
       case 'epoch sealed':
         this.#advanceTo((fields.epoch as number) + 1);
@@ -163,6 +191,7 @@ export class BankObserver {
   /** Checks the rules that the passing of time can break. Call it while the node is in service. */
   poll(isLinked: boolean): void {
     this.#checkSilence(isLinked);
+    this.#checkMissedTimes();
     const { epoch, begun, records, isWithdrawn, isAgreed } = this.current;
     const { now, runTimeoutMs } = this.simulation;
     if (!begun || !records || isWithdrawn || isAgreed || this.simulation.isPast(epoch)) return;
@@ -194,6 +223,26 @@ export class BankObserver {
     simulation.checker.require(
       holds,
       () => `freshness: bank ${bank} offers records in epoch ${current.epoch} ${fault}`,
+    );
+  }
+
+  /** Counts the scheduled times by itself, one in each poll of a second, and compares them with seals and warnings. */
+  #checkMissedTimes(): void {
+    const { now, checker, scenario, latestRun } = this.simulation;
+    const { periodMs } = scenario.honest[this.bank]!;
+    if (periodMs === 0 || this.#hasClockError) return;
+    const schedule = this.#schedule;
+    const second = 1000 * Math.floor(this.node.computer.wallTime / 1000);
+    const sincePhase = (second % Math.max(MINUTE, periodMs)) - scenario.phaseMs;
+    if (sincePhase >= 0 && sincePhase % periodMs === 0) {
+      schedule.times++;
+      if (second > latestRun) schedule.dueTimes++;
+    }
+    const unreported = schedule.dueTimes - (this.current.epoch - schedule.firstEpoch) - schedule.reported;
+    schedule.silentSince = unreported > MAX_UNREPORTED_TIMES ? (schedule.silentSince ?? now) : null;
+    checker.require(
+      now - (schedule.silentSince ?? now) <= MAX_SILENCE_MS,
+      () => `silence: bank ${this.bank} misses ${unreported} scheduled times without a warning`,
     );
   }
 

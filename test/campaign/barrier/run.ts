@@ -30,6 +30,7 @@ export const MIN_COVERAGE = {
   'a move to a later run': 0.15,
   'a catch-up': 0.15,
   'a reported stall': 0.15,
+  'a missed scheduled time': 0.15,
   'a reconfiguration': 0.15,
   'a forwarded reconfiguration': 0.03,
 };
@@ -49,6 +50,8 @@ export class BarrierSimulation {
   readonly preparationTimeoutMs: number;
   /** The last epoch that any operator has requested. */
   requested = -1;
+  /** The latest run in which an epoch was sealed. */
+  latestRun = 0;
   readonly #byzantine: ByzantineBank[];
   readonly #successorChecker: BarrierChecker;
   /** The banks whose stored reconfiguration has been checked. */
@@ -168,6 +171,7 @@ export class BarrierSimulation {
     const isOncePerTime = isOneSchedule && crashes.every(({ backupMs }) => backupMs === undefined);
     this.checkerOf(manifest).onSeal(epoch, run, isOncePerTime && !this.isPast(epoch));
     this.#sealed = Math.max(this.#sealed, epoch + 1);
+    this.latestRun = Math.max(this.latestRun, run);
   }
 
   async run(): Promise<void> {

@@ -129,7 +129,10 @@ export class BankMachine {
   apply(state: BankState, event: Event): Transition {
     this.#restores[state.id]!();
     this.#host.apply(event);
-    return { next: this.#intern(), outputs: this.#host.outputs.filter(({ type }) => type !== 'stalled') };
+    return {
+      next: this.#intern(),
+      outputs: this.#host.outputs.filter(({ type }) => type !== 'stalled' && type !== 'missed'),
+    };
   }
 
   #intern(): BankState {

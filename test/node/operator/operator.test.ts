@@ -172,6 +172,11 @@ describe('a node over HTTP', () => {
       expect(lines).toContain(`concordat_${line}`);
   });
 
+  it('shows the scheduled times that were missed', async () => {
+    expect((await bank.ask('/metrics')).body).toContain('\nconcordat_schedule_missed_total 3\n');
+    expect(await view()).toContain('3 scheduled times got no epoch');
+  });
+
   it('names a port that is taken', () =>
     expect(serveOperator({ ...bank.options, port: Number(new URL(bank.url).port) })).rejects.toThrow(
       /cannot listen on/,

@@ -39,7 +39,7 @@ export async function served(...others: Panel[]) {
     return { epoch: 1 };
   };
   const panels = [
-    epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
+    epochsPanel(monitor, { details: { missedTimes: 3 }, transcript: async (digest) => digest }),
     ...others,
   ] as const;
   const options = {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
 import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { requestedRun } from '../../../src/protocol/barrier/time.js';
+import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
 import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
@@ -24,6 +24,34 @@ describe('the start barrier and the reconfiguration handshake', () => {
     expect(bank.at(NOON + DAY).tick().status).toMatchObject({ wish: NOON, stage: 'go' });
     expect(bank.hear([go, go, { ...go, wish: NOON + 1 }]).status.wish).toBe(NOON + DAY);
     expect(bank.emitted('withdraw')).toEqual([]);
+  });
+});
+
+describe('scheduled times', () => {
+  const PERIOD_MS = 10_000;
+  /** Lets one scheduled time pass for each letter. After an `s`, the bank's epoch is sealed in that time's run. */
+  function play(letters: string): Driver {
+    const schedule = new Schedule((time) => time - (time % PERIOD_MS) + PERIOD_MS, NOON - 1);
+    const bank = new Driver({ schedule });
+    for (const [i, letter] of [...letters].entries()) {
+      const run = NOON + i * PERIOD_MS;
+      bank.at(run).tick();
+      if (letter === 's') bank.step({ type: 'sealed', next: bank.status.epoch + 1, run }).tick();
+    }
+    return bank;
+  }
+
+  it.each<[string, number, number[]]>([
+    ['ssss', 0, []],
+    ['--', 0, []],
+    ['s-sss', 1, []],
+    ['-ss-s', 2, [2]],
+    ['---------', 7, [2]],
+    ['----------', 8, [2, 8]],
+  ])('in the history %s, %i are missed, with the warnings %j', (letters, missed, warnings) => {
+    const bank = play(letters);
+    expect(bank.barrier.stalls.missedTimes).toBe(missed);
+    expect(bank.emitted('missed').map(({ missedTimes }) => missedTimes)).toEqual(warnings);
   });
 });
 
