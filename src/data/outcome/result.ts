@@ -5,9 +5,20 @@
  */
 
 import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { bool, type Codec, fixed, list, mapped, nullable, struct } from '../../crypto/encoding/encoding.js';
+import {
+  bool,
+  type Codec,
+  encode,
+  fixed,
+  list,
+  mapped,
+  nullable,
+  struct,
+} from '../../crypto/encoding/encoding.js';
 import type { Base, BaseRow } from '../base/base.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
+import type { Field } from '../schema/field.js';
+import { fieldCodec } from '../schema/field-codec.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
@@ -71,6 +82,12 @@ export interface Result {
   readonly list: ResultList;
 }
 
+/** The result from which changes start. */
+export interface EarlierResult extends Result {
+  /** True if an empty start lies between it and the later result. Their schemas must pass {@link isComparable}. */
+  readonly isOtherTable?: boolean;
+}
+
 /** A row in the form in which a result holds it: with its canonical bytes if it is in the base, or else its values. */
 export type StoredRow = BaseRow | OutcomeRow;
 
@@ -110,14 +127,21 @@ export function findRow(result: Result, plainKeyDigest: Uint8Array): OutcomeRow 
 }
 
 /**
- * Yields the keys whose row differs between two results under one schema, in no particular order. Applying them to
+ * Yields the keys whose row differs between two results, in no particular order. Applying them to
  * the rows of `earlier` gives those of `later`. If both bases descend from one table, the time is proportional to
  * the changes and the lists.
  * @param earlier null for the empty table
  */
-export function* storedChanges(earlier: Result | null, later: Result): Generator<ResultChange<StoredRow>> {
+export function* storedChanges(
+  earlier: EarlierResult | null,
+  later: Result,
+): Generator<ResultChange<StoredRow>> {
   if (!earlier) {
     for (const after of storedRows(later)) yield { before: null, after };
+    return;
+  }
+  if (earlier.isOtherTable) {
+    yield* changesAcrossTables(earlier, later);
     return;
   }
   const listed = new Map([...listedRows(earlier), ...listedRows(later)]);
@@ -139,9 +163,58 @@ export function* storedChanges(earlier: Result | null, later: Result): Generator
 }
 
 /** Yields the {@link storedChanges} with their values. */
-export function* resultChanges(earlier: Result | null, later: Result): Generator<ResultChange<OutcomeRow>> {
+export function* resultChanges(
+  earlier: EarlierResult | null,
+  later: Result,
+): Generator<ResultChange<OutcomeRow>> {
   for (const { before, after } of storedChanges(earlier, later))
     yield { before: before && decodeRow(later, before), after: after && decodeRow(later, after) };
+}
+
+const scaleOf = (field: Field): number => (field.type === 'decimal' ? field.scale : 0);
+
+/**
+ * Returns whether every row under one schema is also a row of a later one, up to the limits on its values. The key
+ * fields must be the same. Other fields must keep their names and types, and may gain decimals. New ones are optional.
+ */
+export function isComparable(before: Schema, after: Schema): boolean {
+  const keyOf = ({ keyIndexes, fields }: Schema) =>
+    keyIndexes.map((i) => toHex(encode(fieldCodec, fields[i]!))).join();
+  const isKept = (old: Field) =>
+    after.fields.some(
+      (field) => field.name === old.name && field.type === old.type && scaleOf(field) >= scaleOf(old),
+    );
+  const isKnown = ({ name }: Field) => before.fields.some((old) => old.name === name);
+  return (
+    keyOf(before) === keyOf(after) &&
+    before.fields.every(isKept) &&
+    after.fields.every((field) => field.optional || isKnown(field))
+  );
+}
+
+/**
+ * Compares two tables whose digests have nothing in common, row by row. Earlier rows are converted to the later schema,
+ * so neither an empty new field nor a further decimal of zero is a change.
+ */
+function* changesAcrossTables(earlier: Result, later: Result): Generator<ResultChange<OutcomeRow>> {
+  const from = earlier.base.format.schema;
+  const to = later.base.format.schema;
+  const converters = to.fields.map((field) => {
+    const i = from.fields.findIndex(({ name }) => name === field.name);
+    if (i < 0) return () => null;
+    const factor = 10n ** BigInt(scaleOf(field) - scaleOf(from.fields[i]!));
+    return (values: OutcomeRow['values']) => (typeof values[i] === 'bigint' ? factor * values[i] : values[i]);
+  });
+  for (const row of resultRows(earlier)) {
+    const before = { ...row, values: converters.map((convert) => convert(row.values)) };
+    const change = { before, after: findRow(later, plainKeyDigestOf(to, before.values)) };
+    if (isChange(change)) yield change;
+  }
+  const positions = from.fields.map((old) => to.fields.findIndex(({ name }) => name === old.name));
+  for (const after of resultRows(later)) {
+    const values = positions.map((i) => after.values[i]);
+    if (!findRow(earlier, plainKeyDigestOf(from, values))) yield { before: null, after };
+  }
 }
 
 function isChange({ before, after }: ResultChange<OutcomeRow>): boolean {

@@ -40,8 +40,15 @@ function* wholeRows(schema: Schema, result: Result) {
   for (const { values } of resultRows(result)) if (!values.includes(undefined)) yield toRow(schema, values);
 }
 
-function* changedRows(schema: Schema, stored: StoredResults, { previous, result }: ListFile) {
-  for (const { before, after } of resultChanges(previous && stored.get(previous), stored.get(result)))
+function* changedRows(
+  schema: Schema,
+  stored: StoredResults,
+  { previous, result }: ListFile,
+  latest: ConsortiumConfiguration,
+) {
+  // If the earlier rows are gone, `get` throws the error that says so.
+  const earlier = previous && (stored.findEarlier(previous, latest) ?? stored.get(previous));
+  for (const { before, after } of resultChanges(earlier, stored.get(result)))
     yield { before: before && toRow(schema, before.values), after: after && toRow(schema, after.values) };
 }
 
@@ -88,7 +95,7 @@ export class ResultStore {
         ...sealed,
         state,
         rows: this.#stream(epoch, manifest, (stored) => wholeRows(schema, stored.get(file.result))),
-        changes: this.#stream(epoch, manifest, (stored) => changedRows(schema, stored, file)),
+        changes: this.#stream(epoch, manifest, (stored) => changedRows(schema, stored, file, this.latest())),
         changesSince: file.previous?.epoch ?? null,
         partialRows: toRows(
           schema,

@@ -143,8 +143,9 @@ export interface CompleteEpoch<S extends Schema = Schema>
    */
   readonly changes: AsyncIterable<RowChange<S>>;
   /**
-   * The previous epoch whose rows the bank had. It is null if there is none since the last empty start: `changes` then adds
-   * every row, and a copy of the table must be emptied first.
+   * The previous epoch whose rows the bank had. It is null if there is none, or if the schema has since changed its key,
+   * lost a field or decimals, changed a field's type or gained a required field. `changes` then adds every row, and a
+   * copy of the table must be emptied first.
    */
   readonly changesSince: number | null;
   /**

@@ -89,6 +89,8 @@ interface NodeResult {
   readonly bank: string;
   readonly sealed: SealedOutput;
   readonly tableEpoch: number;
+  /** The configuration before that of the manifest, if there is one. */
+  readonly previous?: ConsortiumConfiguration | undefined;
 }
 
 type PendingResult = NodeResult & { readonly info: EpochInfo | null };
@@ -231,8 +233,9 @@ export class ResultWriter {
     if (this.#latest === undefined) this.#latest = unlessRefused(() => latestListFile(results));
     const stored = new StoredResults(manifest, directory, tableEpoch);
     try {
-      // Another table may have another schema, so its first result is written as a whole.
-      const earlier = this.#latest?.tableEpoch === tableEpoch ? { ...this.#latest.result, ids: null } : null;
+      const latest = this.#latest && { ...this.#latest.result, ids: null };
+      // Another table has other digests, so the breaks of its first result are stored as a whole.
+      const earlier = this.#latest?.tableEpoch === tableEpoch ? latest : null;
       const sketchKey = draft ? sketchKeyOf(manifest, this.vrf.proofToHash(draft.saltProof)) : null;
       const added = stored.add(epoch, sealed.outcome!, sketchKey, earlier);
       // A damaged store has been set aside. Waiting for its rows would keep the bank out of all later epochs.
@@ -241,8 +244,8 @@ export class ResultWriter {
         return;
       }
       const result = added.reference;
-      const earlierRows = earlier && unlessRefused(() => stored.find(earlier));
-      const previous = earlierRows && earlier;
+      const earlierRows = latest && unlessRefused(() => stored.findEarlier(latest, pending.previous));
+      const previous = earlierRows && latest;
       const changedIn = this.#writeObservations(pending, added.breaks, earlier?.epoch ?? null);
       const files = new Map<string, FileContent>();
       const changes = storedChanges(earlierRows, added.result);
@@ -288,12 +291,12 @@ export class ResultWriter {
     if (this.#basesPrunedAt === this.#prunedAt || this.#pending.size > 0) return;
     const folder = epochFolders(results).find((each) => existsSync(join(each, LIST_FILE)));
     const oldest = folder ? readListFile(folder) : null;
-    if (oldest)
-      new LineHistory(breaksFolder(directory)).pruneBefore((oldest.previous ?? oldest.result).changedIn);
+    const needed = oldest && (oldest.previous ?? oldest.result);
+    if (needed) new LineHistory(breaksFolder(directory)).pruneBefore(needed.changedIn);
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
-    const root = oldest ? fromHex((oldest.previous ?? oldest.result).base) : current;
+    const root = needed ? fromHex(needed.base) : current;
     if (!root) return;
-    const tableEpoch = oldest?.tableEpoch ?? tableEpochs.at(-1)!;
+    const tableEpoch = tableEpochs.findLast((first) => !needed || first <= needed.epoch)!;
     for (const first of tableEpochs.filter((each) => each < tableEpoch))
       asOutput(directory, () => removeBaseStore(basesPath(storeFolder(directory, first))));
     if (tableEpoch === tableEpochs.at(-1)) pruneBefore(root);

@@ -742,9 +742,9 @@ export class Session {
 
   #addResult(sealed: SealedOutput, info: EpochInfo | null): void {
     const { results, config } = this.dependencies;
-    const { manifest } = this.consortium;
+    const { manifest, previous } = this.consortium;
     const tableEpoch = tableEpochOf(this.consortium);
-    results.add({ manifest, bank: config.bank, sealed, tableEpoch }, info);
+    results.add({ manifest, bank: config.bank, sealed, tableEpoch, previous }, info);
   }
 
   #advanceTo(next: number, run: number): void {

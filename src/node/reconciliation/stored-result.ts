@@ -9,7 +9,7 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
-import { type Result, resultListCodec } from '../../data/outcome/result.js';
+import { type EarlierResult, isComparable, type Result, resultListCodec } from '../../data/outcome/result.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
@@ -23,6 +23,7 @@ import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
+import { type ConsortiumConfiguration, configurationAt, tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 
@@ -86,12 +87,13 @@ export class StoredResults {
   readonly #path: string;
   readonly #history: LineHistory;
   readonly #bases: StoredBases | null;
+  #earlierTable: StoredResults | null = null;
 
   /** @param directory the node's state folder */
   constructor(
     private readonly format: WireRecordFormat,
-    directory: string,
-    tableEpoch: number,
+    private readonly directory: string,
+    private readonly tableEpoch: number,
   ) {
     this.#history = new LineHistory(breaksFolder(directory), SECRET_FILE);
     this.#path = basesPath(storeFolder(directory, tableEpoch));
@@ -109,6 +111,24 @@ export class StoredResults {
     const bytes = new Uint8Array(Buffer.from(reference.list, 'base64'));
     const list = asInput(LIST_FILE, () => ({ ...decode(codec, bytes), ...listItemsOf(stored) }));
     return { base: stored.base, list };
+  }
+
+  /**
+   * Like {@link find}, for the result from which changes start. That may be one of an earlier table, and is null if its
+   * rows cannot be compared with this table's.
+   * @param consortium the configuration of that result's epoch, or a later one
+   * @throws `INPUT_UNREADABLE`
+   */
+  findEarlier(
+    reference: ResultReference,
+    consortium: ConsortiumConfiguration | undefined,
+  ): EarlierResult | null {
+    if (reference.epoch >= this.tableEpoch) return this.find(reference);
+    const then = consortium && configurationAt(consortium, reference.epoch);
+    if (!then || !isComparable(then.manifest.schema, this.format.schema)) return null;
+    this.#earlierTable ??= new StoredResults(then.manifest, this.directory, tableEpochOf(then));
+    const result = this.#earlierTable.find(reference);
+    return result && { ...result, isOtherTable: true };
   }
 
   /**
@@ -168,6 +188,7 @@ export class StoredResults {
   close(): void {
     this.#history.close();
     this.#bases?.close();
+    this.#earlierTable?.close();
   }
 }
 

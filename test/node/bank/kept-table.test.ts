@@ -1,6 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { isComparable } from '../../../src/data/outcome/result.js';
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { EpochLedger } from '../../../src/node/ledger/epoch-ledger.js';
@@ -104,8 +106,60 @@ it('a private table is kept while its OPRF key is, and its store is deleted afte
   await expectVerifiable(cluster, 'a', 1);
   await cluster.change(BANKS, {}, 2, { newKey: true });
   await cluster.seal(2);
-  expect(cluster.about('a', 2)).toMatchObject({ claims: SIZE, changesSince: null });
+  expect(cluster.about('a', 2)).toMatchObject({ claims: SIZE, changesSince: 1 });
+  expect(cluster.node('a').read('results/000002/changes.csv')).toBe('change,k,v\nchanged,2,new\n');
+  await cluster.seal(3);
   await cluster.until('a', (bank) => !cluster.has(bank, BASES));
+});
+
+it('after a new schema, the changes are the real ones if it is compatible, and otherwise all rows', async () => {
+  const cluster = new TableCluster({ config: { keepResults: 1 } });
+  const a = cluster.node('a');
+  const k = { type: 'integer' } as const;
+  const note = { type: 'string', optional: true } as const;
+  const sealUnder = async (epoch: number, fields: object, csv: string) => {
+    const schema = defineSchema({ name: 'x', version: epoch, absence: 'vote', key: ['k'], fields } as never);
+    await cluster.change(BANKS, {}, epoch, { schema });
+    for (const bank of BANKS) cluster.node(bank).write('data.csv', csv);
+    // The previous result must also be found on the disk.
+    await cluster.start('a');
+    for (const bank of BANKS) await cluster.node(bank).handle!.requestEpoch();
+    await cluster.until(BANKS, (bank) => cluster.about(bank, epoch));
+    return [cluster.about('a', epoch).changesSince, a.read(`results/00000${epoch}/changes.csv`)];
+  };
+  await cluster.start();
+  await cluster.seal(0);
+  const cents = { k, v: { type: 'decimal', scale: 2 } };
+  expect(await sealUnder(1, cents, 'k,v\n1,1.00\n2,2.00\n3,3.00\n4,4.00\n')).toEqual([
+    null,
+    expect.stringMatching(/^change,k,v\n(added.*\n){4}$/),
+  ]);
+  const wider = { note, k, v: { type: 'decimal', scale: 3 } };
+  expect(await sealUnder(2, wider, 'k,v,note\n1,1,\n2,2.005,\n3,3,x\n5,5,\n')).toEqual([
+    1,
+    'change,note,k,v\nchanged,,2,2.005\nchanged,x,3,3.000\nremoved,,4,4.000\nadded,,5,5.000\n',
+  ]);
+  await cluster.until('a', (bank) => !cluster.has(bank, BASES));
+  const { value: result } = await a.handle!.results({ after: 1 }).next();
+  const changed = [];
+  for await (const { before, after } of result!.changes!) changed.push([before?.v, after?.v].join());
+  expect(changed.sort()).toEqual([',5.000', '2.000,2.005', '3.000,3.000', '4.000,']);
+  expect(cluster.errors).toEqual([]);
+});
+
+it.each<[string, object, boolean]>([
+  ['another rule or limit', { v: { type: 'decimal', scale: 2, min: '0' } }, true],
+  ['a required field', { w: { type: 'integer' } }, false],
+  ['fewer decimals', { v: { type: 'decimal', scale: 1 } }, false],
+  ['a renamed field', { v: undefined, w: { type: 'decimal', scale: 2, optional: true } }, false],
+  ['another key field', { k: { type: 'integer', min: '0' } }, false],
+])('rows can be compared after %s: %j gives %s', (_, changes, expected) => {
+  const schemaWith = (more: object) => {
+    const all = Object.entries({ k: { type: 'integer' }, v: { type: 'decimal', scale: 2 }, ...more });
+    const fields = Object.fromEntries(all.filter(([, field]) => field));
+    return defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields } as never);
+  };
+  expect(isComparable(schemaWith({}), schemaWith(changes))).toBe(expected);
 });
 
 it('a consortium can return to an earlier manifest, whose old runs are no sign of a lost log', async () => {
