@@ -1,7 +1,7 @@
-/** The subcommands of `concordat node` that set a node up and change a consortium's members. */
+/** The subcommands of `concordat node` that set a node up and change a consortium's members or terms. */
 
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
@@ -53,11 +53,14 @@ import {
   readInvitation,
 } from '../node/setup/invitation.js';
 import {
+  changedTerms,
   changeName,
   fingerprintOf,
   type MembershipChange,
   successorTerms,
+  type TermsChange,
   tableTermsOf,
+  termsName,
 } from '../node/setup/membership.js';
 import {
   exchangePartitions,
@@ -89,7 +92,7 @@ import type { JsonFlag } from './output.js';
 import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
 import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
-import { asMember, settingMembers } from './settings.js';
+import { asMember, asOption, SETTINGS, settingMembers } from './settings.js';
 
 const INIT_HELP = `
 Writes this bank's public files into the exchange folder and waits there for the
@@ -119,10 +122,11 @@ const CHANGE_HELP = `
 Every remaining bank runs this command with the same epoch, while its node is
 running. It exchanges three rounds of public files, hands the new manifest to
 the node, and ends when the node has switched to it. You can stop it and run it
-again, also with a later epoch. Only the list of members changes.
+again, also with a later epoch.
+Whatever the command does not name stays as it is, in place of any default.
 ${PASSWORD_HELP}`;
 
-/** Adds `init`, `join`, `add-bank` and `remove-bank` to `concordat node`. */
+/** Adds `init`, `join`, `add-bank`, `remove-bank` and `change` to `concordat node`. */
 export function defineSetupCommands(node: Command): void {
   const exchanging = (command: Command): Command =>
     command
@@ -164,7 +168,6 @@ export function defineSetupCommands(node: Command): void {
     exchanging(
       node
         .command(name)
-        .argument('<bank>', 'the name of that bank')
         .option(
           '--epoch <n>',
           'the first epoch after the change, which must not have begun (omit it if the consortium reconciles no table)',
@@ -185,6 +188,7 @@ export function defineSetupCommands(node: Command): void {
     .addHelpText('after', JOIN_HELP)
     .action(joinConsortium);
   changing('add-bank')
+    .argument('<bank>', 'the name of that bank')
     .description('Admit a bank that runs `concordat node join`.')
     .option('--address <host:port>', 'where the node of that bank listens (only for the transport tls)')
     .requiredOption(
@@ -193,14 +197,22 @@ export function defineSetupCommands(node: Command): void {
     )
     .option('--role <name...>', 'roles from the manifest to give to that bank')
     .action((bank: string, flags: ChangeFlags & { role?: string[] }) =>
-      changeMembers({ type: 'add', bank, roles: flags.role ?? [] }, flags),
+      changeManifest({ type: 'add', bank, roles: flags.role ?? [] }, flags),
     );
   changing('remove-bank')
+    .argument('<bank>', 'the name of that bank')
     .description('Remove a bank, which need not take part.')
     .addOption(emptyStartOption())
     .action((bank: string, flags: ChangeFlags & { emptyStart?: boolean }) =>
-      changeMembers({ type: 'remove', bank, emptyStart: flags.emptyStart }, flags),
+      changeManifest({ type: 'remove', bank, emptyStart: flags.emptyStart }, flags),
     );
+  const change = changing('change')
+    .description('Change the schema or other terms, with the same members.')
+    .option('--schema <schema.json>', 'the new schema')
+    .action((flags: ChangeFlags & TermsChange['settings']) =>
+      changeManifest({ type: 'terms', settings: flags, spell: asOption }, flags),
+    );
+  for (const { option } of Object.values(SETTINGS)) change.addOption(option());
 }
 
 interface InitFlags {
@@ -558,8 +570,8 @@ interface ChangeFlags extends JsonFlag {
 }
 
 /** Makes the successor manifest together with the other banks, hands it to the node, and waits until it is in force. */
-async function changeMembers(change: MembershipChange, flags: ChangeFlags): Promise<void> {
-  expectName(change.bank, 'the bank');
+async function changeManifest(change: MembershipChange | TermsChange, flags: ChangeFlags): Promise<void> {
+  if (change.type !== 'terms') expectName(change.bank, 'the bank');
   const fingerprint = flags.fingerprint?.replaceAll(/\s/g, '').toLowerCase();
   if (fingerprint !== undefined && !/^[\da-f]{64}$/.test(fingerprint))
     usageError('--fingerprint must be the 64 hexadecimal digits that `concordat node join` prints');
@@ -567,9 +579,12 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
   const { setup, problems } = await inspectNode(flags.config, { embedded: true }, keystoreTerminal);
   if (!setup) usageError(problems.map(formatProblem).join('; '));
   const { config, consortium } = setup;
-  const exchange = join(flags.exchange, changeName(change));
+  const name = change.type === 'terms' ? termsName(consortium.manifest, change) : changeName(change);
+  const exchange = join(flags.exchange, name);
   const isChanged = ({ manifest }: ConsortiumConfiguration): boolean =>
-    manifest.indexOf(change.bank) >= 0 === (change.type === 'add');
+    change.type === 'terms'
+      ? name === termsName(manifest, { ...change, settings: {} })
+      : manifest.indexOf(change.bank) >= 0 === (change.type === 'add');
   let inForce = consortium;
   try {
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
@@ -578,12 +593,14 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
       const manifest = await signSuccessor(setup, change, { ...flags, exchange, epoch }, fingerprint);
       setup.keyring.erase();
       inForce = await awaitSwitch(setup, manifest, epoch);
-    } else if (!consortium.previous || isChanged(consortium.previous))
+    } else if (change.type !== 'terms' && (!consortium.previous || isChanged(consortium.previous)))
       usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
   } finally {
     setup.keyring.erase();
   }
-  let advice = `the nodes refuse ${change.bank} from now on; you may remove it from "peers" in ${flags.config}`;
+  let advice = 'these terms are in force; check your export with `concordat node check`';
+  if (change.type === 'remove')
+    advice = `the nodes refuse ${change.bank} from now on; you may remove it from "peers" in ${flags.config}`;
   if (change.type === 'add') {
     createFolder(exchange);
     const reconfiguration = readJson(reconfigurationFile(config.successors, inForce.chain.epoch));
@@ -596,14 +613,15 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
 /** Checks a change, invites an added bank, and runs the three rounds. Returns the successor manifest. */
 async function signSuccessor(
   { config, consortium, keyring, suite }: NodeSetup,
-  change: MembershipChange,
+  change: MembershipChange | TermsChange,
   flags: ChangeFlags & { readonly epoch: number },
   fingerprint: string | undefined,
 ): Promise<Manifest> {
   const { bank, keys } = config;
   const { exchange, epoch, address, lostShare } = flags;
-  if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
-  if (config.epochs.follow.includes(change.bank))
+  if (change.type !== 'terms' && change.bank === bank)
+    usageError(`${bank} is this bank: the banks that stay run this command`);
+  if (change.type !== 'terms' && config.epochs.follow.includes(change.bank))
     usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
   if (change.type === 'add' && (config.transport !== 'tls') !== (address === undefined))
     usageError(
@@ -611,14 +629,18 @@ async function signSuccessor(
     );
   const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
   if (epoch < next) usageError(`--epoch must be ${next} or later`);
-  const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
+  const { ids, ...terms } =
+    change.type === 'terms'
+      ? changedTerms(consortium.manifest, change)
+      : successorTerms(consortium.manifest, change, fingerprint);
+  if (change.type === 'terms') showPrivacyNotice({ ...terms.agreed, banks: ids });
   const inheritance = describeInheritance(
     consortium.manifest.body,
     tableTermsOf(consortium.manifest, ids, terms),
   );
   if (inheritance) warn(`the sealed table ${inheritance}`);
   // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
-  const own = join(config.successors, `${changeName(change)}-after-${consortium.chain.epoch}`);
+  const own = join(config.successors, `${basename(exchange)}-after-${consortium.chain.epoch}`);
   for (const folder of [own, exchange]) createFolder(folder);
   deferSignals(interrupted);
   if (change.type === 'add') {

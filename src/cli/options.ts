@@ -224,13 +224,6 @@ export function commandLine(
   return [...words, ...args].map(shellQuoted).join(' ');
 }
 
-/** `--shares`. */
-export const sharesOption = (): Option =>
-  new Option(
-    '--shares <folder>',
-    'folder of the bank’s OPRF key shares (default: shares, next to the keystore)',
-  );
-
 /** `--lost-share`. */
 export const lostShareOption = (): Option =>
   new Option('--lost-share', 'this bank has lost its share of the OPRF key and needs a new one');
@@ -242,13 +235,6 @@ export const newKeyOption = (): Option =>
 /** `--empty-start`. */
 export const emptyStartOption = (): Option =>
   new Option('--empty-start', 'give up the sealed table, and rebuild it from the banks’ records');
-
-/** `--succeeds`. */
-export const succeedsOption = (): Option =>
-  new Option(
-    '--succeeds <file>',
-    'the manifest in force, if this is its successor; the profile and the OPRF key carry over',
-  );
 
 /**
  * Applies `--proofs` to a simulation or a dry run, which makes real proofs under the development keys.

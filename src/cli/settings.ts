@@ -56,7 +56,7 @@ const choice = <const T extends readonly string[]>(option: () => Option, choices
 
 /** Every setting, by its name in consortium.json. The option has the same name, with hyphens. */
 export const SETTINGS = {
-  profile: choice(() => profileOption(`${DEFAULT_PROFILE}, or as in --succeeds`), PROFILES),
+  profile: choice(() => profileOption(DEFAULT_PROFILE), PROFILES),
   name: text('--name <name>', 'name of the consortium (default: the schema’s)'),
   faults: number('-f, --faults <F>', 'Byzantine banks to tolerate (default: the most that are possible)', 0),
   delta: number(

@@ -157,25 +157,6 @@ describe('creation never falls back to shared', () => {
     ).toMatch(/protects nothing.*--profile shared/));
 });
 
-it('a successor of a shared manifest stays shared', async () => {
-  writeConsortium({ profile: 'shared' }, ['x']);
-  await init(['x']);
-  const succeeds = ['--succeeds', 'x/manifest.json'];
-  await concordat(folder.path, 'keygen', '--id', 'y', '--kdf-cost', '10', ...succeeds);
-  expect(await manifest(...succeeds, 'y.pub.json')).toMatchObject({ code: 0 });
-  expect(proposal()).toMatchObject({ profile: 'shared', parameters: { statistics: 'on' } });
-});
-
-it('a successor keeps the parameters of its predecessor, and opens no statistics that it kept closed', async () => {
-  const parameters = { statistics: 'none', delta: 250, maxDifferences: 999, disclosureRateLimit: 7 };
-  writeConsortium({ profile: 'shared', ...parameters }, ['x']);
-  await init(['x']);
-  const succeeds = ['--succeeds', 'x/manifest.json'];
-  await concordat(folder.path, 'keygen', '--id', 'y', '--kdf-cost', '10', ...succeeds);
-  expect(await manifest(...succeeds, 'y.pub.json')).toMatchObject({ code: 0 });
-  expect(proposal().parameters).toEqual(parameters);
-});
-
 describe('every parameter of a manifest', () => {
   // None is a default. The types make the compiler ask for each member that a manifest gains.
   const settings = {

@@ -1,20 +1,17 @@
 import { basename } from 'node:path';
 import type { Command } from 'commander';
-import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
 import type { Profile } from '../../consortium/manifest/parameters.js';
+import { DEFAULT_PROFILE } from '../../consortium/manifest/profile.js';
 import { type SetupKeys, setupKeys } from '../../consortium/setup/setup.js';
 import { keysDocument, readSetupDocument } from '../../consortium/setup/setup-documents.js';
-import { defaultSuite } from '../../consortium/signing/suite.js';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
-import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
-import { chosenProfile } from '../../node/setup/terms.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
@@ -28,16 +25,13 @@ import {
   pinFileOption,
   showMnemonic,
 } from '../keystore.js';
-import { lostShareOption, oneOf, sharesOption, succeedsOption, wholeNumber } from '../options.js';
+import { oneOf, wholeNumber } from '../options.js';
 import { printPage } from '../output.js';
 import { PASSWORD_HELP } from '../secret-input.js';
 import { SETTINGS } from '../settings.js';
 
 interface KeygenFlags extends UnlockOptions {
   readonly profile?: Profile;
-  readonly succeeds?: string;
-  readonly shares?: string;
-  readonly lostShare?: boolean;
   readonly id?: string;
   readonly words?: string;
   readonly mnemonicFile?: string;
@@ -85,9 +79,6 @@ export function define(command: Command): void {
     )
     .option('--keystore <file>', 'use this existing keystore, and write only a new public-key file')
     .addOption(SETTINGS.profile.option())
-    .addOption(succeedsOption())
-    .addOption(sharesOption())
-    .addOption(lostShareOption())
     .option('--out <file>', 'where to write the keystore (default: <id>.keystore.json)')
     .addOption(passwordFileOption())
     .addOption(pinFileOption())
@@ -118,18 +109,12 @@ async function run(flags: KeygenFlags): Promise<void> {
   const files = bankFiles(keystore);
   expectNew(files.keys);
   const bls = await loadBls();
-  const inForce =
-    flags.succeeds === undefined ? undefined : readManifestFile(flags.succeeds, defaultSuite(bls));
-  const profile = chosenProfile(flags.profile, inForce);
-  const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
-  if (flags.lostShare && !predecessor)
-    usageError('--lost-share requires --succeeds with a manifest that has an OPRF key');
-  if (flags.shares !== undefined && profile === 'shared') usageError('--shares requires --profile private');
+  const { profile = DEFAULT_PROFILE } = flags;
   const created = flags.keystore === undefined ? await newKeystore(files.keystore, flags, bls) : null;
   const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
-  const shares = new ShareFolder(flags.shares ?? sharesBeside(keystore), id, secrets);
-  const offer = profile === 'private' && { keyOffer: shares.offer(predecessor, flags.lostShare) };
+  const shares = new ShareFolder(sharesBeside(keystore), id, secrets);
+  const offer = profile === 'private' && { keyOffer: shares.offer(null) };
   const keys = keysDocument({ ...publicKeysOf(bls, secrets, id), ...offer });
   // Parse the document as the other banks will, before anything is written.
   readSetupDocument(keys);

@@ -1,7 +1,5 @@
 import { dirname } from 'node:path';
 import { type Command, Option } from 'commander';
-import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
-import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { privacyNotice } from '../../consortium/manifest/profile.js';
@@ -18,7 +16,6 @@ import type { Bls } from '../../crypto/bls/bls.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Settings } from '../../node/service/consortium-rules.js';
-import { readManifestFile } from '../../node/service/reconfiguration.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, readTableSchema } from '../../node/setup/terms.js';
@@ -27,16 +24,12 @@ import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { emptyStartOption, newKeyOption, succeedsOption } from '../options.js';
 import { printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
 import { asOption, SETTINGS } from '../settings.js';
 
 interface ManifestFlags extends Settings {
   readonly schema?: string;
-  readonly succeeds?: string;
-  readonly newKey?: boolean;
-  readonly emptyStart?: boolean;
   readonly out: string;
   readonly json?: boolean;
 }
@@ -55,9 +48,6 @@ const proposalOptions = (): Option[] => [
     'the fields, key and rules of a record; for a consortium that reconciles no table, give --name instead',
   ),
   ...Object.values(SETTINGS).map(({ option }) => option()),
-  succeedsOption(),
-  newKeyOption(),
-  emptyStartOption(),
 ];
 
 /**
@@ -129,30 +119,17 @@ async function newProposal(
     flags.schema,
     banks.map(({ id }) => id),
   );
-  const inForce =
-    flags.succeeds === undefined ? undefined : readManifestFile(flags.succeeds, defaultSuite(bls));
-  const predecessor = inForce ? dkgPredecessorOf(inForce) : null;
-  if (flags.newKey && !predecessor)
-    usageError('--new-key requires --succeeds with a manifest that has an OPRF key');
-  if (flags.emptyStart && !inForce) usageError('--empty-start requires --succeeds');
-  const { oprf, ...terms } = proposedTerms(flags, {
-    schema,
-    banks,
-    predecessor: inForce,
-    spell: asOption,
-  });
+  const { oprf, ...terms } = proposedTerms(flags, { schema, banks, spell: asOption });
   const otherProfile = banksOfOtherProfile(terms.profile, banks);
   if (otherProfile)
     usageError(
       `${otherProfile}: change --profile, or let each of them move its public-key file away and run \`concordat keygen --keystore FILE --profile ${terms.profile}\``,
     );
-  const version = nextKeyVersion(predecessor ?? undefined, { banks, faults: terms.faults }, flags.newKey);
   return proposeManifest(
     {
       ...terms,
       banks,
-      ...(oprf && { oprf: { ...oprf, version, predecessor } }),
-      ...(flags.emptyStart && { emptyStart: true }),
+      ...(oprf && { oprf: { ...oprf, version: 1, predecessor: null } }),
       ...(await proofTerms(flags, schema, banks, progress)),
     },
     bls,

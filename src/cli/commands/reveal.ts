@@ -15,12 +15,10 @@ import { consortiumLines, privacyLines } from '../../report/text/consortium-line
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { outputError } from '../../system/errors.js';
 import { addUnlockOptions, openKeystore } from '../keystore.js';
-import { sharesOption } from '../options.js';
 import { printPage, withJsonFailure } from '../output.js';
 
 interface RevealFlags extends UnlockOptions {
   readonly keystore: string;
-  readonly shares?: string;
   readonly json?: boolean;
 }
 
@@ -37,7 +35,6 @@ export function define(command: Command): void {
   command
     .argument('<proposal.json>', 'the proposal from `concordat manifest`')
     .requiredOption('--keystore <file>', 'the bank’s keystore, with its public-key file next to it')
-    .addOption(sharesOption())
     .option('--json', 'print the result as JSON')
     .addHelpText('after', HELP)
     .action((file: string, flags: RevealFlags) => withJsonFailure(flags, () => run(file, flags)));
@@ -60,7 +57,7 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
   const secrets = await openKeystore(flags.keystore, flags, bls);
   const open = (contribution?: DkgContribution) => revealShare(proposal, keys, bls, secrets, contribution);
   const dkg = dkgOf(proposal);
-  const shares = new ShareFolder(flags.shares ?? sharesBeside(flags.keystore), keys.id, secrets);
+  const shares = new ShareFolder(sharesBeside(flags.keystore), keys.id, secrets);
   const reveal = dkg ? shares.deal(dkg, open) : open();
   writeOnce(files.reveal, revealDocument(reveal), REVEALED_OTHER);
 

@@ -16,13 +16,11 @@ import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';
 import { addUnlockOptions, openKeystore } from '../keystore.js';
-import { sharesOption } from '../options.js';
 import { printPage, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
 
 interface SignFlags extends UnlockOptions {
   readonly keystore: string;
-  readonly shares?: string;
   readonly ceremony?: string;
   readonly json?: boolean;
 }
@@ -33,7 +31,6 @@ export function define(command: Command): void {
     .argument('<file...>', 'the proposal and the reveal files of all banks')
     .requiredOption('--keystore <file>', 'the bank’s keystore, with its reveal file next to it')
     .option('--ceremony <folder>', 'if the proposal requires proofs: the ceremony that generated their keys')
-    .addOption(sharesOption())
     .option('--json', 'print the result as JSON')
     .action((files: readonly string[], flags: SignFlags) =>
       withJsonFailure(flags, () => withComplaintFile(dirname(flags.keystore), () => run(files, flags))),
@@ -61,8 +58,8 @@ async function run(given: readonly string[], flags: SignFlags): Promise<void> {
   showPrivacyNotice(proposal);
   const secrets = await openKeystore(flags.keystore, flags, suite.bls);
   const sharing = keySharingOf(proposal, [own, ...reveals]);
-  const shares = new ShareFolder(flags.shares ?? sharesBeside(flags.keystore), own.id, secrets);
-  const share = sharing ? shares.receive(body, sharing, proposal.oprf?.predecessor) : undefined;
+  const shares = new ShareFolder(sharesBeside(flags.keystore), own.id, secrets);
+  const share = sharing ? shares.receive(body, sharing) : undefined;
   const signature = signManifest(body, own, secrets, suite, share);
   writeOnce(files.signature, signatureDocument(signature), 'it is for another manifest; move it away');
 

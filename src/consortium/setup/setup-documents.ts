@@ -1,12 +1,12 @@
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
-import { OFFER_LENGTH, predecessorCodec } from '../dkg/offer.js';
+import { OFFER_LENGTH } from '../dkg/offer.js';
 import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
 import { MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
@@ -67,7 +67,6 @@ const shapes = {
     ),
     faults: whole(0, MAX_BANKS),
     profile: v.picklist(PROFILES),
-    emptyStart: v.optional(v.literal(true)),
     parameters: v.strictObject({
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
@@ -82,13 +81,6 @@ const shapes = {
         minTableSize: v.optional(whole(0, 2 ** 32 - 1)),
         maxDailyGain: v.nullish(whole(1, 2 ** 32 - 1)),
         period: v.optional(whole(1, 2 ** 32 - 1)),
-        predecessor: v.optional(
-          v.pipe(
-            hexUpTo(1 << 16),
-            v.transform((bytes) => unlessRefused(() => decode(predecessorCodec, bytes))),
-            v.check((predecessor) => predecessor !== null),
-          ),
-        ),
       }),
     ),
     proofs: v.optional(
@@ -124,11 +116,11 @@ export function keysDocument(keys: SetupKeys): object {
 }
 
 /**
- * Returns the JSON document of a proposal. Its `schema` member has the schema's canonical bytes in
+ * Returns the JSON document of a proposal for a first manifest. Its `schema` member has the schema's canonical bytes in
  * hexadecimal.
  */
 export function proposalDocument(proposal: ManifestProposal): object {
-  const { predecessor, ...terms } = proposal.oprf ?? {};
+  const { predecessor: _none, ...oprf } = proposal.oprf ?? {};
   return {
     format: SETUP_FORMATS.proposal,
     version: 1,
@@ -136,17 +128,11 @@ export function proposalDocument(proposal: ManifestProposal): object {
     name: proposal.name,
     faults: proposal.faults,
     profile: proposal.profile,
-    ...(proposal.emptyStart && { emptyStart: true }),
     parameters: { ...proposal.parameters },
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
-    ...(proposal.oprf && {
-      oprf: {
-        ...terms,
-        ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
-      },
-    }),
+    ...(proposal.oprf && { oprf }),
     schema: toHex(encode(optionalSchemaCodec, proposal.schema)),
   };
 }
@@ -220,18 +206,12 @@ function readProposal(json: unknown): ManifestProposal {
     digest,
     schema,
     roles,
-    oprf,
     ...rest
   } = checked(shapes.proposal, json);
   let proposal: ManifestProposal;
   try {
     const named = roles && { roles: readRoles(roles, rest.banks) };
-    proposal = {
-      ...rest,
-      ...named,
-      ...(oprf && { oprf }),
-      schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')),
-    };
+    proposal = { ...rest, ...named, schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')) };
   } catch (error) {
     if (isConcordatError(error, 'ROLES_MALFORMED')) return malformed(`"roles": ${error.message}`);
     if (error instanceof ConcordatError) return malformed(`"schema" ${error.message}`);

@@ -17,7 +17,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import type { Base, BaseRow } from '../base/base.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
-import type { Field } from '../schema/field.js';
+import { type Field, scaleOf } from '../schema/field.js';
 import { fieldCodec } from '../schema/field-codec.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
@@ -140,10 +140,7 @@ export function* storedChanges(
     for (const after of storedRows(later)) yield { before: null, after };
     return;
   }
-  if (earlier.isOtherTable) {
-    yield* changesAcrossTables(earlier, later);
-    return;
-  }
+  if (earlier.isOtherTable) return yield* changesAcrossTables(earlier, later);
   const listed = new Map([...listedRows(earlier), ...listedRows(later)]);
   const { schema } = later.base.format;
   for (const { values } of listed.values()) {
@@ -170,8 +167,6 @@ export function* resultChanges(
   for (const { before, after } of storedChanges(earlier, later))
     yield { before: before && decodeRow(later, before), after: after && decodeRow(later, after) };
 }
-
-const scaleOf = (field: Field): number => (field.type === 'decimal' ? field.scale : 0);
 
 /**
  * Returns whether every row under one schema is also a row of a later one, up to the limits on its values. The key

@@ -65,13 +65,15 @@ export interface AgreedSettings {
   readonly settings: Settings;
   /** The manifest in force, if the banks make its successor. */
   readonly inForce?: Manifest;
+  /** Whether the successor gets a new OPRF key even if the old one could be reshared. */
+  readonly newKey?: boolean;
   /** Returns why a bank's published keys are not accepted, or null. */
   readonly keysProblem?: (keys: SetupKeys) => string | null;
 }
 
 /** Runs the three rounds and returns the manifest. After an interruption it continues from the files that the bank has already written. */
 export async function runSetupExchange(
-  { agreed: { oprf, ...agreed }, settings, inForce, keysProblem }: AgreedSettings,
+  { agreed: { oprf, ...agreed }, settings, inForce, newKey, keysProblem }: AgreedSettings,
   among: Exchange,
   secrets: BankSecrets,
   suite: Suite,
@@ -90,7 +92,7 @@ export async function runSetupExchange(
     const problem = keysProblem?.(keys);
     return problem ? inputError(file, problem) : keys;
   });
-  const version = nextKeyVersion(predecessor ?? undefined, { banks, faults: agreed.faults });
+  const version = nextKeyVersion(predecessor ?? undefined, { banks, faults: agreed.faults }, newKey);
   const otherProfile = banksOfOtherProfile(agreed.profile, banks);
   if (otherProfile)
     usageError(

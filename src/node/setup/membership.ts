@@ -1,7 +1,7 @@
 /**
- * Adding a bank to a consortium, and removing one. The banks of the successor manifest run the three rounds of
- * the setup again. Each derives the terms from its own copy of the manifest in force, so that nothing but the
- * membership can change on the way.
+ * Adding a bank to a consortium, removing one, and changing its terms. The banks of the successor manifest run the
+ * three rounds of the setup again. Each derives the terms from its own copy of the manifest in force, so that only
+ * what its operator asked for can change on the way.
  */
 
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
@@ -11,16 +11,26 @@ import { profileFault } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
-import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { sha256 } from '../../crypto/hashes/sha256.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { usageError } from '../../system/errors.js';
+import type { Settings, Spelling } from '../service/consortium-rules.js';
 import type { AgreedSettings } from './exchange.js';
+import { proposedTerms, readTableSchema } from './terms.js';
 
 /** A change of a consortium's members. A bank that is added gets the named roles of the manifest. */
 export type MembershipChange =
   | { readonly type: 'add'; readonly bank: string; readonly roles: readonly string[] }
   | { readonly type: 'remove'; readonly bank: string; readonly emptyStart?: boolean | undefined };
+
+/** A change of the schema, given as a file, or of other settings. The members stay. */
+export interface TermsChange {
+  readonly type: 'terms';
+  readonly settings: Settings & { readonly schema?: string };
+  readonly spell: Spelling;
+}
 
 /** Returns the name of the folder for a change's files, such as `add-north`. */
 export const changeName = ({ type, bank }: Pick<MembershipChange, 'type' | 'bank'>): string =>
@@ -69,17 +79,49 @@ export function successorTerms(
   };
 }
 
+/**
+ * Returns the banks and the terms of a successor that keeps whatever the change does not name.
+ * @throws as `proposedTerms`
+ */
+export function changedTerms(inForce: Manifest, { settings, spell }: TermsChange) {
+  const { banks } = inForce;
+  const ids = banks.map(({ id }) => id);
+  const schema = settings.schema === undefined ? inForce.schema : readTableSchema(settings.schema, ids);
+  const agreed = proposedTerms(settings, { schema, banks, predecessor: inForce, spell });
+  // Under a new schema every row is evaluated again anyway, and a new key starts with a full budget to pay for that.
+  const newKey = !equalBytes(schema.digest, inForce.schema.digest);
+  return {
+    ids,
+    inForce,
+    settings,
+    agreed,
+    newKey,
+    keysProblem: (keys: SetupKeys) => keysProblem(inForce, keys),
+  };
+}
+
+/**
+ * Returns the name of the folder for a change of terms. It has a digest of the resulting terms, so banks that ask for
+ * different ones never meet, and a mistyped command leaves nothing to clean up.
+ */
+export function termsName(inForce: Manifest, change: TermsChange): string {
+  const { schema, ...agreed } = changedTerms(inForce, change).agreed;
+  const { ceremony, provingTime, provenRows } = change.settings;
+  const rest = utf8(JSON.stringify([agreed, ceremony !== undefined, provingTime, provenRows]));
+  return `terms-${toHex(sha256(joinBytes([inForce.consortiumId, schema.digest, rest]))).slice(0, 12)}`;
+}
+
 /** Returns the terms that decide whether a successor keeps the table, before any keys have been exchanged. */
 export function tableTermsOf(
   { body }: Manifest,
   ids: readonly string[],
-  { agreed }: AgreedSettings,
+  { agreed, newKey }: AgreedSettings,
 ): TableTerms {
   // Members keep their keys, and any key makes the added bank a newcomer.
   const banks = ids.map(
     (id) => body.banks.find((bank) => bank.id === id) ?? { id, identity: new Uint8Array() },
   );
-  const version = nextKeyVersion(body, { banks, faults: agreed.faults });
+  const version = nextKeyVersion(body, { banks, faults: agreed.faults }, newKey);
   return { ...agreed, banks, oprf: agreed.oprf && { version } };
 }
 
@@ -101,7 +143,7 @@ function successorRoles({ banks, body }: Manifest, change: MembershipChange, ids
  * Returns why published keys cannot be accepted, or null. Whoever carries the files could replace a bank's keys,
  * and would then take its place and receive its share of the OPRF key.
  */
-function keysProblem(inForce: Manifest, keys: SetupKeys, fingerprint: string | undefined): string | null {
+function keysProblem(inForce: Manifest, keys: SetupKeys, fingerprint?: string): string | null {
   const { id } = keys;
   const member = inForce.banks[inForce.indexOf(id)];
   if (!member)

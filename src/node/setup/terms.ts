@@ -1,7 +1,6 @@
 // Turns the settings of `concordat manifest` or of consortium.json into the terms of a proposal. Errors name
 // each setting as the user wrote it: as an option or as a JSON member.
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type OprfLimits, oprfLimitsOf } from '../../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
@@ -48,29 +47,23 @@ export function readTableSchema(file: string | undefined, banks: readonly string
 }
 
 /**
- * Returns the profile that was asked for; otherwise that of the manifest in force, or `private` for a new
- * consortium.
- * @throws `USAGE_INVALID` for a `shared` successor of a `private` manifest
- */
-export function chosenProfile(profile: Profile | undefined, predecessor: Manifest | undefined): Profile {
-  if (profile === 'shared' && predecessor?.profile === 'private')
-    usageError('--profile shared: the manifest in force is private, and so are its successors');
-  return profile ?? predecessor?.profile ?? DEFAULT_PROFILE;
-}
-
-/**
- * Applies the defaults to the settings, and checks all that can be checked without the banks' keys.
+ * Applies the defaults to the settings, and checks all that can be checked without the banks' keys. The defaults of a
+ * successor are the terms of its predecessor, whose banks it must have.
  * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, `INPUT_UNREADABLE`
  */
 export function proposedTerms(settings: Settings, context: NewConsortium): ProposedTerms {
   const { schema, banks, predecessor, spell } = context;
-  const { faults = maxFaults(banks.length), name = schema.name, roles } = settings;
+  const before = predecessor?.body;
+  const { faults = before?.faults ?? maxFaults(banks.length), name = before?.name ?? schema.name } = settings;
   if (predecessor) expectCanSucceed(predecessor.schema, schema);
   kindOf(schema).expectSettings?.(settings, context);
   const problem = labelProblem(name, 256);
   if (problem) usageError(`${spell('name')} ${problem}`);
   expectTolerance(banks.length, faults);
-  const profile = chosenProfile(settings.profile ?? kindOf(schema).defaultProfile, predecessor);
+  const profile =
+    settings.profile ?? predecessor?.profile ?? kindOf(schema).defaultProfile ?? DEFAULT_PROFILE;
+  if (profile === 'shared' && predecessor?.profile === 'private')
+    usageError('--profile shared: the manifest in force is private, and so are its successors');
   const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
   if (unprotected)
     usageError(
@@ -82,6 +75,8 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
   const oprf = oprfLimits(settings, profile, context);
   const parameters = parametersOf(settings, profile, predecessor);
   expectProofSettings(settings, parameters, context);
+  const roles = settings.roles === undefined ? before?.roles : readRolesFile(settings.roles, banks);
+  const proofs = settings.proofs === undefined && before?.proofs;
   return {
     name,
     faults,
@@ -89,13 +84,14 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
     profile,
     parameters,
     ...(oprf && { oprf }),
-    ...(roles !== undefined && { roles: readRolesFile(roles, banks) }),
+    ...(roles && { roles }),
+    ...(proofs && { proofs }),
   };
 }
 
 /**
- * Returns the protocol parameters. A successor inherits those that are not given. By default it discloses no
- * more statistics than its predecessor or its profile does. Every parameter is named here, so the compiler
+ * Returns the protocol parameters. A successor inherits those that are not given, but one that becomes
+ * private opens no statistics unless asked. Every parameter is named here, so the compiler
  * reports a new one that has no setting.
  */
 function parametersOf(
@@ -104,7 +100,7 @@ function parametersOf(
   predecessor: NewConsortium['predecessor'],
 ): ProtocolParameters {
   const defaults = predecessor?.parameters ?? DEFAULT_PARAMETERS;
-  const statistics = defaults.statistics === 'none' ? 'none' : defaultStatistics(profile);
+  const statistics = profile === predecessor?.profile ? defaults.statistics : defaultStatistics(profile);
   return {
     delta: settings.delta ?? defaults.delta,
     statistics: settings.statistics ?? statistics,

@@ -5,6 +5,7 @@ import { type PrivacyTerms, privacyNotice, profileOf } from '../../consortium/ma
 import { emptyStartReason, type TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { ManifestProposal } from '../../consortium/setup/manifest-proposal.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { isComparable } from '../../data/outcome/result.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { isTable } from '../../data/schema/schema.js';
 import { toleranceInWords } from './bank-words.js';
@@ -76,11 +77,16 @@ export function profileFacts(terms: Shareholders & Pick<ManifestProposal, 'oprf'
   ];
 }
 
-/** Says whether a successor keeps the table, and which banks then receive it. Returns null if epochs use no base. */
+/** Says whether a successor keeps the table and who then receives it, or what an empty start costs. Returns null if epochs use no base. */
 export function describeInheritance(before: TableTerms, after: TableTerms): string | null {
   if (!isTable(after.schema) || after.schema.absence === 'abstain') return null;
   const reason = emptyStartReason(before, after);
-  if (reason) return `starts empty, because ${reason}`;
+  if (reason) {
+    const isEvaluated = after.oprf && after.oprf.version !== before.oprf?.version;
+    const evaluations = isEvaluated ? ', each bank spends two OPRF evaluations on every row' : '';
+    const changes = isComparable(before.schema, after.schema) ? 'only real changes' : 'every row as added';
+    return `starts empty, because ${reason}: the next epoch takes as long as a first one${evaluations}, and changes.csv will list ${changes}`;
+  }
   const joining = after.banks
     .map(({ id }) => id)
     .filter((id) => !before.banks.some((bank) => bank.id === id));

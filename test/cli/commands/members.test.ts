@@ -10,6 +10,13 @@ import { build } from '../built.js';
 import { Folder } from '../folder.js';
 
 const FOUNDERS = ['north', 'south', 'east', 'west'];
+const SCHEMA = {
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
+};
 const folder = new Folder();
 const children: ChildProcess[] = [];
 const variables: Record<string, string> = {};
@@ -52,16 +59,15 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
   return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
 }
 
-const [joinLine, addLine, , removeLine] = blocksOf(textOf('docs/guides/members.md')).map(({ code }) =>
-  code.trim().replace('npx concordat ', ''),
-) as [string, string, string, string];
+const [joinLine, addLine, , removeLine, changeLine] = blocksOf(textOf('docs/guides/members.md')).map(
+  ({ code }) => code.trim().replace('npx concordat ', ''),
+) as [string, string, string, string, string];
 
 beforeAll(async () => {
   build();
   const addresses = await freeAddresses(5);
   variables.ADDRESS = addresses[4]!;
-  const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
-  folder.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
+  folder.write('schema.json', SCHEMA);
   folder.write('export.csv', 'account,balance\n1,10\n2,20\n');
   const banks = Object.fromEntries(FOUNDERS.map((bank, i) => [bank, addresses[i]]));
   folder.write('consortium.json', {
@@ -81,7 +87,7 @@ afterAll(() => {
   folder.remove();
 });
 
-describe('the guide to adding and removing banks, under the private profile', () => {
+describe('the guide to changing members and terms, under the private profile', () => {
   it('refuses changes that cannot work, before it writes anything', async () => {
     const add = `node add-bank central --config north/node.json --epoch 1 --fingerprint ${'0'.repeat(64)}`;
     const before = folder.text('north/node.json');
@@ -113,6 +119,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
     await expectDone([...adding, joining]);
     expect(joining.output).toContain(folder.json('north/successors/1.manifest.json').consortiumId);
+    expect(folder.json('north/successors/1.manifest.json').oprf).toMatchObject({ version: 1 });
     nodes.push(start('node --config central/node.json --until 1'));
     await expectDone(nodes);
     expect(folder.text('central/results/000001/changes.csv')).toContain('2,20');
@@ -139,7 +146,34 @@ describe('the guide to adding and removing banks, under the private profile', ()
     expect(await seal(staying, 3)).toEqual(staying);
     await expectDone(second);
     expect(folder.json('north/successors/3.manifest.json').banks).toHaveLength(4);
+    expect(folder.json('north/successors/3.manifest.json').oprf).toMatchObject({ version: 2 });
     expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(false);
+  });
+
+  it('adds a column with one command at each bank, and lists only the row that changed', {
+    timeout: 300_000,
+  }, async () => {
+    const banks = ['central', 'east', 'north', 'south'];
+    const line = `${changeLine} --epoch 4`;
+    const fields = { ...SCHEMA.fields, branch: { type: 'string', optional: true } };
+    folder.write('next-schema.json', { ...SCHEMA, version: 2, fields });
+    const mistyped = start(`${line} --delta 999`, 'north');
+    await said([mistyped], 'waiting for');
+    mistyped.child.kill();
+    await mistyped.ended;
+
+    const changing = banks.map((bank) => start(line, bank));
+    await said(changing, 'the node to switch');
+    expect(changing[0]!.output).toMatch(/table starts empty.* two OPRF evaluations .* only real changes/);
+    folder.write('export.csv', 'account,balance,branch\n1,10,\n2,20,Leeds\n');
+    await seal(banks, 4);
+    await expectDone(changing);
+    expect(folder.text('north/results/000004/changes.csv')).toBe(
+      'change,account,balance,branch\nchanged,2,20,Leeds\n',
+    );
+    expect(changing[0]!.output).toContain('version 3');
+    // A repeated command finds its terms in force.
+    await expectDone([start(line, 'north')]);
   });
 });
 

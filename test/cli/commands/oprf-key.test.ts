@@ -22,7 +22,6 @@ const commandsIn = (text: string): string[][] =>
     .map(({ code }) => code.replaceAll('../', '').match(/(?<=^concordat ).*/gm))
     .filter((commands) => commands !== null);
 const [SETUP = [], REFRESH = [], VERIFY = []] = commandsIn(guide);
-const [RECONFIGURATION = []] = commandsIn(textOf('docs/guides/members.md'));
 const created = new Folder();
 const folders = [created];
 let folder = created;
@@ -116,14 +115,7 @@ describe('the setup in the guide', () => {
       'manifest --schema schema.json --profile shared --oprf-max-daily-gain 5 *.pub.json',
       'require --profile private',
     ],
-    [
-      'manifest --schema schema.json --succeeds manifest.json --faults 0 *.pub.json',
-      'a successor of a private',
-    ],
-    ['manifest --schema schema.json --new-key *.pub.json', 'requires --succeeds'],
     ['manifest --oprf-max-daily-gain 5 manifest.proposal.json', 'fixed in the proposal'],
-    ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
-    ['keygen --id x --lost-share', 'requires --succeeds'],
     [SETUP[2], 'signed already'],
   ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
 
@@ -226,19 +218,6 @@ describe('a successor', { timeout: 240_000 }, () => {
     await all(`rotate approve ${rest} --fingerprint ${fingerprint}`, banks.slice(1));
     for (const line of REFRESH.slice(1)) await all(line);
     expect(versionOf(NEXT)).toBe(1);
-  });
-
-  it('keeps the key when a bank joins, and not when one leaves', async () => {
-    moveAway();
-    await all(RECONFIGURATION[0]);
-    await all(RECONFIGURATION[1], ['bank-0']);
-    const without = named('.pub.json').filter((name) => !name.startsWith('bank-d'));
-    expect(await all(RECONFIGURATION[2]!.replace('*.pub.json', without.join(' ')))).toContain(
-      'version 2, a new one (bank-d leaves)',
-    );
-    for (const line of RECONFIGURATION.slice(2)) await all(line, [...banks, 'bank-0']);
-    expect(versionOf('next.json')).toBe(1);
-    expect(manifestAt('next.json').parameters.statistics).toBe('none');
   });
 
   it('in force erases the old share and abandoned ones, and none that is or will be needed', async () => {

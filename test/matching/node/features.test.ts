@@ -3,7 +3,7 @@
  * After each step every pair must match a new payment, and keep its agreed balance. docs/generated/features.md names these tests.
  */
 
-import { chmodSync, cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
@@ -213,17 +213,7 @@ describe('pairs', () => {
 
   it('work with a changed tolerance', async () => {
     story.write('schema.json', { ...DEFINITION, matching: { ...DEFINITION.matching, passes: [TOLERANT] } });
-    mkdirSync('next');
-    for (const bank of 'bc') cpSync(`${bank}/${bank}.keystore.json`, `next/${bank}.keystore.json`);
-    const keystore = (bank: string) => `--keystore next/${bank}.keystore.json`;
-    const both = (kind: string) => `next/b.${kind}.json next/c.${kind}.json`;
-    const succeeds = '--succeeds b/successors/2.manifest.json';
-    await story.typeAtEach((bank) => `keygen ${keystore(bank)} ${succeeds}`);
-    await story.type(`manifest --schema schema.json ${succeeds} --out next.json ${both('pub')}`);
-    await story.typeAtEach((bank) => `reveal ${keystore(bank)} next.proposal.json`);
-    await story.typeAtEach((bank) => `sign ${keystore(bank)} next.proposal.json ${both('reveal')}`);
-    await story.type(`manifest --out next.json next.proposal.json ${both('reveal')} ${both('signature')}`);
-    for (const bank of 'bc') cpSync('next.json', `${bank}/successors/3.manifest.json`);
+    await story.typeAtEach((bank) => `node change --schema schema.json --config ${bank}/node.json`);
     await story.switched(3);
     story.toleratedFee = 1;
     await story.expectPairsWork();

@@ -1,18 +1,25 @@
 import { describe, expect, it } from 'vitest';
+import { asOption } from '../../../src/cli/settings.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { fingerprintOf, successorTerms } from '../../../src/node/setup/membership.js';
+import type { Settings } from '../../../src/node/service/consortium-rules.js';
+import {
+  changedTerms,
+  fingerprintOf,
+  successorTerms,
+  termsName,
+} from '../../../src/node/setup/membership.js';
 import { KEYS, MANIFEST, newKeys } from '../service/world.js';
 
 /** Returns the test manifest with other members in its body. The terms depend on nothing that is signed. */
 function manifestWith(changes: Partial<Manifest['body']>): Manifest {
   const body = { ...MANIFEST.body, ...changes };
   return {
+    ...body,
     body,
-    banks: body.banks,
-    faults: body.faults,
+    consortiumId: MANIFEST.consortiumId,
     size: body.banks.length,
-    profile: 'shared',
-  } as Manifest;
+    profile: body.oprf ? 'private' : 'shared',
+  } as unknown as Manifest;
 }
 
 const banksNamed = (ids: string) => [...ids].map((id) => ({ ...MANIFEST.banks[0]!, id }));
@@ -50,5 +57,36 @@ describe('the terms after a change of members', () => {
     expect([keysProblem!(joining), keysProblem!(KEYS[0]!.published)]).toEqual([null, null]);
     expect(keysProblem!(newKeys('e', 'impostor').published)).toMatch(/fingerprint/);
     expect(keysProblem!(newKeys('a', 'impostor').published)).toMatch(/not those of a/);
+  });
+});
+
+describe('a change of terms', () => {
+  const change = (settings: Settings) => ({ type: 'terms', settings, spell: asOption }) as const;
+  const parameters = { statistics: 'on', delta: 250, maxDifferences: 999, disclosureRateLimit: 7 } as const;
+  const shared = manifestWith({ parameters });
+  const { oprf } = changedTerms(shared, change({ profile: 'private' })).agreed;
+  const secret = manifestWith({ parameters, oprf: { ...oprf!, version: 1, commitments: [] } });
+
+  it('keeps whatever it does not name', () => {
+    const kept = { name: 'Seven', faults: 1, roles: [], proofs: { maxRows: 5 } as never };
+    const inForce = manifestWith({ ...secret.body, ...kept, banks: banksNamed('abcdefg') });
+    expect(changedTerms(inForce, change({ delta: 500 }))).toMatchObject({
+      newKey: false,
+      agreed: { ...kept, profile: 'private', parameters: { ...parameters, delta: 500 } },
+    });
+  });
+
+  it('closes the statistics on the way to private, and refuses the way back', () => {
+    expect(changedTerms(shared, change({ profile: 'private' })).agreed.parameters.statistics).toBe('none');
+    expect(() => changedTerms(secret, change({ profile: 'shared' }))).toThrow('and so are its successors');
+    expect(() => changedTerms(secret, change({ faults: 0 }))).toThrow('a successor of a private');
+  });
+
+  it('has the same folder exactly if it has the same result', () => {
+    const [none, same, other] = [{}, { delta: 250 }, { delta: 251 }].map((each) =>
+      termsName(shared, change(each)),
+    );
+    expect(same).toBe(none);
+    expect(other).not.toBe(none);
   });
 });
