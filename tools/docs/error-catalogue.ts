@@ -283,7 +283,7 @@ const SETUP: Area = {
     OPRF_KEY_PLAN_INVALID:
       'Follow the message. All banks must choose the same `--profile`. If too few have their shares, all add `--new-key`.',
     OPRF_KEY_OFFER_INVALID:
-      'Have that bank write a new public-key file with `concordat keygen --keystore FILE --profile private`, and with `--succeeds` for a successor.',
+      'Have that bank write a new public-key file with `concordat keygen --keystore FILE --profile private`.',
     OPRF_KEY_NOT_OWN:
       "Pass the bank's own folder of shares as `--shares`. If the share is lost, start again with [`--lost-share`](../guides/oprf-key.md#if-something-goes-wrong).",
     OPRF_KEY_DEALING_MISSING: "Get that bank's unchanged file for this attempt, and repeat the step.",
@@ -315,7 +315,7 @@ const CHANGES: Area = {
     RECONFIGURATION_DRY_RUN:
       'Create a real consortium with `concordat node init`. A dry run cannot become one, or follow one.',
     RECONFIGURATION_OPRF_KEY:
-      'Make the successor again with `--succeeds` and the manifest in force, and with `--new-key` if `reason` asks for a new key. A consortium cannot return to `shared`.',
+      'Make the successor again with `concordat node change`, `add-bank`, `remove-bank` or `rotate`. A consortium cannot return to `shared`.',
     RECONFIGURATION_SIGNATURE_INVALID:
       'Do not follow the successor. Get the `*.succession.json` file from another member.',
     RECONFIGURATION_TOO_FEW:
