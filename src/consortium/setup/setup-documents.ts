@@ -1,12 +1,12 @@
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { MAX_NAME_BYTES } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
-import { OFFER_LENGTH, predecessorCodec } from '../dkg/offer.js';
+import { OFFER_LENGTH } from '../dkg/offer.js';
 import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
 import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
@@ -73,7 +73,6 @@ const shapes = {
     ),
     faults: whole(0, MAX_BANKS),
     profile: v.picklist(PROFILES),
-    emptyStart: v.optional(v.literal(true)),
     parameters: v.strictObject({
       delta: whole(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
@@ -86,13 +85,6 @@ const shapes = {
       v.strictObject({
         version: whole(1, 2 ** 32 - 1),
         allowances: v.pipe(v.array(whole(1, MAX_ALLOWANCE)), v.maxLength(MAX_BANKS)),
-        predecessor: v.optional(
-          v.pipe(
-            hexUpTo(1 << 16),
-            v.transform((bytes) => unlessRefused(() => decode(predecessorCodec, bytes))),
-            v.check((predecessor) => predecessor !== null),
-          ),
-        ),
       }),
     ),
     proofs: v.optional(
@@ -128,11 +120,11 @@ export function keysDocument(keys: SetupKeys): object {
 }
 
 /**
- * Returns the JSON document of a proposal. Its `schema` member has the schema's canonical bytes in
+ * Returns the JSON document of a proposal for a first manifest. Its `schema` member has the schema's canonical bytes in
  * hexadecimal.
  */
 export function proposalDocument(proposal: ManifestProposal): object {
-  const { predecessor, ...terms } = proposal.oprf ?? {};
+  const { predecessor: _none, ...oprf } = proposal.oprf ?? {};
   return {
     format: SETUP_FORMATS.proposal,
     version: 1,
@@ -140,17 +132,11 @@ export function proposalDocument(proposal: ManifestProposal): object {
     name: proposal.name,
     faults: proposal.faults,
     profile: proposal.profile,
-    ...(proposal.emptyStart && { emptyStart: true }),
     parameters: { ...proposal.parameters },
     banks: proposal.banks.map(inHex),
     ...(proposal.roles && { roles: rolesDocument(proposal.roles, proposal.banks) }),
     ...(proposal.proofs && { proofs: inHex(proposal.proofs) }),
-    ...(proposal.oprf && {
-      oprf: {
-        ...terms,
-        ...(predecessor && { predecessor: toHex(encode(predecessorCodec, predecessor)) }),
-      },
-    }),
+    ...(proposal.oprf && { oprf }),
     schema: toHex(encode(optionalSchemaCodec, proposal.schema)),
   };
 }
@@ -224,18 +210,12 @@ function readProposal(json: unknown): ManifestProposal {
     digest,
     schema,
     roles,
-    oprf,
     ...rest
   } = checked(shapes.proposal, json);
   let proposal: ManifestProposal;
   try {
     const named = roles && { roles: readRoles(roles, rest.banks) };
-    proposal = {
-      ...rest,
-      ...named,
-      ...(oprf && { oprf }),
-      schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')),
-    };
+    proposal = { ...rest, ...named, schema: decode(optionalSchemaCodec, fromHex(schema, 'schema')) };
   } catch (error) {
     if (isConcordatError(error, 'ROLES_MALFORMED')) return malformed(`"roles": ${error.message}`);
     if (error instanceof ConcordatError) return malformed(`"schema" ${error.message}`);

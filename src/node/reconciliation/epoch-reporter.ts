@@ -16,7 +16,7 @@ import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfigu
 import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
-import { describeStall } from './stall-text.js';
+import { describeBanks, describeStall } from './stall-text.js';
 
 /** Reports the outputs and the state of one machine. It decides nothing. */
 export class EpochReporter {
@@ -124,6 +124,12 @@ export class EpochReporter {
           epoch: output.epoch,
           waitedMs: Math.round(output.waitedMs),
           reason: this.#describe(output),
+        });
+        return;
+      case 'missed':
+        log.alert('warn', 'scheduled times missed', {
+          missed: output.missedTimes,
+          reason: `compare the clocks and schedules: ${describeBanks(output, (bank) => this.nameOf(bank))}`,
         });
         return;
       case 'read-cancelled': {

@@ -108,9 +108,13 @@ export class ReconciliationJob implements MainJob {
   get details(): EpochDetails {
     const session = this.#session;
     if (!session) return {};
-    const { node, oprf: tracker, reader } = session;
-    const oprf = node && tracker?.detailsOf(node);
-    return { oprf: oprf ?? null, feed: reader.feed, evidence: node?.machine.parts.bank.evidence ?? [] };
+    const { node, oprf, reader, barrier } = session;
+    return {
+      oprf: (node && oprf?.detailsOf(node)) ?? null,
+      feed: reader.feed,
+      evidence: node?.machine.parts.bank.evidence ?? [],
+      missedTimes: barrier.stalls.missedTimes,
+    };
   }
 
   /**

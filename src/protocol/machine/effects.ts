@@ -65,7 +65,7 @@ export type MachineChannel = 'epochs' | 'oprf' | 'start-barrier';
 
 /** An event that the host passes to the machine. */
 export type MachineInput =
-  | Exclude<Input, { type: 'start' | 'stored-records' | 'message' }>
+  | Exclude<Input, { type: 'start' | 'stored-records' | 'message' | 'stalled' }>
   | Extract<BarrierInput, { type: 'resend' | 'assembled' | 'forwarded' | 'forwarded-checked' }>
   | OprfInput
   /** Bytes from a bank, which may be arbitrary. The channel is `epochs` by default. */
@@ -92,6 +92,7 @@ export type StartOutput =
         type:
           | 'withdraw'
           | 'stalled'
+          | 'missed'
           | 'served'
           | 'passed-over'
           | 'check-forwarded'

@@ -397,6 +397,7 @@ export class EpochMachine {
         state.run = { name: 'waiting', run: output.run, isLate: output.isLate };
         return;
       case 'withdraw':
+      case 'stalled':
         this.#outbox.output(output);
         this.#stepBank(output);
         return;
