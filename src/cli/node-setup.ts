@@ -38,7 +38,7 @@ import type { NodeSetup } from '../node/service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  epochsWith,
+  reconfigurationEpochs,
   latestConfiguration,
   nextConfiguration,
   reconfigurationFile,
@@ -90,6 +90,8 @@ import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
 import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
 import { asMember, settingMembers } from './settings.js';
+import { readPendingChange } from '../node/service/pending-change.js';
+import { writeConsent } from '../node/setup/consent.js';
 
 const INIT_HELP = `
 Writes this bank's public files into the exchange folder and waits there for the
@@ -119,7 +121,7 @@ const CHANGE_HELP = `
 Every remaining bank runs this command with the same epoch, while its node is
 running. It exchanges three rounds of public files, hands the new manifest to
 the node, and ends when the node has switched to it. You can stop it and run it
-again, also with a later epoch. Only the list of members changes.
+again. Only the list of members changes.
 ${PASSWORD_HELP}`;
 
 /** Adds `init`, `join`, `add-bank` and `remove-bank` to `concordat node`. */
@@ -165,11 +167,6 @@ export function defineSetupCommands(node: Command): void {
       node
         .command(name)
         .argument('<bank>', 'the name of that bank')
-        .option(
-          '--epoch <n>',
-          'the first epoch after the change, which must not have begun (omit it if the consortium reconciles no table)',
-          wholeNumber(1, 10 ** 15 - 1),
-        )
         .option('--config <file>', 'the node’s configuration', 'node.json')
         .option('--lost-share', 'this bank has lost its share of the OPRF key'),
     ).addHelpText('after', CHANGE_HELP);
@@ -538,7 +535,7 @@ class NewNodeFolder {
 /** Refuses the folder of a node that has a manifest and no write-ahead log. */
 function expectNoLostLog(config: string): void {
   const folder = dirname(config);
-  const firstEpochs = [0, ...epochsWith(join(folder, 'successors'), 'succession')];
+  const firstEpochs = [0, ...reconfigurationEpochs(join(folder, 'successors'))];
   if (
     existsSync(join(folder, 'manifest.json')) &&
     !firstEpochs.some((first) => hasLog(join(folder, 'state'), first))
@@ -551,7 +548,6 @@ function expectNoLostLog(config: string): void {
 interface ChangeFlags extends JsonFlag {
   readonly config: string;
   readonly exchange: string;
-  readonly epoch?: number;
   readonly lostShare?: boolean;
   readonly address?: string;
   readonly fingerprint?: string;
@@ -574,10 +570,9 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
   try {
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
     if (!isChanged(consortium)) {
-      const epoch = kindOf(consortium.manifest.schema).succession.firstEpoch(consortium, flags.epoch);
-      const manifest = await signSuccessor(setup, change, { ...flags, exchange, epoch }, fingerprint);
+      const manifest = await signSuccessor(setup, change, { ...flags, exchange }, fingerprint);
       setup.keyring.erase();
-      inForce = await awaitSwitch(setup, manifest, epoch);
+      inForce = await awaitSwitch(setup, manifest);
     } else if (!consortium.previous || isChanged(consortium.previous))
       usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
   } finally {
@@ -597,11 +592,11 @@ async function changeMembers(change: MembershipChange, flags: ChangeFlags): Prom
 async function signSuccessor(
   { config, consortium, keyring, suite }: NodeSetup,
   change: MembershipChange,
-  flags: ChangeFlags & { readonly epoch: number },
+  flags: ChangeFlags,
   fingerprint: string | undefined,
 ): Promise<Manifest> {
   const { bank, keys } = config;
-  const { exchange, epoch, address, lostShare } = flags;
+  const { exchange, address, lostShare } = flags;
   if (change.bank === bank) usageError(`${bank} is this bank: the banks that stay run this command`);
   if (config.epochs.follow.includes(change.bank))
     usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
@@ -609,8 +604,6 @@ async function signSuccessor(
     usageError(
       address ? `--address has no effect with the transport ${config.transport}` : '--address is required',
     );
-  const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
-  if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } = successorTerms(consortium.manifest, change, fingerprint);
   const inheritance = describeInheritance(
     consortium.manifest.body,
@@ -660,43 +653,29 @@ function addPeer(file: string, bank: string, address: string): void {
 
 /**
  * Puts the manifest into the node's folder of successors, which is the bank's consent, and waits until the node has
- * switched to it.
- * @throws `USAGE_INVALID` if the epoch is sealed under the old manifest, or another successor wins
+ * switched to it. Meanwhile it shows what the node says about the change.
+ * @throws `USAGE_INVALID` if the consent is withdrawn, or another successor wins
  */
 async function awaitSwitch(
   { config, consortium, suite }: NodeSetup,
   manifest: Manifest,
-  epoch: number,
 ): Promise<ConsortiumConfiguration> {
   const { successors, directory } = config;
-  const fileOf = (first: number): string => join(successors, `${first}.manifest.json`);
-  const document = manifestDocument(manifest);
-  // An earlier run may have consented to the same manifest from another epoch.
-  for (const other of epochsWith(successors, 'manifest'))
-    if (other !== epoch && readFileSync(fileOf(other), 'utf8') === jsonText(document)) rmSync(fileOf(other));
-  writeOnce(
-    fileOf(epoch),
-    document,
-    'it is the consent to another manifest from that epoch; choose a later --epoch',
-  );
-  const condition = kindOf(consortium.manifest.schema).succession.describeSwitch(epoch);
-  warn(
-    `waiting for the node to switch to the new manifest, which it can do once ${condition}; if it does not, its log and its page say why`,
-  );
-  // The file stays open until the command ends, because each new reader checks all of it.
-  const state = new StateFile(directory);
-  for (; ; await sleep(POLL_MS)) {
-    // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.
-    const isSealed = progressIn(state).published > epoch;
-    const inForce = latestConfiguration(consortium, successors, suite, epoch);
-    if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
-    if (inForce === consortium && !isSealed) continue;
-    rmSync(fileOf(epoch));
-    usageError(
-      inForce === consortium
-        ? `epoch ${epoch} was sealed before a quorum consented: all banks must run this command again with a later --epoch`
-        : 'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
-    );
+  const file = writeConsent(successors, consortium, manifest);
+  warn(`waiting for a quorum to consent and for the node to switch; to withdraw, delete ${file}`);
+  for (let shown = null; ; await sleep(POLL_MS)) {
+    const first = reconfigurationEpochs(successors).find((epoch) => epoch > consortium.chain.epoch);
+    if (first !== undefined) {
+      const inForce = latestConfiguration(consortium, successors, suite, first);
+      if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
+      usageError(
+        'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
+      );
+    }
+    if (!existsSync(file)) usageError(`the consent is withdrawn, because ${file} was deleted`);
+    const state = readPendingChange(directory);
+    if (state && state !== shown) warn(state);
+    shown = state;
   }
 }
 

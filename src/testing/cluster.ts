@@ -23,7 +23,8 @@ import { sharesBeside, writeShare } from '../node/oprf/share-file.js';
 import { bankError } from '../node/service/bank-error.js';
 import { keystores } from '../node/service/keyring.js';
 import type { LogFields, Logger } from '../node/service/logger.js';
-import { epochsWith } from '../node/service/reconfiguration.js';
+import { successorKeystore } from '../node/service/config.js';
+import { consentFile, reconfigurationEpochs } from '../node/service/reconfiguration.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
 import {
   type BankKeys,
@@ -162,7 +163,7 @@ export class SimulatedNode {
 
   /** Copies the signed reconfigurations that another node has. */
   copyReconfigurations(from: SimulatedNode): void {
-    for (const epoch of from.computer.operate(() => epochsWith(from.path('successors'), 'succession'))) {
+    for (const epoch of from.computer.operate(() => reconfigurationEpochs(from.path('successors')))) {
       const name = `successors/${epoch}.succession.json`;
       if (this.read(name) === null) this.write(name, from.read(name)!);
     }

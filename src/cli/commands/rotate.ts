@@ -10,7 +10,6 @@ import { genesisConfiguration } from '../../node/jobs/registry.js';
 import {
   latestConfiguration,
   readManifestFile,
-  reconfigurationFile,
 } from '../../node/service/reconfiguration.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
@@ -18,7 +17,7 @@ import { describeInheritance, profileFacts, showPrivacyNotice } from '../../repo
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
-import { bankName, emptyStartOption, lostShareOption, newKeyOption, wholeNumber } from '../options.js';
+import { bankName, emptyStartOption, lostShareOption, newKeyOption } from '../options.js';
 import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
@@ -77,11 +76,7 @@ export function define(command: Command): void {
     .addOption(lostShareOption());
   step('deal', deal, 'Deal OPRF key shares (private profile only).');
   step('sign', sign, 'Sign the next manifest.');
-  step('install', install, 'Hand the signed manifest to this bank’s node.').option(
-    '--epoch <n>',
-    'the manifest’s first epoch, which must be the same at all banks and not have started (omit it if the consortium reconciles no table)',
-    wholeNumber(1, 10 ** 15 - 1),
-  );
+  step('install', install, 'Hand the signed manifest to this bank’s node, as the consent to it.');
 }
 
 /** Writes the request for new keys, and this bank's own approval of it. */
@@ -178,23 +173,18 @@ async function sign(path: string, flags: StepFlags): Promise<void> {
     return withKeystore(flags.keystore, flags, suite.bls, (secrets) => folder.sign(successor, secrets));
   });
   const advice =
-    'send it to every bank, and agree on an epoch; once you have all signatures, run `concordat rotate install`';
+    'send it to every bank; once you have all signatures, run `concordat rotate install`';
   printStep(flags, folder, { files: [file], consortiumId: toHex(consortiumId) }, advice);
 }
 
-async function install(path: string, flags: StepFlags & { epoch?: number }): Promise<void> {
-  const { successors } = flags;
+async function install(path: string, flags: StepFlags): Promise<void> {
   const { suite, folder, inForce } = await openRotation(path, flags);
-  const { chain } = inForce;
-  const succession = inForce.successionOf(inForce.manifest);
-  const epoch = succession.firstEpoch(inForce, flags.epoch);
-  if (epoch <= chain.epoch)
-    usageError(`--epoch must be later than ${chain.epoch}, the first epoch of the manifest in force`);
   const manifest = folder.assemble();
   const files = await withKeystore(flags.keystore, flags, suite.bls, (secrets) =>
-    folder.install(manifest, secrets, { ...flags, epoch }),
+    folder.install(manifest, secrets, flags, inForce),
   );
-  const advice = `once ${succession.describeSwitch(epoch)}, the nodes switch over by themselves and write ${reconfigurationFile(successors, epoch)}; keep the old keys until then`;
+  const advice =
+    'once a quorum has installed it, the nodes switch over by themselves and log `manifest changed`; until then, keep the old keys, and see /ready or the node’s page for who has consented';
   printStep(flags, folder, { files, consortiumId: toHex(manifest.consortiumId) }, advice);
 }
 

@@ -62,7 +62,6 @@ export class MatchingJob implements MainJob {
     this.panel = periodsPanel(context.monitor, () => ({
       consortium: this.consortium,
       periods: this.#periods,
-      consenting: this.#session?.change?.consenting ?? null,
     }));
   }
 
@@ -180,6 +179,10 @@ export class MatchingJob implements MainJob {
       )
     )
       usageError('the consortium has already run under this manifest');
+  }
+
+  get pendingChange(): string | null {
+    return this.#session?.change?.pending ?? null;
   }
 
   propose(read: ReadSuccessor): Promise<void> {

@@ -21,7 +21,9 @@ import type { PeerTransport } from '../../host/transport/types.js';
 import { readJsonAs } from '../../node/ledger/files.js';
 import type { NodeSetup, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
+import { describePendingChange } from '../../node/service/pending-change.js';
 import {
+  consentFile,
   forwardingFrame,
   openForwarding,
   reconfigurationFile,
@@ -69,7 +71,7 @@ export class ManifestChange {
     const { manifest, chain } = session.consortium;
     this.#number = chain.epoch + 1;
     this.#self = manifest.indexOf(setup.config.bank);
-    const file = this.#file('signed');
+    const file = this.#signedFile;
     if (!existsSync(file)) return;
     const signed = readJsonAs(signedShape, file);
     asInput(file, () =>
@@ -82,9 +84,11 @@ export class ManifestChange {
     return this.#proposal?.handshake.isLingering(monotonicTime()) ?? false;
   }
 
-  /** The number of banks that consent to this bank's successor, or null if it has none. */
-  get consenting(): number | null {
-    return this.#proposal && this.#consentsTo(this.#proposal.manifest.consortiumId).size;
+  /** The consents to a successor in words, or null if there are none. */
+  get pending(): string | null {
+    const successors = new Map<number, Uint8Array>();
+    for (const [bank, consent] of this.#consents) if (consent) successors.set(bank, consent.successor);
+    return describePendingChange(this.session.consortium.manifest, successors);
   }
 
   /** Starts to answer the banks that still run the previous manifest. */
@@ -128,12 +132,12 @@ export class ManifestChange {
 
   /** Consents to the manifest that the operator has placed. Until the bank has signed, removing the file ends the consent. */
   async propose(read: ReadSuccessor): Promise<void> {
-    const file = this.#file('manifest');
+    const file = consentFile(this.setup.config.successors, this.session.consortium);
     const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     if (modifiedAt === this.#modifiedAt) return;
     if (!this.#proposal?.handshake.isFinal) this.#proposal = null;
     if (modifiedAt !== undefined) {
-      const manifest = await read(file, this.#number);
+      const manifest = await read(file);
       if (!this.#proposal) this.#consentTo(manifest, null);
       else if (!equalBytes(manifest.consortiumId, this.#proposal.manifest.consortiumId))
         inputError(file, 'this bank has already signed for another successor');
@@ -172,8 +176,8 @@ export class ManifestChange {
     await forwarding?.stop();
   }
 
-  #file(kind: 'manifest' | 'signed'): string {
-    return join(this.setup.config.successors, `${this.#number}.${kind}.json`);
+  get #signedFile(): string {
+    return join(this.setup.config.successors, `${this.#number}.signed.json`);
   }
 
   #consentsTo(successor: Uint8Array): Map<number, ReconfigurationConsent> {
@@ -228,7 +232,7 @@ export class ManifestChange {
       const signature = secrets.sign(this.#digestFor(manifest.consortiumId), suite.identity);
       // The signature is durable before it leaves, or the bank could sign a second successor after a crash.
       replaceFile(
-        this.#file('signed'),
+        this.#signedFile,
         jsonText({ manifest: toHex(manifest.encode()), signature: toHex(signature) }),
       );
       handshake.onSigned(signature, monotonicTime());

@@ -26,8 +26,6 @@ import type { NodePeriods } from './periods.js';
 interface JobStatus {
   readonly consortium: ConsortiumConfiguration;
   readonly periods: Pick<NodePeriods, 'phase' | 'pairs' | 'last' | 'notReadyReason'> | null;
-  /** The number of banks that consent to this bank's next manifest, if it has one. */
-  readonly consenting: number | null;
 }
 
 type PeriodStatus = NodeStatus & JobStatus;
@@ -70,16 +68,12 @@ const describePeriod = ({ epoch, periods }: PeriodStatus): string =>
 
 /** Renders the current reading, and the button that requests one. */
 function currentPeriodSection(status: PeriodStatus): Html {
-  const { manifest, nextAt, periods, consenting } = status;
-  const remarks = [
-    periods?.notReadyReason && `This bank offers no rows, because ${periods.notReadyReason}.`,
-    consenting !== null &&
-      `The next manifest has ${consenting} of the ${manifest.quorum} consents that it needs.`,
-  ];
+  const { nextAt, periods } = status;
+  const problem = periods?.notReadyReason;
   const next = nextAt
     ? html`The next scheduled reading is at ${time(nextAt)}.`
     : 'This node has no schedule.';
-  return html`<p>${describePeriod(status)}</p>${remarks.flatMap((text) => (text ? [remark(text)] : []))}
+  return html`<p>${describePeriod(status)}</p>${problem ? remark(`This bank offers no rows, because ${problem}.`) : []}
 <div class="actions"><button id="ask" class="main" aria-disabled="${String(periods?.phase !== 'idle')}">Read the export</button><span class="soft">A pair matches once both of its banks have read. ${next}</span></div>`;
 }
 

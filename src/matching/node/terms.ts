@@ -8,7 +8,6 @@ import { loadSqlite } from '../../host/storage/sqlite.js';
 import {
   type ConsortiumRules,
   type NewConsortium,
-  nextManifestNumber,
   type Settings,
 } from '../../node/service/consortium-rules.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
@@ -93,8 +92,6 @@ export const MATCHING_RULES: ConsortiumRules = {
           'a manifest and its successor must both have matching rules, or neither: create a new consortium',
         );
     },
-    firstEpoch: nextManifestNumber,
-    describeSwitch: () => 'a quorum has consented',
     verify(previous, json, file, suite) {
       const { successor, epoch } = asInput(file, () => followSuccession(previous.manifest, json, suite));
       if (epoch !== previous.chain.epoch + 1)

@@ -48,9 +48,10 @@ export interface BankConfig {
    */
   maxSurplusRows?: number;
   /**
-   * The folder that the bank watches for reconfigurations, by default `successors`. `E.manifest.json` there is the
-   * operator's consent to that manifest from epoch E on, and `E.keystore.json` holds the bank's new keys, if they
-   * change. The banks then collect a quorum of signatures, write `E.succession.json` and switch over.
+   * The folder that the bank watches for reconfigurations, by default `successors`. `after-E.manifest.json` there is
+   * the operator's consent to replace the manifest whose first epoch is E. `ID.keystore.json` holds the bank's new keys
+   * if they change, where ID is the first 16 digits of the successor's id.
+   * Once a quorum consents, the banks agree on a first epoch N, write `N.succession.json` and switch over.
    */
   successors?: string;
   /** The transport, by default `tls`. With `custom`, the program must pass its own to {@link openBank}. */

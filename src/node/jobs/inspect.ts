@@ -35,7 +35,7 @@ import type { NodeSetup } from '../service/job.js';
 import { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
-  epochsWith,
+  consentFile,
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
@@ -243,31 +243,27 @@ async function checkKeys(
   });
 }
 
-/** Checks the manifests to which the operator has consented, and that the node could run under them. */
+/** Checks the manifest to which the operator consents, and that the node could run under it. */
 async function checkSuccessors(
-  { checked, consortium, suite, epoch }: Inspection,
+  { checked, consortium, suite }: Inspection,
   keyring: Keyring | null,
 ): Promise<void> {
   const { bank = '', keys, successors, transport } = checked.valid;
   const peers = transport === 'tls' ? checked.valid.peers : undefined;
   if (!consortium || !successors || !isUsable(checked, 'successors')) return;
   const keyMembers = ['keys', 'keys.keystore', 'keys.passwordFile', 'keys.pinFile'];
-  let upcoming = consortium;
-  for (const from of epochsWith(successors, 'manifest').filter((each) => each > consortium.chain.epoch)) {
-    const file = join(successors, `${from}.manifest.json`);
-    if (from < epoch) checked.report('successors', `${file}: epoch ${from} was sealed without it`);
-    await checked.check('successors', async () => {
+  const file = consentFile(successors, consortium);
+  if (!existsSync(file)) return;
+  await checked.check('successors', async () => {
       expectPermissions(file, 'trusted');
       const manifest = readManifestFile(file, suite);
       expectCompatibleSuccessor(consortium.manifest, manifest);
       expectCanSucceed(consortium.manifest.schema, manifest.schema);
-      if (from < epoch || manifest.indexOf(bank) < 0) return;
-      upcoming = proposedConfiguration(upcoming, manifest, from);
+      if (manifest.indexOf(bank) < 0) return;
       for (const { id } of manifest.banks)
         if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
-          checked.report(`peers.${id}`, `is missing, and needed from epoch ${from}`);
+          checked.report(`peers.${id}`, 'is missing, and needed under the next manifest');
       if (keys && keyMembers.every((member) => isUsable(checked, member)))
-        (await keyring?.shareOf(upcoming))?.fill(0);
+        (await keyring?.shareOf(proposedConfiguration(consortium, manifest)))?.fill(0);
     });
-  }
 }

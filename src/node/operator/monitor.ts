@@ -20,6 +20,8 @@ export interface NodeStatus {
    * stopping, or has lost its log, for example.
    */
   readonly notReadyReason?: string | null;
+  /** A sentence on a change of manifest that is not in force yet, with the banks that consent. It keeps no node unready. */
+  readonly pendingChange?: string | null;
   /** The manifest before the one in force, and the epoch in which it was replaced. */
   readonly predecessor?: { readonly manifest: Manifest; readonly replacedAt: number } | undefined;
   /** The number of banks that a result takes, if it is not the manifest's quorum. */

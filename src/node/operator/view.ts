@@ -77,6 +77,7 @@ export async function operatorView(
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
+  if (status.pendingChange) callouts.unshift(status.pendingChange);
   if (notReadyReasons.length > 0) callouts.unshift(`${verdict}: ${notReadyReasons.join('; ')}`);
   const peers = `${linked.length} of ${manifest.size - 1}`;
   const warnings = monitor.notices.filter(({ level }) => level !== 'info').length;

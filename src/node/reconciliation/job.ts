@@ -26,6 +26,7 @@ import type {
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
+  consentFile,
   tableEpochOf,
 } from '../service/reconfiguration.js';
 import { cronSchedule } from '../service/schedule.js';
@@ -103,6 +104,10 @@ export class ReconciliationJob implements MainJob {
     const session = this.#session;
     if (!session || !(this.context.setup.records ?? this.#config.data)) return null;
     return session.notReadyReason;
+  }
+
+  get pendingChange(): string | null {
+    return this.#session?.pendingChange ?? null;
   }
 
   /** The state that the page and the metrics show. */
@@ -214,13 +219,12 @@ export class ReconciliationJob implements MainJob {
 
   async propose(read: ReadSuccessor): Promise<void> {
     const session = this.#session!;
-    const { epoch, consortium, proposal, successorFile: file } = session;
+    const file = consentFile(this.#config.successors, session.consortium);
     const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
+    if (session.proposal?.modifiedAt === modifiedAt) return;
     // The consent to a manifest ends when its file is removed or replaced.
-    if (proposal) session.propose(null);
-    if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
-    session.propose({ epoch, manifest: await read(file, epoch), modifiedAt });
+    session.proposal = null;
+    if (modifiedAt !== undefined) session.proposal = { manifest: await read(file), modifiedAt };
   }
 
   onSwitched({ manifest, chain }: ConsortiumConfiguration): void {

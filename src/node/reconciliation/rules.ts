@@ -1,7 +1,7 @@
 import { isTable } from '../../data/schema/schema.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { followReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
-import { asInput, usageError } from '../../system/errors.js';
+import { asInput } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 
 /** The rules of a consortium that reconciles a table. Its manifest changes between two epochs. */
@@ -13,8 +13,6 @@ export const TABLE_RULES: ConsortiumRules = {
   needsRecords: ({ epochs, replication }) => Boolean(epochs) || !replication,
   succession: {
     job: 'reconciliation',
-    firstEpoch: (_, given) => given ?? usageError('--epoch is required: the consortium runs epochs'),
-    describeSwitch: (epoch) => `epoch ${epoch - 1} is sealed`,
     verify(previous, json, file, suite) {
       const next = asInput(file, () => followReconfiguration(previous, json, suite));
       const { succession, seal } = json as { succession: string; seal: unknown };

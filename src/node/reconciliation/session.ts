@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
@@ -20,12 +19,12 @@ import { type Evidence, evidenceName } from '../../protocol/evidence/format.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { existsSync, statSync } from '../../system/files.js';
 import { monotonicTime, wallTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
 import { errorFields } from '../service/logger.js';
+import { describePendingChange } from '../service/pending-change.js';
 import {
   type ConsortiumConfiguration,
   storeAssembled,
@@ -59,7 +58,6 @@ type BeginOutput = Extract<BarrierOutput, { type: 'begin' }>;
 
 /** A successor manifest that the operator has placed, and under which this node could run. */
 interface Proposal {
-  readonly epoch: number;
   readonly manifest: Manifest;
   /** The modification time of its file. */
   readonly modifiedAt: number;
@@ -68,11 +66,9 @@ interface Proposal {
 type PeerInput = Extract<BarrierInput, { type: 'message' | 'forwarded' }>;
 type BarrierStep = StepEffects<BarrierOutput>;
 
-/** The service's findings on which the barrier's decisions rest. They hold for one epoch and one successor file. */
+/** The service's findings on which the barrier's decisions rest. They hold for one epoch. */
 interface Clearance {
   readonly epoch: number;
-  /** The modification time of the successor's file, or null if there is none. */
-  readonly modifiedAt: number | null;
   readonly mayEnter: boolean;
   readonly isRequested: boolean;
 }
@@ -123,8 +119,6 @@ export class Session {
   #lacksBase = false;
   /** The problem and its remedy, if the other banks have failed to supply that base. */
   #baseProblem: string | null = null;
-  /** Whether the bank's votes would let it give up the epoch, as of when it last had a reason to. */
-  #mayAbandon = false;
   /** The run that the bank is to begin as soon as it has its base. */
   #toBegin: BeginOutput | null = null;
   /** The run that was last passed to the bank, with the start of its epoch on the monotonic clock. */
@@ -236,29 +230,21 @@ export class Session {
     return this.proposal !== null && !keepsTable(this.consortium.manifest.body, this.proposal.manifest.body);
   }
 
-  /**
-   * Whether another bank has signed the proposed empty start, and so cannot return to the epoch, and the linked banks
-   * that do not consent are no quorum. The signature is not verified, because a Byzantine bank could make a valid one.
-   */
-  get #isDeserted(): boolean {
-    if (!this.#proposesEmptyStart) return false;
-    const { board } = this.barrier;
-    const { manifest } = this.consortium;
-    const consents = board.consentsTo(this.epoch, this.proposal!.manifest.consortiumId);
-    consents.delete(manifest.indexOf(this.dependencies.config.bank));
-    const isSigned = board.present.some((bank) => consents.get(bank)?.signature);
-    const remaining = board.present.filter((bank) => !consents.has(bank));
-    return isSigned && remaining.length < manifest.quorum;
+  /** The consents to a successor, and the reason why this bank cannot go on with it, or null if there is neither. */
+  get pendingChange(): string | null {
+    const { barrier, proposal, epoch } = this;
+    const { manifest, chain } = this.consortium;
+    let obstacle = proposal && this.#consentProblem;
+    if (proposal && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
+    else if (barrier.isStopped) obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
+    return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 
-  /** The file in which the operator places a successor for the current epoch. */
-  get successorFile(): string {
-    return join(this.dependencies.config.successors, `${this.epoch}.manifest.json`);
-  }
-
-  get #successorModifiedAt(): number | null {
-    const file = this.successorFile;
-    return existsSync(file) ? (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? null) : null;
+  /** The reason why this bank could not sign for its operator's successor, or null. */
+  get #consentProblem(): string | null {
+    if (this.#abstains) return 'this bank has lost its log, and cannot sign yet';
+    if (!this.#lacksBase || this.#proposesEmptyStart) return null;
+    return 'the new manifest keeps the sealed table, which this bank lacks; if no bank has it, withdraw the change and make it again with --empty-start';
   }
 
   /** Returns the receiver of the peers' statuses, or of the reconfigurations that they forward. */
@@ -292,20 +278,6 @@ export class Session {
   /** Returns whether a bank that writes under the previous manifest is to be sent the reconfiguration now. */
   mayForwardTo(from: number): boolean {
     return this.barrier.step({ type: 'left-behind', from }, now()).output.length > 0;
-  }
-
-  /** Gives the operator's consent to a successor manifest or, with null, withdraws it. */
-  propose(proposal: Proposal | null): void {
-    const { log, monitor } = this.dependencies;
-    const { epoch = this.epoch, manifest } = proposal ?? {};
-    this.proposal = proposal;
-    const isStranded = this.#baseProblem !== null || this.#isDeserted;
-    const abandons = isStranded && this.#mayAbandon && this.#proposesEmptyStart;
-    this.step({ type: 'consent', epoch, successor: manifest?.consortiumId ?? null, abandons });
-    const { consent } = this.barrier.status;
-    if (!manifest || !consent || !equalBytes(consent.successor, manifest.consortiumId)) return;
-    monitor.notice('info', `Epoch ${epoch} waits for a quorum to consent to its manifest.`);
-    log.write('info', 'successor consented to', { epoch, consortiumId: toHex(manifest.consortiumId) });
   }
 
   onOutput(event: Output): void {
@@ -369,12 +341,11 @@ export class Session {
    */
   async grantClearance(connected: ConnectedBank, mayEnter: boolean): Promise<void> {
     const { epoch } = this;
-    const modifiedAt = this.#successorModifiedAt;
     const isRequested = this.dependencies.isRequested(epoch);
     if (connected.node.oprf) await this.oprf!.poll(connected.node.oprf);
     const last = this.#clearance;
     this.#connected = connected;
-    this.#clearance = { epoch, modifiedAt, mayEnter, isRequested };
+    this.#clearance = { epoch, mayEnter, isRequested };
     if (last?.epoch === epoch && last.mayEnter === mayEnter && last.isRequested === isRequested) return;
     await this.#host.call({ type: 'timer', id: 'event' });
   }
@@ -397,10 +368,8 @@ export class Session {
     return [];
   }
 
-  #isCurrent({ epoch, modifiedAt }: Clearance): boolean {
-    if (epoch !== this.epoch || this.oprf?.isPollDue) return false;
-    // The bank must not enter an epoch for which the operator has just placed a successor.
-    return modifiedAt === this.#successorModifiedAt;
+  #isCurrent({ epoch }: Clearance): boolean {
+    return epoch === this.epoch && !this.oprf?.isPollDue;
   }
 
   #decide(clearance: Clearance): BarrierStep {
@@ -411,10 +380,6 @@ export class Session {
       ({ abstains: this.#abstains, evidence: this.evidence } = node);
     }
     if (!this.#base) this.#takeBase(node);
-    if (!barrier.status.consent && this.#isDeserted && node.mayAbandon) {
-      this.#mayAbandon = true;
-      this.propose(this.proposal);
-    }
     return barrier.step(this.#facts(clearance), now());
   }
 
@@ -430,7 +395,7 @@ export class Session {
     if (this.#toBegin && this.#base) this.#begin(this.#toBegin, node);
     const base = this.#base;
     const isIdle =
-      this.#clearance?.mayEnter && !barrier.isWanted && !barrier.status.consent && !this.#reading;
+      this.#clearance?.mayEnter && !barrier.isWanted && !barrier.isStopped && !this.#reading;
     if (node.oprf && isIdle && base)
       this.oprf!.prefetch(node.oprf, epoch, () =>
         this.reader.readAhead(epoch, barrier.status.wish, base),
@@ -455,10 +420,7 @@ export class Session {
   #takeBase(node: Node): void {
     const base = node.next.epoch === this.epoch ? node.base : null;
     this.#lacksBase = !base;
-    this.#mayAbandon = node.mayAbandon;
     if (!base) return;
-    // A consent that abandons the epoch must not outlast its reason. The job offers the manifest again.
-    if (this.#baseProblem && this.proposal && !this.#isDeserted) this.propose(null);
     this.#baseProblem = null;
     this.#base = base;
     this.reader.rebase(base);
@@ -478,8 +440,6 @@ export class Session {
         ? `no bank has the sealed table: ${remedy}`
         : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
     log.alert('error', 'sealed table unavailable', { epoch, reason: this.#baseProblem });
-    // An empty start that was passed over, because the bank had begun the epoch, may be possible now.
-    if (this.proposal && !this.barrier.status.consent) this.propose(this.proposal);
   }
 
   #remedyForLostBase(): string {
@@ -492,9 +452,9 @@ export class Session {
     if (epoch === chain.epoch)
       return `${lastResort}, because a manifest cannot be replaced before its first seal`;
     return (
-      `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`). ` +
-      `That needs ${manifest.quorum} banks that have not voted to commit the epoch, and this bank ` +
-      `${this.#mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
+      `sign a new manifest with an empty start (\`concordat rotate refresh --empty-start\`). ` +
+      `That needs ${manifest.quorum} banks that have not voted to commit epoch ${epoch}, and this bank ` +
+      `${this.#connected.node.mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
     );
   }
 
@@ -507,6 +467,7 @@ export class Session {
     if (records && node.oprf && !oprf!.ensureOutputs(node.oprf, records.claims))
       evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
     const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
+    const successor = this.proposal && !this.#consentProblem ? this.proposal.manifest.consortiumId : null;
     return {
       type: 'tick',
       linked,
@@ -515,6 +476,11 @@ export class Session {
       isExportChanged: records !== null && !records.isCurrent(),
       evaluation,
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((bank) => linked.includes(bank))) ?? 0,
+      consent: successor && {
+        successor,
+        mayAbandon: this.#proposesEmptyStart && node.mayAbandon,
+        isBaseLost: this.#baseProblem !== null,
+      },
     };
   }
 
@@ -559,8 +525,6 @@ export class Session {
   #report(output: BarrierOutput): void {
     const { log, results } = this.dependencies;
     if (output.type === 'refused') this.onOutput(output);
-    else if (output.type === 'passed-over')
-      log.alert('error', 'successor passed over', { epoch: output.epoch });
     else if (output.type === 'stalled')
       log.alert('warn', 'epoch not begun', {
         epoch: output.epoch,
@@ -694,9 +658,7 @@ export class Session {
       )
         this.step({ type: 'assembled', epoch });
     } catch (error) {
-      // A bank that is still fetching the table signs as soon as it has it.
-      if (this.#baseProblem || !isConcordatError(error, 'RECONFIGURATION_BASE_MISSING'))
-        log.alert('error', 'successor not taken', errorFields(error));
+      log.alert('error', 'successor not taken', errorFields(error));
     } finally {
       if (task.type === 'sign') this.step({ type: 'signed', epoch, signature });
     }

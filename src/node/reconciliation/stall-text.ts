@@ -19,7 +19,7 @@ function describeBank({ isPresent, status, clockOffsetMs }: StalledBank, epoch: 
   // A Byzantine bank may name a run that no date can represent.
   const wish = new Date(status.wish).toJSON() ?? status.wish;
   facts.push(`wish ${status.wish > 0 ? wish : 'none'}`, `stage ${status.stage}`);
-  if (status.consent) facts.push('consents to a new manifest');
+  if (status.decision === 'stop') facts.push('stopped for a new manifest');
   if (clockOffsetMs !== null) {
     const seconds = Math.round(clockOffsetMs / 1000);
     facts.push(`clock offset ${seconds > 0 ? '+' : ''}${seconds} s`);

@@ -3,6 +3,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { Cron } from 'croner';
 import * as v from 'valibot';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { parseDay } from '../../data/schema/date.js';
@@ -280,18 +281,24 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
 /** Returns the folder of the store for the manifest whose first epoch is `first`. */
 export const storeFolder = (directory: string, first: number): string => join(directory, `from-${first}`);
 
+/** Returns the first 16 hexadecimal digits of a manifest's id, by which people and file names refer to it. */
+export const shortId = (consortiumId: Uint8Array): string => toHex(consortiumId.subarray(0, 8));
+
+/** Returns the path of the keystore that comes with a successor manifest, if the bank's keys change. */
+export const successorKeystore = (folder: string, consortiumId: Uint8Array): string =>
+  join(folder, `${shortId(consortiumId)}.keystore.json`);
+
 /**
  * Returns the keystore for a configuration: the latest one that came with a successor manifest, else the
  * original one.
  */
 export function keystoreFile(
-  { keys, successors }: Pick<NodeConfig, 'keys' | 'successors'>,
-  consortium: ConsortiumConfiguration,
+  config: Pick<NodeConfig, 'keys' | 'successors'>,
+  { manifest, previous }: ConsortiumConfiguration,
 ): string {
-  const files = [...consortium.earlierEpochs, consortium.chain.epoch].map((epoch) =>
-    join(successors, `${epoch}.keystore.json`),
-  );
-  return files.findLast((file) => existsSync(file)) ?? keys.keystore;
+  if (!previous) return config.keys.keystore;
+  const file = successorKeystore(config.successors, manifest.consortiumId);
+  return existsSync(file) ? file : keystoreFile(config, previous);
 }
 
 /** Returns whether the store for the manifest whose first epoch is `first` has a write-ahead log. */

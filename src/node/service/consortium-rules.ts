@@ -4,18 +4,9 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { ProofsMode } from '../../consortium/manifest/proof-terms.js';
 import type { Schema } from '../../data/schema/schema-types.js';
-import { usageError } from '../../system/errors.js';
 import type { Inspection } from './inspection.js';
 import type { Job, JobContext } from './job.js';
-import type { ConsortiumConfiguration, Succession } from './reconfiguration.js';
-
-/** The `firstEpoch` of a {@link Succession} without epochs, where it only numbers the manifests. */
-export function nextManifestNumber({ chain }: ConsortiumConfiguration, given: number | undefined): number {
-  const next = chain.epoch + 1;
-  if ((given ?? next) !== next)
-    usageError(`leave out --epoch: without a table, the next manifest has the number ${next}`);
-  return next;
-}
+import type { Succession } from './reconfiguration.js';
 
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {

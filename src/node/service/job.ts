@@ -86,8 +86,8 @@ export interface OpenJobOptions {
   readonly bankLog: LogState;
 }
 
-/** Reads a manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
-export type ReadSuccessor = (file: string, epoch: number) => Promise<Manifest>;
+/** Reads a manifest to which the operator consents, and checks that the node could run under it. */
+export type ReadSuccessor = (file: string) => Promise<Manifest>;
 
 /** One job of a bank. */
 export interface Job {
@@ -103,6 +103,8 @@ export interface Job {
   readonly failure?: string | null;
   /** The reason why the job could not do its work now, or null. */
   readonly notReadyReason: string | null;
+  /** The state of a change of manifest that is not in force yet, or null. Only the succession's job has one. */
+  readonly pendingChange?: string | null;
   /** Returns the configuration before the latest one if the job has not finished with it, and otherwise null. */
   unfinishedConfiguration?(): ConsortiumConfiguration | null;
   /** Opens the job's stores and starts its transport. Jobs are opened in the order of their list. */
@@ -134,7 +136,7 @@ export interface StopCondition {
 /** The state of the service at a tick. */
 export interface Tick {
   readonly isStopping: boolean;
-  /** Whether the node has records, has written all earlier results, and has looked for a successor. */
+  /** Whether the node has records, and has written all earlier results. */
   readonly isPrepared: boolean;
 }
 

@@ -49,13 +49,6 @@ export interface Succession {
   /** Throws `USAGE_INVALID` if a manifest with one schema cannot be followed by one with the other. */
   expectPossible?(before: Manifest['schema'], after: Manifest['schema']): void;
   /**
-   * Returns the successor's first epoch, given the value of `--epoch`.
-   * @throws `USAGE_INVALID`
-   */
-  firstEpoch(inForce: ConsortiumConfiguration, given: number | undefined): number;
-  /** Describes the event after which the nodes switch to a successor with this first epoch. */
-  describeSwitch(epoch: number): string;
-  /**
    * Verifies the untrusted JSON of a reconfiguration file. Returns the successor, and the members that were verified.
    * @throws `INPUT_UNREADABLE` for `file`
    */
@@ -67,11 +60,15 @@ export interface Succession {
   ): Pick<ConsortiumConfiguration, 'manifest' | 'chain'> & { readonly members: object };
 }
 
-/** Returns, in ascending order, the epochs E for which `folder` has a file `E.<kind>.json`. */
-export function epochsWith(folder: string, kind: 'manifest' | 'succession'): number[] {
+/** Returns the file whose manifest is the operator's consent to replace the one of this configuration. */
+export const consentFile = (folder: string, { chain }: { readonly chain: Pick<ChainState, 'epoch'> }): string =>
+  join(folder, `after-${chain.epoch}.manifest.json`);
+
+/** Returns, in ascending order, the epochs E for which `folder` has a file `E.succession.json`. */
+export function reconfigurationEpochs(folder: string): number[] {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   return names
-    .filter((name) => new RegExp(`^[1-9]\\d{0,14}\\.${kind}\\.json$`).test(name))
+    .filter((name) => /^[1-9]\d{0,14}\.succession\.json$/.test(name))
     .map((name) => Number.parseInt(name, 10))
     .sort((a, b) => a - b);
 }
@@ -96,20 +93,11 @@ export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumCon
 export const tableEpochOf = ({ manifest, chain, previous }: ConsortiumConfiguration): number =>
   previous && keepsTable(previous.manifest.body, manifest.body) ? tableEpochOf(previous) : chain.epoch;
 
-/**
- * Returns the configuration that `manifest` would have from `epoch` on, to check its keys in advance. In its
- * chain state, only the member `epoch` is valid.
- */
+/** Returns the configuration that a successor would have, to check its keys in advance. Its epochs are not valid. */
 export const proposedConfiguration = (
-  { chain, earlierEpochs, successionOf }: ConsortiumConfiguration,
+  previous: ConsortiumConfiguration,
   manifest: Manifest,
-  epoch: number,
-): ConsortiumConfiguration => ({
-  manifest,
-  chain: { ...chain, epoch },
-  earlierEpochs: [...earlierEpochs, chain.epoch],
-  successionOf,
-});
+): ConsortiumConfiguration => ({ ...previous, manifest, previous });
 
 /**
  * Returns the configuration in force after all reconfigurations in `folder` up to epoch `at`. Each is
@@ -122,7 +110,7 @@ export function latestConfiguration(
   suite: Suite,
   at = Number.POSITIVE_INFINITY,
 ): ConsortiumConfiguration {
-  const later = epochsWith(folder, 'succession').filter((epoch) => epoch > known.chain.epoch && epoch <= at);
+  const later = reconfigurationEpochs(folder).filter((epoch) => epoch > known.chain.epoch && epoch <= at);
   return later.reduce((consortium, epoch) => {
     const file = reconfigurationFile(folder, epoch);
     const next = nextConfiguration(consortium, readJson(file), file, suite);

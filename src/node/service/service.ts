@@ -24,6 +24,7 @@ import { hasLog, readConfig } from './config.js';
 import type { CreateJobs, Job, JobContext, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
 import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
+import { readPendingChange, writePendingChange } from './pending-change.js';
 import {
   type ConsortiumConfiguration,
   latestConfiguration,
@@ -77,6 +78,10 @@ export class NodeService {
   #hasToken = false;
   #isResumed = false;
   #failure: string | null = null;
+  /** The reason why the node does not take the manifest to which its operator consents, or null. */
+  #refusal: string | null = null;
+  /** The last state of a pending change that was written, or null before the first tick. */
+  #reportedChange: string | null = null;
   #requested = -1;
   #stopAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -296,13 +301,12 @@ export class NodeService {
     const isWritten = await this.#publish();
     await this.#attempt('results not pruned', () => main.prune());
     if (this.#stopAt === null && isWritten && main.hasReached(this.options)) this.stop();
-    const isSuccessorChecked = await this.#attempt('successor not taken', () =>
-      this.#proposer.propose((file, epoch) => this.#readSuccessor(file, epoch)),
-    );
+    await this.#attempt('successor not taken', () => this.#propose());
     await main.tick({
       isStopping: this.#stopAt !== null,
-      isPrepared: this.hasRecords && isWritten && isSuccessorChecked && current === main.current,
+      isPrepared: this.hasRecords && isWritten && current === main.current,
     });
+    await this.#attempt('pending change not written', () => this.#reportPendingChange());
     if (this.#stopAt !== null)
       return monotonicTime() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
     // This is the only place where a running node leaves its manifest.
@@ -318,8 +322,34 @@ export class NodeService {
     );
   }
 
-  /** Reads the manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
-  async #readSuccessor(file: string, epoch: number): Promise<Manifest> {
+  /** Lets the succession's job look for the operator's consent, and keeps the reason if that fails. */
+  async #propose(): Promise<void> {
+    try {
+      await this.#proposer.propose((file) => this.#readSuccessor(file));
+      this.#refusal = null;
+    } catch (error) {
+      this.#refusal = `This node refuses the new manifest: ${errorFields(error).reason}`;
+      throw error;
+    }
+  }
+
+  get #pendingChange(): string | null {
+    return this.#refusal ?? this.#firstOf((job) => job.pendingChange);
+  }
+
+  /** Logs the state of a pending change whenever it differs, and writes it for a command that waits for the change. */
+  #reportPendingChange(): void {
+    const { directory } = this.#config;
+    const reason = this.#pendingChange ?? '';
+    this.#reportedChange ??= readPendingChange(directory);
+    if (reason === this.#reportedChange) return;
+    writePendingChange(directory, reason);
+    this.#reportedChange = reason;
+    if (reason) this.log.write('info', 'change of manifest pending', { reason });
+  }
+
+  /** Reads the manifest to which the operator consents, and checks that the node could run under it. */
+  async #readSuccessor(file: string): Promise<Manifest> {
     const consortium = this.#consortium;
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
@@ -327,7 +357,7 @@ export class NodeService {
     for (const each of [consortium.manifest, manifest])
       consortium.successionOf(each).expectPossible?.(consortium.manifest.schema, manifest.schema);
     for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
-    await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
+    await this.#prepare(proposedConfiguration(consortium, manifest));
     return manifest;
   }
 
@@ -441,6 +471,7 @@ export class NodeService {
       linked: this.#links?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
       failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
+      pendingChange: this.#pendingChange,
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
       quorum: this.#main.quorum,
       transport: this.#describeTransport(),

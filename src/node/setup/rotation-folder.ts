@@ -22,6 +22,9 @@ import { makeDirectory, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../sy
 import { fileOfBank, readShare } from '../oprf/share-file.js';
 import { readSetupFile, writeOnce } from './bank-files.js';
 import { ShareFolder } from './share-folder.js';
+import { successorKeystore } from '../service/config.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { writeConsent } from './consent.js';
 
 const OTHER_ROTATION = 'it belongs to another rotation; each rotation needs its own folder';
 
@@ -160,21 +163,19 @@ export class RotationFolder {
   install(
     manifest: Manifest,
     secrets: BankSecrets,
-    { successors, epoch, keystore }: { successors: string; epoch: number; keystore: string },
+    { successors, keystore }: { successors: string; keystore: string },
+    inForce: ConsortiumConfiguration,
   ): string[] {
     const { body } = manifest;
     const { id } = this.#ownEntry(body, secrets);
     // Fails now if the share is missing or damaged, and not when the node switches over.
     if (body.oprf) readShare(this.paths.shares, body, id, secrets);
-    const pathOf = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
-    const files = [
-      { path: pathOf('manifest'), text: jsonText(manifestDocument(manifest)), mode: PUBLIC_FILE },
-    ];
-    if (id === this.rotation.request.id)
-      files.unshift({ path: pathOf('keystore'), text: jsonText(readJson(keystore)), mode: SECRET_FILE });
     makeFolder(successors);
-    writeNewFiles(files.filter(({ path, text }) => !existsSync(path) || jsonText(readJson(path)) !== text));
-    return files.map(({ path }) => path);
+    const keys = { path: successorKeystore(successors, manifest.consortiumId), mode: SECRET_FILE };
+    const hasNewKeys = id === this.rotation.request.id;
+    if (hasNewKeys && !existsSync(keys.path)) writeNewFiles([{ ...keys, text: jsonText(readJson(keystore)) }]);
+    const consent = writeConsent(successors, inForce, manifest);
+    return hasNewKeys ? [keys.path, consent] : [consent];
   }
 
   #ownEntry({ banks }: Pick<ManifestBody, 'banks'>, secrets: BankSecrets): BankEntry {

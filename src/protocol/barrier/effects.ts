@@ -2,7 +2,8 @@
 
 import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
 import { type Codec, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
-import type { BarrierStatus, Thresholds } from './status.js';
+import { type BarrierStatus, type Thresholds, voteCodecs } from './status.js';
+import type { Votes } from './stop-agreement.js';
 import type { Schedule } from './time.js';
 
 /** The arguments of the `StartBarrier` constructor. Durations are in milliseconds. */
@@ -52,6 +53,18 @@ export interface BarrierTick {
   readonly evaluation: 'ready' | 'evaluating' | 'out-of-budget';
   /** The time that the OPRF evaluations of other banks may take, or 0 if there are none. */
   readonly allowedWaitMs: number;
+  /** The operator's consent to a successor manifest, or null if there is none or the bank could not sign for it. */
+  readonly consent: OperatorConsent | null;
+}
+
+/** An operator's consent. It names no epoch, and lasts until the manifest changes or the operator withdraws it. */
+export interface OperatorConsent {
+  /** The consortium id of the successor manifest. */
+  readonly successor: Uint8Array;
+  /** Whether the successor starts from an empty table, and the bank has not voted to commit the current epoch. */
+  readonly mayAbandon: boolean;
+  /** Whether the other banks have failed to supply the base of the current epoch. */
+  readonly isBaseLost: boolean;
 }
 
 /** An event that the host passes to the start barrier. */
@@ -72,14 +85,6 @@ export type BarrierInput =
   | { readonly type: 'agreed'; readonly epoch: number }
   /** All epochs before `next` are sealed, the last of them in this run (0 if unknown). */
   | { readonly type: 'sealed'; readonly next: number; readonly run: number }
-  /** The operator consents to this successor from `epoch` on or, with null, withdraws the consent. */
-  | {
-      readonly type: 'consent';
-      readonly epoch: number;
-      readonly successor: Uint8Array | null;
-      /** True if the epoch cannot go on, as when nobody supplies its base, so that a `go` no longer binds the bank. */
-      readonly abandons?: boolean;
-    }
   /** The answer to `sign`. The signature is null if the bank could not sign. */
   | { readonly type: 'signed'; readonly epoch: number; readonly signature: Uint8Array | null }
   /** The answer to `assemble`, once the reconfiguration is stored. Without it, the output is repeated. */
@@ -118,8 +123,6 @@ export type BarrierOutput =
       readonly successor: Uint8Array;
       readonly signatures: readonly ReconfigurationSignature[];
     }
-  /** The operator's consent has no effect, because the epoch runs or ran under the current manifest. */
-  | { readonly type: 'passed-over'; readonly epoch: number }
   /** Verify and store a forwarded reconfiguration, and answer with `forwarded-checked`. */
   | { readonly type: 'check-forwarded'; readonly from: number; readonly bytes: Uint8Array }
   /** Send the reconfiguration that led to this manifest to a bank of the previous one. */
@@ -161,7 +164,7 @@ export interface SignedConsent {
 }
 
 /** The promises of a bank in one epoch, which must survive a crash. Each entry replaces the previous one. */
-export interface BarrierEntry {
+export interface BarrierEntry extends Votes {
   readonly epoch: number;
   /** The latest run for which the bank has announced `go`, or 0 for none. */
   readonly lastGo: number;
@@ -172,6 +175,7 @@ export interface BarrierEntry {
 export const barrierEntryCodec: Codec<BarrierEntry> = struct<BarrierEntry>({
   epoch: u53,
   lastGo: u53,
+  ...voteCodecs,
   begun: nullable(struct<BegunRun>({ run: u53, readAt: u53, beganAt: u53, expiresAt: nullable(u53) })),
   signed: nullable(
     struct<SignedConsent>({ successor: fixed(32, 'successor'), signature: fixed(64, 'signature') }),

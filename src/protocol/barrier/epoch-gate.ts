@@ -142,7 +142,7 @@ export class EpochGate {
   }
 
   /**
-   * Takes all steps that the statuses and the time allow.
+   * Takes all steps up to `go` that the statuses and the time allow.
    * @param due the scheduled time that calls for an epoch, or 0 for none
    * @param publish puts this bank's current status on the board, where it counts like any other
    */
@@ -169,7 +169,6 @@ export class EpochGate {
       this.outbox.output({ type: 'store', epoch: this.epoch, run: this.run });
       publish();
     }
-    if (this.stage === 'go') this.#beginIfOpen(now);
   }
 
   /**
@@ -336,12 +335,15 @@ export class EpochGate {
   /**
    * Begins the run when 2f + 1 banks have announced `go` for it, or an honest bank is past the epoch. Of those
    * 2f + 1, at least f + 1 are honest, which ends the wait at all other banks too.
+   * @param isDecided whether the banks have decided to run the epoch, and not to stop before it
    */
-  #beginIfOpen(now: Instant): void {
+  beginIfOpen(isDecided: boolean, now: Instant): void {
+    if (this.stage !== 'go') return;
     const { epoch, run, records } = this;
     const isLate = this.board.epoch > epoch;
     const isResumed = run === this.begun?.run;
     if (isResumed && this.startedAt) return;
+    if (!isDecided && !isLate) return;
     if (this.#countGo() <= 2 * this.options.thresholds.faults && !isLate) return;
     if (!isResumed)
       this.begun = { run, readAt: records!.readAt, beganAt: now.wall, expiresAt: records!.expiresAt };

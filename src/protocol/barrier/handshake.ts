@@ -1,8 +1,8 @@
 /**
  * The reconfiguration handshake, by which banks replace their manifest at the start of an epoch. It is our own
- * construction. Consents and signatures travel in the statuses of the start barrier. A bank signs only once a
- * quorum consents, because a signature keeps it out of the epoch. Banks that missed the handshake are sent its
- * result.
+ * construction. Consents and signatures travel in the statuses of the start barrier. A bank takes part once it has
+ * stopped before the epoch, and signs only once a quorum takes part, because a signature binds it to one successor.
+ * Banks that missed the handshake are sent its result.
  */
 
 import type { Outbox } from '../../consortium/machine/effects.js';

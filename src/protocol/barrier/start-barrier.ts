@@ -3,8 +3,9 @@
  * manifest instead. It is our own construction; docs/reference/protocol.md, "The start barrier", specifies it.
  *
  * Each bank repeats its whole status (`status.ts`) instead of sending each message once. `epoch-gate.ts` takes
- * a bank into one epoch, and `handshake.ts` into a successor manifest. This file connects them. It depends on
- * nothing of the epoch itself, so a host may run it beside a local or a remote bank.
+ * a bank into one epoch, and `handshake.ts` into a successor manifest. `stop-agreement.ts` decides between the two,
+ * alike at all honest banks. This file connects them. It depends on nothing of the epoch itself, so a host may run
+ * it beside a local or a remote bank.
  */
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
@@ -17,12 +18,14 @@ import {
   type BarrierOutput,
   type BarrierTick,
   barrierEntryCodec,
+  type OperatorConsent,
   type Stall,
 } from './effects.js';
 import { EpochGate } from './epoch-gate.js';
 import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
 import { StallDetector } from './stall.js';
-import { type BarrierStatus, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
+import { type BarrierStatus, type Decision, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
+import { StopAgreement } from './stop-agreement.js';
 import type { Instant } from './time.js';
 
 /** The id of the only timer. The host answers it with a `tick` input, and also ticks soon after any other input. */
@@ -50,9 +53,12 @@ export class StartBarrier {
   private readonly forwarder = new ReconfigurationForwarder();
   private readonly saved: BarrierEntry | null;
   private gate!: EpochGate;
+  private agreement!: StopAgreement;
+  private pending: Uint8Array | null = null;
   private handshake: ReconfigurationHandshake | null = null;
   private served: number;
-  private persisted: BarrierEntry | null = null;
+  /** The last entry that was persisted, or the one with which the epoch was entered. */
+  private persisted!: Uint8Array;
   /** The last status that was sent, encoded without its time. */
   private announced: Uint8Array | null = null;
   private repeatAt = 0;
@@ -77,7 +83,13 @@ export class StartBarrier {
   /** The status that this bank announces. */
   get status(): BarrierStatus {
     const { epoch, wish, stage, run } = this.gate;
-    return { epoch, wish, stage, run, served: this.served, consent: this.handshake?.consent ?? null };
+    const { served, pending, agreement, handshake } = this;
+    return { epoch, wish, stage, run, served, pending, ...agreement.status, consent: handshake?.consent ?? null };
+  }
+
+  /** Whether the bank begins no more runs of its epoch, because a successor manifest is to take over. */
+  get isStopped(): boolean {
+    return this.agreement.status.decision === 'stop' || this.handshake !== null;
   }
 
   /** Whether at least one honest bank asks for the epoch, so that the export is read. */
@@ -107,7 +119,7 @@ export class StartBarrier {
 
   /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
   isNeeded(now: Instant): boolean {
-    if (this.gate.stage === 'go') return true;
+    if (this.gate.stage === 'go' && !this.isStopped) return true;
     const isBehind = (bank: number) => (this.board.statuses.get(bank)?.epoch ?? 0) < this.epoch;
     return now.elapsed <= this.neededUntil && this.board.present.some(isBehind);
   }
@@ -144,9 +156,6 @@ export class StartBarrier {
       case 'sealed':
         if (input.next > gate.epoch) this.#onSealed(input.next, input.run, now);
         break;
-      case 'consent':
-        if (input.epoch === gate.epoch) this.#onConsent(input.successor, input.abandons);
-        break;
       case 'signed':
         if (input.epoch === gate.epoch) handshake?.onSigned(input.signature, now.elapsed);
         break;
@@ -179,15 +188,19 @@ export class StartBarrier {
     const { self, schedule, thresholds } = this.options;
     const publish = () => board.statuses.set(self, this.status);
     board.present = [self, ...tick.linked];
+    this.pending = tick.consent?.successor ?? null;
     publish();
     this.#catchUp(now.elapsed);
     schedule.due(now.wall, board.served(gate.epoch));
     const due = schedule.due(now.wall, this.served);
     const isEarly = now.wall <= schedule.closedUntil;
-    // A bank that consents to a successor stays out of the epoch, because it may have to sign at any moment.
     const mayEnter =
-      tick.mayEnter && !isEarly && !this.handshake && !this.forwarder.hasSuccessor && !this.isCatchingUp;
+      tick.mayEnter && !isEarly && !this.isStopped && !this.forwarder.hasSuccessor && !this.isCatchingUp;
     gate.advance({ ...tick, mayEnter }, now, due, publish);
+    this.agreement.advance(this.#proposal(), now.elapsed);
+    gate.beginIfOpen(this.agreement.status.decision === 'run', now);
+    this.#updateHandshake(tick.consent);
+    publish();
     this.handshake?.advance(board, outbox, now.elapsed);
     this.forwarder.advance(board.statuses.size === thresholds.size, outbox, now.elapsed);
     this.#persist();
@@ -218,19 +231,42 @@ export class StartBarrier {
     }
   }
 
-  #onConsent(successor: Uint8Array | null, abandons = false): void {
+  /** Returns the value that this bank proposes to the agreement. A manifest cannot be replaced before its first seal. */
+  #proposal(): Decision | null {
+    const { decision } = this.agreement.status;
+    const isReplaceable = this.epoch > this.options.firstEpoch;
+    if (decision) return null;
+    if (isReplaceable && this.board.hasQuorumOfConsents()) return 'stop';
+    return this.gate.lastGo > 0 ? 'run' : null;
+  }
+
+  /** Offers to sign for the operator's successor, if the banks have stopped or the epoch cannot be finished. */
+  #updateHandshake(consent: OperatorConsent | null): void {
     const { handshake, options, epoch } = this;
-    if (handshake?.isFinal || epoch === options.firstEpoch) return;
-    if (!successor) this.handshake = null;
-    // Other banks may have begun the epoch because of this bank's `go`, and may need it for their quorum.
-    else if (this.gate.lastGo > 0 && !abandons) this.outbox.output({ type: 'passed-over', epoch });
-    else if (!handshake || !equalBytes(handshake.successor, successor))
-      this.handshake = new ReconfigurationHandshake(options, epoch, successor);
+    if (handshake?.isFinal) return;
+    const isDue = consent && (this.agreement.status.decision === 'stop' || this.#mustAbandon(consent));
+    if (!isDue) this.handshake = null;
+    else if (!handshake || !equalBytes(handshake.successor, consent.successor))
+      this.handshake = new ReconfigurationHandshake(options, epoch, consent.successor);
+  }
+
+  /**
+   * Returns whether the bank gives up an epoch that the banks decided to run, for an empty start. It does so if the base
+   * is lost, or if a bank has signed and so cannot return, and the banks that do not offer to sign are no quorum. That
+   * signature is not verified, because a Byzantine bank could make a valid one.
+   */
+  #mustAbandon({ successor, mayAbandon, isBaseLost }: OperatorConsent): boolean {
+    const { board, epoch, options } = this;
+    if (!mayAbandon || this.agreement.status.decision !== 'run' || epoch === options.firstEpoch) return false;
+    const consents = board.consentsTo(epoch, successor);
+    consents.delete(options.self);
+    const isSigned = board.present.some((bank) => consents.get(bank)?.signature);
+    const remaining = board.present.filter((bank) => !consents.has(bank));
+    return isBaseLost || (isSigned && remaining.length < options.thresholds.quorum);
   }
 
   #onSealed(next: number, run: number, now: Instant): void {
     const { epoch, begun, lastGo } = this.gate;
-    if (this.handshake) this.outbox.output({ type: 'passed-over', epoch });
     // If an earlier run was sealed, the records that this bank read later are still owed an epoch.
     const since = next === epoch + 1 && begun?.run === run ? begun.readAt : null;
     if (since !== null) this.options.schedule.clearDue(since);
@@ -247,18 +283,23 @@ export class StartBarrier {
     const saved = this.saved?.epoch === epoch ? this.saved : null;
     const { signed = null } = saved ?? {};
     this.gate = new EpochGate(this.options, this.board, this.outbox, epoch, saved);
+    this.agreement = new StopAgreement(this.options, this.board, epoch, saved);
     this.handshake =
       signed && new ReconfigurationHandshake(this.options, epoch, signed.successor, signed.signature);
-    this.persisted = saved;
+    this.persisted = this.#entry();
+  }
+
+  #entry(): Uint8Array {
+    const { epoch, lastGo, begun } = this.gate;
+    const signed = this.handshake?.signed ?? null;
+    return encode(barrierEntryCodec, { epoch, lastGo, ...this.agreement.status, begun, signed });
   }
 
   #persist(): void {
-    const { epoch, lastGo, begun } = this.gate;
-    const signed = this.handshake?.signed ?? null;
-    const before = this.persisted ?? { lastGo: 0, begun: null, signed: null };
-    if (lastGo === before.lastGo && begun?.run === before.begun?.run && !signed === !before.signed) return;
-    this.persisted = { epoch, lastGo, begun, signed };
-    this.outbox.persist(encode(barrierEntryCodec, this.persisted));
+    const entry = this.#entry();
+    if (equalBytes(entry, this.persisted)) return;
+    this.persisted = entry;
+    this.outbox.persist(entry);
   }
 
   /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */

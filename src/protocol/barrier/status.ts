@@ -6,9 +6,11 @@ import {
   decode,
   encode,
   fixed,
+  list,
   nullable,
   oneOf,
   struct,
+  u8,
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -36,7 +38,16 @@ export const BARRIER_STAGES = [
  */
 export type BarrierStage = (typeof BARRIER_STAGES)[number];
 
-/** An operator's consent to a successor manifest, from the epoch of the enclosing status on. */
+/** The outcomes of the agreement that precedes an epoch. Their order is part of the wire format. */
+export const DECISIONS = ['run', 'stop'] as const;
+
+/** Whether the banks run an epoch, or stop before it to replace their manifest. */
+export type Decision = (typeof DECISIONS)[number];
+
+/** The most rounds of that agreement. Its timeouts grow with each round, and the last waits for over an hour if Δ = 1 s. */
+export const MAX_ROUNDS = 1024;
+
+/** A bank's offer to sign for a successor manifest from the epoch of the enclosing status on, before which it has stopped. */
 export interface ReconfigurationConsent {
   /** The consortium id of the successor manifest. */
   readonly successor: Uint8Array;
@@ -60,6 +71,11 @@ export interface BarrierStatus {
   readonly run: number;
   /** The run in which the previous epoch was sealed, or 0 if the bank does not know it. */
   readonly served: number;
+  /** The id of the successor manifest to which the operator consents, if the bank could sign for it. It binds nobody. */
+  readonly pending: Uint8Array | null;
+  /** The bank's estimates and its vote in each round of `stop-agreement.ts`, as bits. */
+  readonly rounds: readonly number[];
+  readonly decision: Decision | null;
   readonly consent: ReconfigurationConsent | null;
 }
 
@@ -78,12 +94,17 @@ export const consentCodec = nullable(
   }),
 );
 
+/** The codecs of a bank's votes on whether to stop. */
+export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
+
 const codec = struct<StatusMessage>({
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
   run: varint,
   served: varint,
+  pending: nullable(fixed(32, 'successor')),
+  ...voteCodecs,
   consent: consentCodec,
   sentAt: varint,
 });
@@ -129,6 +150,24 @@ export class StatusBoard {
       const status = this.statuses.get(bank);
       return status?.epoch === epoch && holds(status);
     });
+  }
+
+  /** Returns the successor to which the operator of each present bank consents, whatever the bank's epoch. */
+  pending(): Map<number, Uint8Array> {
+    const successors = new Map<number, Uint8Array>();
+    for (const bank of this.present) {
+      const pending = this.statuses.get(bank)?.pending;
+      if (pending) successors.set(bank, pending);
+    }
+    return successors;
+  }
+
+  /** Returns whether the operators of a quorum of present banks consent to one successor. */
+  hasQuorumOfConsents(): boolean {
+    const successors = [...this.pending().values()];
+    return successors.some(
+      (one) => successors.filter((other) => equalBytes(one, other)).length >= this.thresholds.quorum,
+    );
   }
 
   /** Returns the consents to one manifest from one epoch, by bank. Those of absent banks are included. */

@@ -6,7 +6,7 @@ import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
 import { hasLog, type NodeConfig, storeFolder } from '../../node/service/config.js';
 import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
-import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
+import { type ConsortiumConfiguration, consentFile } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
@@ -103,9 +103,13 @@ export class ReplicationJob implements Job {
     if (this.machine) expectLogCanFollow(consortium, successor);
   }
 
+  get pendingChange(): string | null {
+    return this.#running?.reconfiguration?.pendingChange ?? null;
+  }
+
   async propose(read: ReadSuccessor): Promise<void> {
     const { successors } = this.context.setup.config;
-    if (!this.machine && existsSync(join(successors, `${this.#consortium.chain.epoch + 1}.manifest.json`)))
+    if (!this.machine && existsSync(consentFile(successors, this.#consortium)))
       usageError(
         `without a table, the manifest changes through the log: at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
       );

@@ -5,18 +5,20 @@
  * table has no epochs to sign for, so there the log closes first, and its final checkpoint is the reconfiguration.
  */
 
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { shareTransport } from '../../host/transport/channels.js';
 import type { NodeConfig } from '../../node/service/config.js';
+import type { ReadSuccessor } from '../../node/service/job.js';
+import { describePendingChange } from '../../node/service/pending-change.js';
 import type { Keyring } from '../../node/service/keyring.js';
 import type { SessionLinks } from '../../node/service/links.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
+  consentFile,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
@@ -121,20 +123,28 @@ export class LogReconfiguration {
     private readonly wake: () => void,
   ) {}
 
+  /** The state of this bank's own consent in a consortium without a table, or null. The others' are in the log. */
+  get pendingChange(): string | null {
+    if (!this.#proposal) return null;
+    const { manifest } = this.consortium;
+    const own = new Map([[manifest.indexOf(this.setup.config.bank), this.#proposal.manifest.consortiumId]]);
+    return describePendingChange(manifest, own, 'the consents of other banks are not shown');
+  }
+
   /**
    * In a consortium without a table, consents to the manifest that the operator has placed in the `successors`
    * folder, and writes the reconfiguration file once the log is closed for it.
    * @param check reads that manifest, and checks that the node could run under it
    * @throws the errors of `check` and of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
    */
-  async propose(check: (file: string, epoch: number) => Promise<Manifest>): Promise<void> {
+  async propose(check: ReadSuccessor): Promise<void> {
     const { successors } = this.setup.config;
     const epoch = this.consortium.chain.epoch + 1;
-    const file = join(successors, `${epoch}.manifest.json`);
+    const file = consentFile(successors, this.consortium);
     if (this.#move) return;
     const text = existsSync(file) ? readFileSync(file, 'utf8') : null;
     if (text !== null && text !== this.#proposal?.text) {
-      const manifest = await check(file, epoch);
+      const manifest = await check(file);
       this.#proposal = {
         text,
         manifest,

@@ -18,7 +18,7 @@ import { errorFields } from '../../node/service/logger.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  epochsWith,
+  reconfigurationEpochs,
 } from '../../node/service/reconfiguration.js';
 import type { LogState } from '../../node/storage/store.js';
 import { inputError } from '../../system/errors.js';
@@ -196,7 +196,7 @@ export class NodeReplication implements ReplicationAccess {
       onFailure: (failure) => this.#onReplicaFailure(failure),
     }).catch((error) => {
       // The node died after its log had moved on, and before it followed. The next session runs the replica.
-      const hasSuccessor = epochsWith(setup.config.successors, 'succession').some(
+      const hasSuccessor = reconfigurationEpochs(setup.config.successors).some(
         (epoch) => epoch > consortium.chain.epoch,
       );
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;

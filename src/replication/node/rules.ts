@@ -8,7 +8,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { isTable } from '../../data/schema/schema.js';
-import { type ConsortiumRules, nextManifestNumber } from '../../node/service/consortium-rules.js';
+import type { ConsortiumRules } from '../../node/service/consortium-rules.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { isCertified } from '../core/linear/checkpoints.js';
 import { votersOf } from '../core/linear/context.js';
@@ -33,8 +33,6 @@ export const LOG_RULES: ConsortiumRules = {
   },
   succession: {
     job: 'replication',
-    firstEpoch: nextManifestNumber,
-    describeSwitch: () => 'a quorum has consented',
     verify(previous, json, file, suite) {
       const { successor, final } = readLogReconfiguration(previous.manifest, json, file, suite);
       const chain = { ...genesisChain(successor), epoch: previous.chain.epoch + 1 };

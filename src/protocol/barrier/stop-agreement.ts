@@ -1,0 +1,112 @@
+/**
+ * The binary consensus by which banks decide whether to run an epoch or to stop before it for a successor manifest.
+ *
+ * It follows DBFT (Crain, Gramoli, Larrea and Raynal, 2018), which needs no signatures. In each round, banks echo the
+ * estimates of f + 1 banks, accept those of 2f + 1, and vote for one accepted value. A quorum of equal votes makes
+ * that value the next estimate, and decides it if the round favours it. Otherwise the next estimate is the favoured
+ * value. Round 0 favours `run` and has no timeouts, so an ordinary epoch pays one message delay.
+ *
+ * It departs from the paper in two ways. The coordinator's own vote serves as its suggestion. Banks stop voting once
+ * 2f + 1 have announced the decision, as in Bracha's broadcast.
+ */
+
+import type { BarrierOptions } from './effects.js';
+import { type BarrierStatus, DECISIONS, type Decision, MAX_ROUNDS, type StatusBoard } from './status.js';
+
+/** The bits of one round in a status: the estimates that the bank supports, and its one vote. */
+export const ESTIMATE = { run: 1, stop: 2 } as const;
+export const VOTE = { run: 4, stop: 8 } as const;
+
+/** The time in Δ by which each round waits longer for its coordinator than the round before. */
+const WAIT_DELTAS = 4;
+
+/** The members of a status that the agreement reads and writes. They must be durable before they are sent. */
+export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
+
+/** One bank's part in the agreement for one epoch. Honest banks never decide differently. */
+export class StopAgreement {
+  private votes: Votes;
+  /** For each round, the monotonic time at which this process first accepted a value. */
+  private acceptedAt: Readonly<Record<number, number>> = {};
+
+  constructor(
+    private readonly options: Pick<BarrierOptions, 'thresholds' | 'self' | 'delta'>,
+    private readonly board: StatusBoard,
+    private readonly epoch: number,
+    saved: Votes | null,
+  ) {
+    this.votes = { rounds: saved?.rounds ?? [], decision: saved?.decision ?? null };
+  }
+
+  get status(): Votes {
+    return this.votes;
+  }
+
+  /**
+   * Takes all steps that the statuses and the time allow. A decided value has been proposed by an honest bank.
+   * @param proposal the value that this bank wants now, if any. It may propose both in turn.
+   */
+  advance(proposal: Decision | null, now: number): void {
+    const { faults } = this.options.thresholds;
+    for (const value of DECISIONS) if (this.#countDecided(value) > faults) this.#decide(value);
+    const { decision } = this.votes;
+    if (decision && this.#countDecided(decision) > 2 * faults) return;
+    if (proposal) this.#set(0, ESTIMATE[proposal]);
+    for (let round = 0; round <= this.votes.rounds.length && round + 1 < MAX_ROUNDS; round++)
+      this.#advanceRound(round, now);
+  }
+
+  #advanceRound(round: number, now: number): void {
+    const { thresholds, self, delta } = this.options;
+    const { faults, quorum, size } = thresholds;
+    for (const value of DECISIONS)
+      if (this.#banksWith(round, ESTIMATE[value]).length > faults) this.#set(round, ESTIMATE[value]);
+    const accepted = DECISIONS.filter((value) => this.#banksWith(round, ESTIMATE[value]).length > 2 * faults);
+    if (accepted.length === 0) return;
+    this.acceptedAt = { [round]: now, ...this.acceptedAt };
+    const waited = now - this.acceptedAt[round]!;
+    const timeout = WAIT_DELTAS * round * delta;
+
+    const coordinator = round % size;
+    const suggested = accepted.find((value) => this.#banksWith(round, VOTE[value]).includes(coordinator));
+    const isAwaited = coordinator !== self && this.board.present.includes(coordinator) && waited < timeout;
+    if (!this.#has(round, VOTE.run | VOTE.stop) && (suggested || !isAwaited))
+      this.#set(round, VOTE[suggested ?? accepted[0]!]);
+
+    const favoured = DECISIONS[round % 2]!;
+    const unanimous = accepted.find((value) => this.#banksWith(round, VOTE[value]).length >= quorum);
+    const isMixed = accepted.length === 2 && this.#banksWith(round, VOTE.run | VOTE.stop).length >= quorum;
+    if (unanimous === favoured) this.#decide(favoured);
+    const next = unanimous ?? (isMixed && waited >= 2 * timeout ? favoured : null);
+    if (next && !this.#has(round + 1, ESTIMATE.run | ESTIMATE.stop)) this.#set(round + 1, ESTIMATE[next]);
+  }
+
+  #decide(decision: Decision): void {
+    if (!this.votes.decision) this.votes = { ...this.votes, decision };
+  }
+
+  #has(round: number, bits: number): boolean {
+    return ((this.votes.rounds[round] ?? 0) & bits) !== 0;
+  }
+
+  #set(round: number, bit: number): void {
+    const rounds = [...this.votes.rounds];
+    rounds[round] = (rounds[round] ?? 0) | bit;
+    this.votes = { ...this.votes, rounds };
+  }
+
+  /** Returns the banks, including this one, that have set any of these bits in a round. */
+  #banksWith(round: number, bits: number): number[] {
+    const { self } = this.options;
+    const announced = this.board.banksWith(this.epoch, ({ rounds }) => ((rounds[round] ?? 0) & bits) !== 0);
+    const others = announced.filter((bank) => bank !== self);
+    return this.#has(round, bits) ? [self, ...others] : others;
+  }
+
+  /** Counts the banks that have announced a decision. A bank that is past the epoch knows that it ran. */
+  #countDecided(value: Decision): number {
+    const { board, epoch } = this;
+    const hasDecided = ({ decision }: BarrierStatus): boolean => decision === value;
+    return value === 'run' ? board.support(epoch, hasDecided) : board.banksWith(epoch, hasDecided).length;
+  }
+}
