@@ -1,6 +1,6 @@
 /** The subcommands of `concordat node` that set a node up and change a consortium's members. */
 
-import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
@@ -17,11 +17,9 @@ import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
-import { StateFile } from '../host/storage/state-file.js';
 import { inspectNode } from '../node/jobs/inspect.js';
 import { genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
-import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
 import {
   address,
   CheckedFile,
@@ -38,13 +36,14 @@ import type { NodeSetup } from '../node/service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  reconfigurationEpochs,
   latestConfiguration,
   nextConfiguration,
+  reconfigurationEpochs,
   reconfigurationFile,
 } from '../node/service/reconfiguration.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';
+import { writeConsent } from '../node/setup/consent.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
 import {
   admissionFile,
@@ -90,8 +89,6 @@ import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
 import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
 import { asMember, settingMembers } from './settings.js';
-import { readPendingChange } from '../node/service/pending-change.js';
-import { writeConsent } from '../node/setup/consent.js';
 
 const INIT_HELP = `
 Writes this bank's public files into the exchange folder and waits there for the
@@ -118,7 +115,7 @@ and run it again.
 ${PASSWORD_HELP}`;
 
 const CHANGE_HELP = `
-Every remaining bank runs this command with the same epoch, while its node is
+Every remaining bank runs this command, while its node is
 running. It exchanges three rounds of public files, hands the new manifest to
 the node, and ends when the node has switched to it. You can stop it and run it
 again. Only the list of members changes.
@@ -653,17 +650,19 @@ function addPeer(file: string, bank: string, address: string): void {
 
 /**
  * Puts the manifest into the node's folder of successors, which is the bank's consent, and waits until the node has
- * switched to it. Meanwhile it shows what the node says about the change.
+ * switched to it.
  * @throws `USAGE_INVALID` if the consent is withdrawn, or another successor wins
  */
 async function awaitSwitch(
   { config, consortium, suite }: NodeSetup,
   manifest: Manifest,
 ): Promise<ConsortiumConfiguration> {
-  const { successors, directory } = config;
+  const { successors } = config;
   const file = writeConsent(successors, consortium, manifest);
-  warn(`waiting for a quorum to consent and for the node to switch; to withdraw, delete ${file}`);
-  for (let shown = null; ; await sleep(POLL_MS)) {
+  warn(
+    `waiting for a quorum to consent and for the node to switch; /ready and the node’s page say who has consented; to withdraw, delete ${file}`,
+  );
+  for (; ; await sleep(POLL_MS)) {
     const first = reconfigurationEpochs(successors).find((epoch) => epoch > consortium.chain.epoch);
     if (first !== undefined) {
       const inForce = latestConfiguration(consortium, successors, suite, first);
@@ -673,9 +672,6 @@ async function awaitSwitch(
       );
     }
     if (!existsSync(file)) usageError(`the consent is withdrawn, because ${file} was deleted`);
-    const state = readPendingChange(directory);
-    if (state && state !== shown) warn(state);
-    shown = state;
   }
 }
 

@@ -21,9 +21,9 @@ import { suiteLoader } from '../node/jobs/inspect.js';
 import { groupLoader } from '../node/oprf/job-pool.js';
 import { sharesBeside, writeShare } from '../node/oprf/share-file.js';
 import { bankError } from '../node/service/bank-error.js';
+import { successorKeystore } from '../node/service/config.js';
 import { keystores } from '../node/service/keyring.js';
 import type { LogFields, Logger } from '../node/service/logger.js';
-import { successorKeystore } from '../node/service/config.js';
 import { consentFile, reconfigurationEpochs } from '../node/service/reconfiguration.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
 import {
@@ -71,9 +71,10 @@ export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {
   readonly onError?: (bank: string, error: Error) => void;
 }
 
-/** A manifest with the secrets of its banks, and its first epoch. */
+/** A manifest with the secrets of its banks, and its place in the chain. */
 export interface Generation extends Consortium {
-  readonly epoch: number;
+  /** The first epoch of the manifest that it replaces, or 0 if it is the first. */
+  readonly after: number;
   /** The name of each bank's keys. */
   readonly keyNames: ReadonlyMap<string, string>;
 }
@@ -157,13 +158,18 @@ export class SimulatedNode {
   }
 
   /** Places a successor in the folder `successors`, which is the operator's consent. */
-  consentTo({ epoch, manifest }: Generation): void {
-    this.write(`successors/${epoch}.manifest.json`, manifestDocument(manifest));
+  consentTo({ after, manifest }: Generation): void {
+    this.write(consentFile('successors', { chain: { epoch: after } }), manifestDocument(manifest));
+  }
+
+  /** The first epochs of the signed reconfigurations that the node has. */
+  get reconfigurations(): number[] {
+    return this.computer.operate(() => reconfigurationEpochs(this.path('successors')));
   }
 
   /** Copies the signed reconfigurations that another node has. */
   copyReconfigurations(from: SimulatedNode): void {
-    for (const epoch of from.computer.operate(() => reconfigurationEpochs(from.path('successors')))) {
+    for (const epoch of from.reconfigurations) {
       const name = `successors/${epoch}.succession.json`;
       if (this.read(name) === null) this.write(name, from.read(name)!);
     }
@@ -308,15 +314,21 @@ export class Cluster {
 
   constructor(readonly options: ClusterOptions) {
     this.clockOffset = options.startTime;
-    const first = this.#deal(new Map(options.banks.map((bank) => [bank, `${bank}/0`])), 0);
+    const first = this.#deal(new Map(options.banks.map((bank) => [bank, `${bank}/0`])));
     this.scheduler = new Scheduler();
     this.network = new SimulatedNetwork(this.scheduler, options.random.fork('network'));
     this.#distribute(first);
   }
 
-  /** Returns the manifest that is meant for an epoch. */
+  /** The first epochs of the manifests that have come into force at any node, in ascending order. */
+  get firstEpochs(): number[] {
+    const epochs = [...this.nodes.values()].flatMap((node) => node.reconfigurations);
+    return [...new Set([0, ...epochs])].sort((a, b) => a - b);
+  }
+
+  /** Returns the manifest of an epoch, provided that successors came into force in the order of their making. */
   generationAt(epoch: number): Generation {
-    return this.generations.findLast((each) => each.epoch <= epoch)!;
+    return this.generations[this.firstEpochs.findLastIndex((first) => first <= epoch)]!;
   }
 
   keysOf(name: string): BankKeys {
@@ -327,18 +339,14 @@ export class Cluster {
   }
 
   /** Makes a successor of the latest manifest, sets up the joining banks, and gives out keys and shares. Nobody consents yet. */
-  prepareSuccessor(
-    { add = [], remove = [], rotate = [] }: ManifestChange,
-    epoch: number,
-    renewal?: Renewal,
-  ): Generation {
+  prepareSuccessor({ add = [], remove = [], rotate = [] }: ManifestChange, renewal?: Renewal): Generation {
     const before = this.generations.at(-1)!;
     const keyNames = new Map(before.keyNames);
     for (const bank of [...add, ...rotate]) keyNames.set(bank, `${bank}/${this.generations.length}`);
     for (const bank of remove) keyNames.delete(bank);
-    const next = this.#deal(keyNames, epoch, before, renewal);
-    for (const bank of rotate)
-      this.nodes.get(bank)!.write(`successors/${epoch}.keystore.json`, { crypto: keyNames.get(bank) });
+    const next = this.#deal(keyNames, before, renewal);
+    const keystore = successorKeystore('successors', next.manifest.consortiumId);
+    for (const bank of rotate) this.nodes.get(bank)!.write(keystore, { crypto: keyNames.get(bank) });
     this.#distribute(next, before);
     return next;
   }
@@ -359,12 +367,7 @@ export class Cluster {
     for (const computer of computers) computer.close();
   }
 
-  #deal(
-    keyNames: ReadonlyMap<string, string>,
-    epoch: number,
-    before?: Generation,
-    renewal?: Renewal,
-  ): Generation {
+  #deal(keyNames: ReadonlyMap<string, string>, before?: Generation, renewal?: Renewal): Generation {
     const { terms, suite, random } = this.options;
     const consortium = createConsortium({
       ...terms,
@@ -377,7 +380,7 @@ export class Cluster {
       random: random.fork(`manifest ${this.generations.length}`),
       before,
     });
-    return { ...consortium, epoch, keyNames };
+    return { ...consortium, after: this.firstEpochs.at(-1)!, keyNames };
   }
 
   #distribute(generation: Generation, before?: Generation): void {

@@ -276,7 +276,6 @@ class RunningConsortium implements TestConsortium {
     const cluster = this.#cluster;
     const inForce = cluster.generations.at(-1)!;
     const runsEpochs = cluster.options.records && kindOf(inForce.manifest.schema).unit === 'epoch';
-    const epoch = runsEpochs ? this.#nextEpoch : inForce.epoch + 1;
     expectKnownOptions(change, { add: true, remove: true, rotate: true });
     const { add = [], remove = [], rotate = [] } = change;
     for (const [option, names] of Object.entries({ add, remove, rotate }))
@@ -288,10 +287,10 @@ class RunningConsortium implements TestConsortium {
       if (!inForce.keyNames.has(bank)) optionError('bank', `${bank} is not in the manifest`);
     if (!this.#started.some(runsUnder(inForce)))
       optionError('change', 'must wait for the previous one, which is not in force');
-    if (epoch <= inForce.epoch)
+    if (runsEpochs && this.#nextEpoch <= cluster.firstEpochs.at(-1)!)
       optionError('change', 'needs a sealed epoch under the present manifest: call runEpoch first');
 
-    const next = cluster.prepareSuccessor(change, epoch);
+    const next = cluster.prepareSuccessor(change);
     for (const bank of inForce.keyNames.keys()) this.#nodeOf(bank).consentTo(next);
     await this.#until('the new manifest is not in force', () => this.#honest.find(runsUnder(next)));
     for (const bank of add) await this.restart(bank);

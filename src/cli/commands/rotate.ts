@@ -7,10 +7,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
 import { genesisConfiguration } from '../../node/jobs/registry.js';
-import {
-  latestConfiguration,
-  readManifestFile,
-} from '../../node/service/reconfiguration.js';
+import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
 import { describeInheritance, profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
@@ -172,8 +169,7 @@ async function sign(path: string, flags: StepFlags): Promise<void> {
     showPrivacyNotice(successor.body);
     return withKeystore(flags.keystore, flags, suite.bls, (secrets) => folder.sign(successor, secrets));
   });
-  const advice =
-    'send it to every bank; once you have all signatures, run `concordat rotate install`';
+  const advice = 'send it to every bank; once you have all signatures, run `concordat rotate install`';
   printStep(flags, folder, { files: [file], consortiumId: toHex(consortiumId) }, advice);
 }
 

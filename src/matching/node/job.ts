@@ -6,14 +6,7 @@ import { decodeFrame } from '../../host/transport/channels.js';
 import type { MainPanel } from '../../node/operator/panel.js';
 import { ResultWriter } from '../../node/reconciliation/result-writer.js';
 import { storeFolder } from '../../node/service/config.js';
-import type {
-  JobContext,
-  MainJob,
-  OpenJobOptions,
-  ReadSuccessor,
-  StopCondition,
-  Tick,
-} from '../../node/service/job.js';
+import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../../node/service/job.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { BankStore, type LogState } from '../../node/storage/store.js';
@@ -181,12 +174,8 @@ export class MatchingJob implements MainJob {
       usageError('the consortium has already run under this manifest');
   }
 
-  get pendingChange(): string | null {
-    return this.#session?.change?.pending ?? null;
-  }
-
-  propose(read: ReadSuccessor): Promise<void> {
-    return this.#session!.change!.propose(read);
+  propose(successor: Manifest | null): string | null {
+    return this.#session!.change!.propose(successor);
   }
 
   async close(): Promise<void> {

@@ -19,11 +19,10 @@ import { refusalOf } from '../../crypto/encoding/error.js';
 import { type Channel, encodeFrame } from '../../host/transport/channels.js';
 import type { PeerTransport } from '../../host/transport/types.js';
 import { readJsonAs } from '../../node/ledger/files.js';
-import type { NodeSetup, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
+import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
 import {
-  consentFile,
   forwardingFrame,
   openForwarding,
   reconfigurationFile,
@@ -40,7 +39,7 @@ import { consentCodec, type ReconfigurationConsent } from '../../protocol/barrie
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
-import { existsSync, statSync } from '../../system/files.js';
+import { existsSync } from '../../system/files.js';
 import { replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
 
@@ -57,7 +56,6 @@ export class ManifestChange {
   /** The latest consent of each bank that has sent one under this manifest, or null if it consents to nothing. */
   readonly #consents = new Map<number, ReconfigurationConsent | null>();
   #proposal: { readonly manifest: Manifest; readonly handshake: ReconfigurationHandshake } | null = null;
-  #modifiedAt: number | undefined;
   /** The links under the previous manifest, while some bank may still use them. */
   #forwarding: PeerTransport | null = null;
   #sent = '';
@@ -82,13 +80,6 @@ export class ManifestChange {
   /** Whether other banks may still need this one's signature under the present manifest. */
   get isLingering(): boolean {
     return this.#proposal?.handshake.isLingering(monotonicTime()) ?? false;
-  }
-
-  /** The consents to a successor in words, or null if there are none. */
-  get pending(): string | null {
-    const successors = new Map<number, Uint8Array>();
-    for (const [bank, consent] of this.#consents) if (consent) successors.set(bank, consent.successor);
-    return describePendingChange(this.session.consortium.manifest, successors);
   }
 
   /** Starts to answer the banks that still run the previous manifest. */
@@ -130,19 +121,15 @@ export class ManifestChange {
     this.#repeatAt = 0;
   }
 
-  /** Consents to the manifest that the operator has placed. Until the bank has signed, removing the file ends the consent. */
-  async propose(read: ReadSuccessor): Promise<void> {
-    const file = consentFile(this.setup.config.successors, this.session.consortium);
-    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (modifiedAt === this.#modifiedAt) return;
-    if (!this.#proposal?.handshake.isFinal) this.#proposal = null;
-    if (modifiedAt !== undefined) {
-      const manifest = await read(file);
-      if (!this.#proposal) this.#consentTo(manifest, null);
-      else if (!equalBytes(manifest.consortiumId, this.#proposal.manifest.consortiumId))
-        inputError(file, 'this bank has already signed for another successor');
-    }
-    this.#modifiedAt = modifiedAt;
+  /** Implements `Job.propose`. Once the bank has signed, its consent can no longer be withdrawn or replaced. */
+  propose(successor: Manifest | null): string | null {
+    if (!successor && !this.#proposal?.handshake.isFinal) this.#proposal = null;
+    if (successor && !this.#proposal) this.#consentTo(successor, null);
+    if (successor && !equalBytes(successor.consortiumId, this.#proposal!.manifest.consortiumId))
+      inputError(this.#signedFile, 'this bank has already signed for another successor');
+    const successors = new Map<number, Uint8Array>();
+    for (const [bank, consent] of this.#consents) if (consent) successors.set(bank, consent.successor);
+    return describePendingChange(this.session.consortium.manifest, successors);
   }
 
   /**

@@ -5,11 +5,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import {
-  type ConsortiumRules,
-  type NewConsortium,
-  type Settings,
-} from '../../node/service/consortium-rules.js';
+import type { ConsortiumRules, NewConsortium, Settings } from '../../node/service/consortium-rules.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { followSuccession } from '../core/succession.js';
 

@@ -3,7 +3,6 @@
  * starts.
  */
 
-import { join } from 'node:path';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -255,15 +254,15 @@ async function checkSuccessors(
   const file = consentFile(successors, consortium);
   if (!existsSync(file)) return;
   await checked.check('successors', async () => {
-      expectPermissions(file, 'trusted');
-      const manifest = readManifestFile(file, suite);
-      expectCompatibleSuccessor(consortium.manifest, manifest);
-      expectCanSucceed(consortium.manifest.schema, manifest.schema);
-      if (manifest.indexOf(bank) < 0) return;
-      for (const { id } of manifest.banks)
-        if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
-          checked.report(`peers.${id}`, 'is missing, and needed under the next manifest');
-      if (keys && keyMembers.every((member) => isUsable(checked, member)))
-        (await keyring?.shareOf(proposedConfiguration(consortium, manifest)))?.fill(0);
-    });
+    expectPermissions(file, 'trusted');
+    const manifest = readManifestFile(file, suite);
+    expectCompatibleSuccessor(consortium.manifest, manifest);
+    expectCanSucceed(consortium.manifest.schema, manifest.schema);
+    if (manifest.indexOf(bank) < 0) return;
+    for (const { id } of manifest.banks)
+      if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
+        checked.report(`peers.${id}`, 'is missing, and needed under the next manifest');
+    if (keys && keyMembers.every((member) => isUsable(checked, member)))
+      (await keyring?.shareOf(proposedConfiguration(consortium, manifest)))?.fill(0);
+  });
 }

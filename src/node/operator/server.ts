@@ -128,7 +128,12 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
   return [
     ['GET', '/metrics', 'anybody', metrics],
     ['GET', '/health', 'anybody', (call) => probe(call, [monitor.status().failure].filter(Boolean))],
-    ['GET', '/ready', 'anybody', (call) => probe(call, monitor.notReadyReasons)],
+    [
+      'GET',
+      '/ready',
+      'anybody',
+      (call) => probe(call, monitor.notReadyReasons, monitor.status().pendingChange),
+    ],
     ['GET', '/', 'loopback', page],
     ['GET', '/view', 'token', view],
     ['POST', '/epochs', 'token', requestEpoch],
@@ -140,8 +145,11 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
 }
 
 /** Answers a probe. The reasons require the token, because they may name a file or quote an unreadable cell. */
-const probe = ({ hasToken }: HttpCall, reasons: readonly unknown[]): HttpResponse =>
-  reasons.length === 0 ? json(200, { ok: true }) : json(503, { ok: false, ...(hasToken && { reasons }) });
+function probe({ hasToken }: HttpCall, reasons: readonly unknown[], change?: string | null): HttpResponse {
+  const ok = reasons.length === 0;
+  const pendingChange = change ? (hasToken ? change : 'A change of manifest is pending') : undefined;
+  return json(ok ? 200 : 503, { ok, ...(hasToken && !ok && { reasons }), pendingChange });
+}
 
 /** Returns the routes of the ledger. The token only allows reading it; changing it takes a person's signature. */
 function ledgerRoutes(ledger: Ledger, issueTicket: HttpHandler): HttpRoute[] {

@@ -5,28 +5,20 @@
  * seals and to forward reconfigurations.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
-import { statSync } from '../../system/files.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
 import { expectOprf } from '../oprf/host.js';
 import { oprfHostError } from '../oprf/types.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
-import type {
-  JobContext,
-  MainJob,
-  OpenJobOptions,
-  ReadSuccessor,
-  StopCondition,
-  Tick,
-} from '../service/job.js';
+import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  consentFile,
   tableEpochOf,
 } from '../service/reconfiguration.js';
 import { cronSchedule } from '../service/schedule.js';
@@ -104,10 +96,6 @@ export class ReconciliationJob implements MainJob {
     const session = this.#session;
     if (!session || !(this.context.setup.records ?? this.#config.data)) return null;
     return session.notReadyReason;
-  }
-
-  get pendingChange(): string | null {
-    return this.#session?.pendingChange ?? null;
   }
 
   /** The state that the page and the metrics show. */
@@ -217,14 +205,9 @@ export class ReconciliationJob implements MainJob {
     return this.#isCollecting || session.isNeeded || (awaitsAll && session.isAnyBankBehind);
   }
 
-  async propose(read: ReadSuccessor): Promise<void> {
-    const session = this.#session!;
-    const file = consentFile(this.#config.successors, session.consortium);
-    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (session.proposal?.modifiedAt === modifiedAt) return;
-    // The consent to a manifest ends when its file is removed or replaced.
-    session.proposal = null;
-    if (modifiedAt !== undefined) session.proposal = { manifest: await read(file), modifiedAt };
+  propose(successor: Manifest | null): string | null {
+    this.#session!.proposal = successor;
+    return this.#session!.pendingChange;
   }
 
   onSwitched({ manifest, chain }: ConsortiumConfiguration): void {

@@ -56,13 +56,6 @@ interface RunRecords extends EpochRun {
 type ReconfigurationTask = Extract<BarrierOutput, { type: 'sign' | 'assemble' }>;
 type BeginOutput = Extract<BarrierOutput, { type: 'begin' }>;
 
-/** A successor manifest that the operator has placed, and under which this node could run. */
-interface Proposal {
-  readonly manifest: Manifest;
-  /** The modification time of its file. */
-  readonly modifiedAt: number;
-}
-
 type PeerInput = Extract<BarrierInput, { type: 'message' | 'forwarded' }>;
 type BarrierStep = StepEffects<BarrierOutput>;
 
@@ -85,7 +78,7 @@ export class Session {
   readonly oprf: OprfStatusTracker | null;
   readonly reader: RecordReader;
   readonly runs: RunStore;
-  proposal: Proposal | null = null;
+  proposal: Manifest | null = null;
   evidence: readonly Evidence[] = [];
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
@@ -227,7 +220,7 @@ export class Session {
   }
 
   get #proposesEmptyStart(): boolean {
-    return this.proposal !== null && !keepsTable(this.consortium.manifest.body, this.proposal.manifest.body);
+    return this.proposal !== null && !keepsTable(this.consortium.manifest.body, this.proposal.body);
   }
 
   /** The consents to a successor, and the reason why this bank cannot go on with it, or null if there is neither. */
@@ -236,7 +229,8 @@ export class Session {
     const { manifest, chain } = this.consortium;
     let obstacle = proposal && this.#consentProblem;
     if (proposal && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
-    else if (barrier.isStopped) obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
+    else if (barrier.isStopped)
+      obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
     return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 
@@ -394,8 +388,7 @@ export class Session {
     if (tasks.length > 0) this.#host.track(this.#reconfigureInOrder(tasks, node));
     if (this.#toBegin && this.#base) this.#begin(this.#toBegin, node);
     const base = this.#base;
-    const isIdle =
-      this.#clearance?.mayEnter && !barrier.isWanted && !barrier.isStopped && !this.#reading;
+    const isIdle = this.#clearance?.mayEnter && !barrier.isWanted && !barrier.isStopped && !this.#reading;
     if (node.oprf && isIdle && base)
       this.oprf!.prefetch(node.oprf, epoch, () =>
         this.reader.readAhead(epoch, barrier.status.wish, base),
@@ -467,7 +460,7 @@ export class Session {
     if (records && node.oprf && !oprf!.ensureOutputs(node.oprf, records.claims))
       evaluation = oprf!.isOutOfBudget ? 'out-of-budget' : 'evaluating';
     const evaluating = barrier.board.banksWith(epoch, ({ stage }) => stage === 'evaluating');
-    const successor = this.proposal && !this.#consentProblem ? this.proposal.manifest.consortiumId : null;
+    const successor = this.proposal && !this.#consentProblem ? this.proposal.consortiumId : null;
     return {
       type: 'tick',
       linked,
@@ -640,7 +633,7 @@ export class Session {
   async #reconfigure(task: ReconfigurationTask, node: Node): Promise<void> {
     const { config, log } = this.dependencies;
     const { epoch } = task;
-    const successor = this.proposal?.manifest;
+    const successor = this.proposal;
     let signature: Uint8Array | null = null;
     try {
       // A bank whose file was removed after it signed gets the reconfiguration from the others.

@@ -3,8 +3,8 @@
 import { dirname, join, resolve } from 'node:path';
 import { Cron } from 'croner';
 import * as v from 'valibot';
-import { toHex } from '../../crypto/encoding/bytes.js';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { parseDay } from '../../data/schema/date.js';
 import { failureLine } from '../../report/terminal/failure.js';

@@ -86,9 +86,6 @@ export interface OpenJobOptions {
   readonly bankLog: LogState;
 }
 
-/** Reads a manifest to which the operator consents, and checks that the node could run under it. */
-export type ReadSuccessor = (file: string) => Promise<Manifest>;
-
 /** One job of a bank. */
 export interface Job {
   /** The name by which a `Succession` refers to the job. */
@@ -103,8 +100,6 @@ export interface Job {
   readonly failure?: string | null;
   /** The reason why the job could not do its work now, or null. */
   readonly notReadyReason: string | null;
-  /** The state of a change of manifest that is not in force yet, or null. Only the succession's job has one. */
-  readonly pendingChange?: string | null;
   /** Returns the configuration before the latest one if the job has not finished with it, and otherwise null. */
   unfinishedConfiguration?(): ConsortiumConfiguration | null;
   /** Opens the job's stores and starts its transport. Jobs are opened in the order of their list. */
@@ -115,8 +110,11 @@ export interface Job {
   damage?(consortium: ConsortiumConfiguration): string | null;
   /** Throws if the job could not go on under a successor. A node asks before it consents. */
   expectCanFollow?(consortium: ConsortiumConfiguration, successor: Manifest): void;
-  /** Looks for a manifest that the operator has placed, and consents to it. Only the succession's job is asked. */
-  propose(read: ReadSuccessor): Promise<void>;
+  /**
+   * Gives the operator's consent to a checked successor or, with null, none. Only the succession's job is asked, at
+   * every tick. Returns the state of a pending change in words, or null if no bank consents to one.
+   */
+  propose(successor: Manifest | null): string | null;
   /** Hands the job's state to a verified successor. It is called until it returns true. */
   handOver?(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean>;
   /** Tells the succession's job that the node has switched to another configuration. */

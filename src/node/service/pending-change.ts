@@ -1,22 +1,7 @@
-/** Puts a change of manifest that is not in force yet into words, for the log, `/ready`, the page and the commands. */
+/** Puts a change of manifest that is not in force yet into words, for the log, `/ready` and the page. */
 
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { existsSync, readFileSync } from '../../system/files.js';
-import { replaceFile } from '../../system/output.js';
 import { shortId } from './config.js';
-
-const fileIn = (directory: string): string => join(directory, 'pending-change.txt');
-
-/**
- * Keeps that text in a node's state folder, where a command that waits for the change reads it.
- * @throws `OUTPUT_FAILED`
- */
-export const writePendingChange = (directory: string, text: string): void => replaceFile(fileIn(directory), text);
-
-/** Returns the last text that the node has written, which is empty if no change is pending. */
-export const readPendingChange = (directory: string): string =>
-  existsSync(fileIn(directory)) ? readFileSync(fileIn(directory), 'utf8') : '';
 
 /**
  * Says which banks consent to which successor, and what holds the change up. Returns null if there is neither.

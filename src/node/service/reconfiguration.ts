@@ -61,8 +61,10 @@ export interface Succession {
 }
 
 /** Returns the file whose manifest is the operator's consent to replace the one of this configuration. */
-export const consentFile = (folder: string, { chain }: { readonly chain: Pick<ChainState, 'epoch'> }): string =>
-  join(folder, `after-${chain.epoch}.manifest.json`);
+export const consentFile = (
+  folder: string,
+  { chain }: { readonly chain: Pick<ChainState, 'epoch'> },
+): string => join(folder, `after-${chain.epoch}.manifest.json`);
 
 /** Returns, in ascending order, the epochs E for which `folder` has a file `E.succession.json`. */
 export function reconfigurationEpochs(folder: string): number[] {

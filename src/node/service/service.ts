@@ -13,6 +13,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { usageError } from '../../system/errors.js';
+import { statSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { expectProver } from '../epochs/proof-runner.js';
@@ -24,9 +25,9 @@ import { hasLog, readConfig } from './config.js';
 import type { CreateJobs, Job, JobContext, MainJob, NodeSetup, ServiceCalls, StopCondition } from './job.js';
 import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
-import { readPendingChange, writePendingChange } from './pending-change.js';
 import {
   type ConsortiumConfiguration,
+  consentFile,
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
@@ -78,10 +79,9 @@ export class NodeService {
   #hasToken = false;
   #isResumed = false;
   #failure: string | null = null;
-  /** The reason why the node does not take the manifest to which its operator consents, or null. */
-  #refusal: string | null = null;
-  /** The last state of a pending change that was written, or null before the first tick. */
-  #reportedChange: string | null = null;
+  /** The checked manifest to which the operator consents, with the path and modification time of its file. */
+  #consent: { readonly manifest: Manifest; readonly version: string } | null = null;
+  #pendingChange: string | null = null;
   #requested = -1;
   #stopAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -306,7 +306,6 @@ export class NodeService {
       isStopping: this.#stopAt !== null,
       isPrepared: this.hasRecords && isWritten && current === main.current,
     });
-    await this.#attempt('pending change not written', () => this.#reportPendingChange());
     if (this.#stopAt !== null)
       return monotonicTime() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
     // This is the only place where a running node leaves its manifest.
@@ -322,30 +321,25 @@ export class NodeService {
     );
   }
 
-  /** Lets the succession's job look for the operator's consent, and keeps the reason if that fails. */
+  /** Passes the operator's consent to the succession's job. A consent ends when its file is removed or replaced. */
   async #propose(): Promise<void> {
+    const file = consentFile(this.#config.successors, this.#consortium);
+    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    const version = `${file} ${modifiedAt}`;
     try {
-      await this.#proposer.propose((file) => this.#readSuccessor(file));
-      this.#refusal = null;
+      if (version !== this.#consent?.version) {
+        this.#consent = null;
+        this.#proposer.propose(null);
+        if (modifiedAt !== undefined) this.#consent = { manifest: await this.#readSuccessor(file), version };
+      }
+      const reason = this.#proposer.propose(this.#consent?.manifest ?? null);
+      if (reason && reason !== this.#pendingChange)
+        this.log.write('info', 'change of manifest pending', { reason });
+      this.#pendingChange = reason;
     } catch (error) {
-      this.#refusal = `This node refuses the new manifest: ${errorFields(error).reason}`;
+      this.#pendingChange = `This node refuses the new manifest: ${errorFields(error).reason}`;
       throw error;
     }
-  }
-
-  get #pendingChange(): string | null {
-    return this.#refusal ?? this.#firstOf((job) => job.pendingChange);
-  }
-
-  /** Logs the state of a pending change whenever it differs, and writes it for a command that waits for the change. */
-  #reportPendingChange(): void {
-    const { directory } = this.#config;
-    const reason = this.#pendingChange ?? '';
-    this.#reportedChange ??= readPendingChange(directory);
-    if (reason === this.#reportedChange) return;
-    writePendingChange(directory, reason);
-    this.#reportedChange = reason;
-    if (reason) this.log.write('info', 'change of manifest pending', { reason });
   }
 
   /** Reads the manifest to which the operator consents, and checks that the node could run under it. */

@@ -9,6 +9,10 @@ import { writeOnce } from './bank-files.js';
  */
 export function writeConsent(folder: string, inForce: ConsortiumConfiguration, successor: Manifest): string {
   const file = consentFile(folder, inForce);
-  writeOnce(file, manifestDocument(successor), 'it is the consent to another manifest; delete it to withdraw that');
+  writeOnce(
+    file,
+    manifestDocument(successor),
+    'it is the consent to another manifest; delete it to withdraw that',
+  );
   return file;
 }

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Dkg, DkgResult } from '../../consortium/dkg/dkg.js';
 import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
-import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { BankEntry, Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
 import { KeyRotation, ROTATION_SHAPES } from '../../consortium/reconfiguration/key-rotation.js';
 import { assembleManifest, signManifest } from '../../consortium/setup/setup.js';
@@ -18,13 +17,13 @@ import { clipped } from '../../report/text/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { makeDirectory, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { makeDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';
-import { readSetupFile, writeOnce } from './bank-files.js';
-import { ShareFolder } from './share-folder.js';
 import { successorKeystore } from '../service/config.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { readSetupFile, writeOnce } from './bank-files.js';
 import { writeConsent } from './consent.js';
+import { ShareFolder } from './share-folder.js';
 
 const OTHER_ROTATION = 'it belongs to another rotation; each rotation needs its own folder';
 
@@ -173,7 +172,8 @@ export class RotationFolder {
     makeFolder(successors);
     const keys = { path: successorKeystore(successors, manifest.consortiumId), mode: SECRET_FILE };
     const hasNewKeys = id === this.rotation.request.id;
-    if (hasNewKeys && !existsSync(keys.path)) writeNewFiles([{ ...keys, text: jsonText(readJson(keystore)) }]);
+    if (hasNewKeys && !existsSync(keys.path))
+      writeNewFiles([{ ...keys, text: jsonText(readJson(keystore)) }]);
     const consent = writeConsent(successors, inForce, manifest);
     return hasNewKeys ? [keys.path, consent] : [consent];
   }

@@ -24,7 +24,13 @@ import {
 import { EpochGate } from './epoch-gate.js';
 import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
 import { StallDetector } from './stall.js';
-import { type BarrierStatus, type Decision, decodeBarrierStatus, encodeBarrierStatus, StatusBoard } from './status.js';
+import {
+  type BarrierStatus,
+  type Decision,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+  StatusBoard,
+} from './status.js';
 import { StopAgreement } from './stop-agreement.js';
 import type { Instant } from './time.js';
 
@@ -84,7 +90,16 @@ export class StartBarrier {
   get status(): BarrierStatus {
     const { epoch, wish, stage, run } = this.gate;
     const { served, pending, agreement, handshake } = this;
-    return { epoch, wish, stage, run, served, pending, ...agreement.status, consent: handshake?.consent ?? null };
+    return {
+      epoch,
+      wish,
+      stage,
+      run,
+      served,
+      pending,
+      ...agreement.status,
+      consent: handshake?.consent ?? null,
+    };
   }
 
   /** Whether the bank begins no more runs of its epoch, because a successor manifest is to take over. */

@@ -1,12 +1,11 @@
 /** The job that runs the replicated log and the decisions. It opens a `NodeReplication` for each session. */
 
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
 import { hasLog, type NodeConfig, storeFolder } from '../../node/service/config.js';
-import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
-import { type ConsortiumConfiguration, consentFile } from '../../node/service/reconfiguration.js';
+import type { Job, JobContext, OpenJobOptions } from '../../node/service/job.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
@@ -103,17 +102,12 @@ export class ReplicationJob implements Job {
     if (this.machine) expectLogCanFollow(consortium, successor);
   }
 
-  get pendingChange(): string | null {
-    return this.#running?.reconfiguration?.pendingChange ?? null;
-  }
-
-  async propose(read: ReadSuccessor): Promise<void> {
-    const { successors } = this.context.setup.config;
-    if (!this.machine && existsSync(consentFile(successors, this.#consortium)))
+  propose(successor: Manifest | null): string | null {
+    if (successor && !this.machine)
       usageError(
         `without a table, the manifest changes through the log: at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
       );
-    await this.#running?.reconfiguration?.propose(read);
+    return this.#running?.reconfiguration?.propose(successor) ?? null;
   }
 
   async handOver(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {

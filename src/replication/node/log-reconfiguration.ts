@@ -11,18 +11,15 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { shareTransport } from '../../host/transport/channels.js';
 import type { NodeConfig } from '../../node/service/config.js';
-import type { ReadSuccessor } from '../../node/service/job.js';
-import { describePendingChange } from '../../node/service/pending-change.js';
 import type { Keyring } from '../../node/service/keyring.js';
 import type { SessionLinks } from '../../node/service/links.js';
+import { describePendingChange } from '../../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  consentFile,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
-import { existsSync, readFileSync } from '../../system/files.js';
 import { monotonicTime } from '../../system/time.js';
 import { membershipFault, unfitSuccessor } from '../core/host/reconfiguration.js';
 import { paceOf, type ReplicaSetup, replicaSetup } from '../core/setup.js';
@@ -111,8 +108,8 @@ class Attempt {
 
 /** The reconfiguration of the log in one session. */
 export class LogReconfiguration {
-  /** The operator's consent in a consortium without a table, and the text of its file. */
-  #proposal: { readonly text: string; readonly manifest: Manifest; readonly attempt: Attempt } | null = null;
+  /** The operator's consent in a consortium without a table. */
+  #proposal: { readonly manifest: Manifest; readonly attempt: Attempt } | null = null;
   #move: Attempt | null = null;
 
   constructor(
@@ -123,39 +120,25 @@ export class LogReconfiguration {
     private readonly wake: () => void,
   ) {}
 
-  /** The state of this bank's own consent in a consortium without a table, or null. The others' are in the log. */
-  get pendingChange(): string | null {
-    if (!this.#proposal) return null;
-    const { manifest } = this.consortium;
-    const own = new Map([[manifest.indexOf(this.setup.config.bank), this.#proposal.manifest.consortiumId]]);
-    return describePendingChange(manifest, own, 'the consents of other banks are not shown');
-  }
-
   /**
-   * In a consortium without a table, consents to the manifest that the operator has placed in the `successors`
-   * folder, and writes the reconfiguration file once the log is closed for it.
-   * @param check reads that manifest, and checks that the node could run under it
-   * @throws the errors of `check` and of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
+   * In a consortium without a table, implements `Job.propose`, and writes the reconfiguration file once the log is
+   * closed. A consent that is in the log can be replaced, but not withdrawn.
+   * @throws the errors of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
    */
-  async propose(check: ReadSuccessor): Promise<void> {
-    const { successors } = this.setup.config;
-    const epoch = this.consortium.chain.epoch + 1;
-    const file = consentFile(successors, this.consortium);
-    if (this.#move) return;
-    const text = existsSync(file) ? readFileSync(file, 'utf8') : null;
-    if (text !== null && text !== this.#proposal?.text) {
-      const manifest = await check(file);
+  propose(successor: Manifest | null): string | null {
+    const { manifest, chain } = this.consortium;
+    if (this.#move) return null;
+    if (successor && successor !== this.#proposal?.manifest)
       this.#proposal = {
-        text,
-        manifest,
-        attempt: new Attempt(this.replica.reconfigure(manifest), this.wake),
+        manifest: successor,
+        attempt: new Attempt(this.replica.reconfigure(successor), this.wake),
       };
+    if (successor && this.#proposal?.attempt.failure) throw this.#proposal.attempt.failure;
+    if (this.#proposal && this.#proposal.attempt.doneAt !== null) {
+      const reconfiguration = logReconfiguration(this.#proposal.manifest, this.replica.finalCheckpoint!);
+      writeReconfiguration(this.setup.config.successors, chain.epoch + 1, reconfiguration);
     }
-    if (!this.#proposal) return;
-    const { manifest, attempt } = this.#proposal;
-    if (attempt.failure) throw attempt.failure;
-    if (attempt.doneAt !== null)
-      writeReconfiguration(successors, epoch, logReconfiguration(manifest, this.replica.finalCheckpoint!));
+    return describePendingChange(manifest, this.replica.consents);
   }
 
   /**

@@ -234,6 +234,14 @@ export class ReplicaHost {
     return this.#hosted.finalCheckpoint;
   }
 
+  /**
+   * The id of the successor to which each bank consents in the log, by bank.
+   * @internal
+   */
+  get consents(): ReadonlyMap<number, Uint8Array> {
+    return this.#hosted.executor.consents;
+  }
+
   /** Stops listening, and leaves the store open. Durable work resumes when the replica is opened again. */
   async close(): Promise<void> {
     this.#step([...this.#host.stop(), { type: 'close' }]);

@@ -70,27 +70,40 @@ const consentCodec = struct<{ readonly number: number; readonly manifests: Uint8
   manifests: fixed(64, 'manifests'),
 });
 
+type ReadableState = { get(key: string): Uint8Array | null };
+
+function latestConsent(state: ReadableState, id: string) {
+  const stored = state.get(`consent/${id}`);
+  return stored && decode(consentCodec, stored);
+}
+
+/** Returns the id of the successor to which each bank consents under this configuration, by its index there. */
+export function consentsIn(state: ReadableState, { id, banks }: LogConfiguration): Map<number, Uint8Array> {
+  const consents = new Map<number, Uint8Array>();
+  for (const [index, bank] of banks.entries()) {
+    const manifests = latestConsent(state, bank)?.manifests;
+    if (manifests && equalBytes(manifests.subarray(0, 32), id)) consents.set(index, manifests.slice(32));
+  }
+  return consents;
+}
+
 /**
  * Records a consent in the state. It replaces a consent in an earlier batch of the same bank.
  * @returns the successor's id if a quorum now consents to it, otherwise null
  */
 export function recordConsent(
   { bank, number, operations }: OperationBatch,
-  state: { get(key: string): Uint8Array | null; set(key: string, value: Uint8Array): void },
+  state: ReadableState & { set(key: string, value: Uint8Array): void },
   configuration: LogConfiguration,
 ): Uint8Array | null {
   const manifests = operations[0]!.payload;
   if (!equalBytes(manifests.subarray(0, 32), configuration.id)) return null;
-  const latestOf = (id: string) => {
-    const stored = state.get(`consent/${id}`);
-    return stored && decode(consentCodec, stored);
-  };
   const id = bankIdOf(configuration, bank);
-  if (number < (latestOf(id)?.number ?? 0)) return null;
+  if (number < (latestConsent(state, id)?.number ?? 0)) return null;
   state.set(`consent/${id}`, encode(consentCodec, { number, manifests }));
-  const consenting = configuration.banks.filter((each) => {
-    const latest = latestOf(each);
-    return latest !== null && equalBytes(latest.manifests, manifests);
-  });
-  return consenting.length >= configuration.quorum ? manifests.slice(32) : null;
+  const successor = manifests.slice(32);
+  const consenting = [...consentsIn(state, configuration).values()].filter((each) =>
+    equalBytes(each, successor),
+  );
+  return consenting.length >= configuration.quorum ? successor : null;
 }

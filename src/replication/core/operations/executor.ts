@@ -35,7 +35,7 @@ import { rootOf, StateTree } from '../state/tree.js';
 import { supportsSchema } from './admission.js';
 import { auditHead, emptyAudit, encodeAudit } from './audit.js';
 import { BankRecords } from './bank-records.js';
-import { bankIdOf, isConsent, isKnownManifest, recordConsent } from './configuration.js';
+import { bankIdOf, consentsIn, isConsent, isKnownManifest, recordConsent } from './configuration.js';
 import { takeEntry } from './entry.js';
 import { AuditInspector, StateInspector } from './inspection.js';
 import { batchDigest, type SignedBatch } from './operation.js';
@@ -185,6 +185,11 @@ export class Executor implements StateReader {
     const { configuration } = this.options;
     const { successor } = this.#header;
     return successor && configuration && !isKnownManifest(configuration, successor) ? successor : null;
+  }
+
+  /** The id of the successor to which each bank consents, by bank. It requires a configuration. */
+  get consents(): Map<number, Uint8Array> {
+    return consentsIn(this.#tree, this.options.configuration!);
   }
 
   /** @internal Returns the header of a checkpoint with its proof if the log is closed there, otherwise null. */
