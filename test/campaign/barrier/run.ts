@@ -90,8 +90,7 @@ export class BarrierSimulation {
     });
     this.cluster = cluster;
     cluster.network.maxLatencyMs = DELTA / 2;
-    while (placements.some(({ successor }) => !cluster.generations[successor]))
-      cluster.prepareSuccessor({}, 1);
+    while (placements.some(({ successor }) => !cluster.generations[successor])) cluster.prepareSuccessor({});
 
     const { manifest } = cluster.generations[0]!;
     this.runTimeoutMs = (manifest.faults + 1) * 30 * DELTA;

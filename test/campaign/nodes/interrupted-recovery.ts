@@ -25,7 +25,7 @@ export async function interruptRecovery(cryptography: Cryptography): Promise<voi
   });
   try {
     const nodes = [...cluster.nodes.values()];
-    const successor = cluster.prepareSuccessor({ rotate: ['d'] }, 1);
+    const successor = cluster.prepareSuccessor({ rotate: ['d'] });
     for (const node of nodes) node.consentTo(successor);
     await Promise.all(nodes.map((node) => node.start()));
     for (let epoch = 0; epoch < 2; epoch++) {

@@ -52,18 +52,18 @@ export class Operator {
 
   /** Starts each node that should run and does not. A joining bank starts once a member has the reconfiguration. */
   supervise(): void {
-    const { scheduler, nodes, generations } = this.cluster;
-    const holds = (node: SimulatedNode, epoch: number) =>
-      node.read(`successors/${epoch}.succession.json`) !== null;
+    const { scheduler, nodes, generations, firstEpochs } = this.cluster;
+    const holds = (node: SimulatedNode, generation: number) =>
+      generation === 0 || node.reconfigurations.includes(firstEpochs[generation]!);
     for (const node of nodes.values()) {
       if (node.isRunning || this.#starting.has(node) || scheduler.now < (this.#downUntil.get(node) ?? 0))
         continue;
       if (!node.handle) {
-        const { epoch } = generations.find(({ keyNames }) => keyNames.has(node.name))!;
-        const member = [...nodes.values()].find((each) => holds(each, epoch));
+        const joinsIn = generations.findIndex(({ keyNames }) => keyNames.has(node.name));
+        const member = [...nodes.values()].find((each) => joinsIn > 0 && holds(each, joinsIn));
         if (member) node.copyReconfigurations(member);
       }
-      const inForce = generations.findLast(({ epoch }) => epoch === 0 || holds(node, epoch))!;
+      const inForce = generations.findLast((_, generation) => holds(node, generation))!;
       // A removed bank runs until it has left, because the log may need it to close.
       const isLeaving = this.scenario.replicates && node.handle && !this.#departed.has(node.name);
       if (inForce.keyNames.has(node.name) || isLeaving) void this.#start(node);

@@ -39,13 +39,7 @@ const RECOVERY_MS = 240_000;
 /** The same limit, in epochs that the other banks seal meanwhile. */
 const RECOVERY_EPOCHS = 40;
 /** The log events that no honest bank has, and those that it has only about a Byzantine peer. */
-const FAILURES = [
-  'failed',
-  'log stopped',
-  'result differs from the seal',
-  'decision contested',
-  'successor passed over',
-];
+const FAILURES = ['failed', 'log stopped', 'result differs from the seal', 'decision contested'];
 const ACCUSATIONS = ['evidence', 'log evidence', 'vote changed'];
 
 class NodeSimulation {
@@ -66,6 +60,8 @@ class NodeSimulation {
   #changedAt = 0;
   /** The epochs that were scheduled for an earlier time, and so rightly lack that bank's change. */
   readonly #beforeChange = new Set<number>();
+  /** The number of changes whose consents are scheduled. */
+  #planned = 0;
   /** The epoch that all honest members must take part in after the faults, or a later one. */
   #target = Number.POSITIVE_INFINITY;
 
@@ -126,8 +122,8 @@ class NodeSimulation {
     this.#operator.begin();
     if (scenario.replicates) this.#planCalls();
     for (let time = 0; this.violations.size === 0; time += POLL_MS) {
-      if (time === scenario.healMs)
-        this.#target = Math.max(this.#roots.length, cluster.generations.at(-1)!.epoch);
+      if (time === scenario.healMs) this.#target = this.#roots.length;
+      this.#target = Math.max(this.#target, ...cluster.firstEpochs);
       const [unfinished] = time > scenario.healMs ? this.#unfinished() : ['the faults last'];
       if (!unfinished) break;
       const isOverdue =
@@ -155,11 +151,7 @@ class NodeSimulation {
   #setUp(): void {
     const { scenario, cluster } = this;
     const { nodes, network, generations } = cluster;
-    for (const change of scenario.changes) {
-      const members = [...generations.at(-1)!.keyNames.keys()];
-      const next = cluster.prepareSuccessor(change, change.epoch);
-      for (const bank of members) nodes.get(bank)!.consentTo(next);
-    }
+    for (const change of scenario.changes) cluster.prepareSuccessor(change);
     for (const [i, node] of [...nodes.values()].entries()) {
       node.computer.clockOffset += scenario.skewsMs[i] ?? 0;
       if (node.name === scenario.byzantine?.bank) node.adversary = adversaries[scenario.byzantine.strategy];
@@ -209,10 +201,22 @@ class NodeSimulation {
       node.write(`exports/${epoch}.csv`, csvOf(this.#tableAt(node.name, epoch)));
   }
 
+  /** Lets the operators consent to the next successor, each in their own time, once its predecessor is in force. */
+  #planConsents(): void {
+    const { firstEpochs, generations, nodes, scheduler } = this.cluster;
+    const change = this.scenario.changes[this.#planned];
+    if (!change || firstEpochs.length <= this.#planned) return;
+    const members = [...generations[this.#planned]!.keyNames.keys()];
+    const next = { ...generations[++this.#planned]!, after: firstEpochs.at(-1)! };
+    for (const [i, bank] of members.entries())
+      scheduler.after(change.delaysMs[i] ?? 0, () => nodes.get(bank)!.consentTo(next));
+  }
+
   #poll(time: number): void {
     const { source, trigger, healMs } = this.scenario;
     const isChanging = time === PERIOD_MS / 2;
     if (isChanging) this.#fedVersion = 1;
+    this.#planConsents();
     this.#operator.supervise();
     for (const node of this.cluster.nodes.values()) {
       const { handle } = node;
@@ -237,6 +241,8 @@ class NodeSimulation {
 
   /** Yields what honest members have yet to achieve after the faults. */
   *#unfinished(): Iterable<string> {
+    const { firstEpochs, generations } = this.cluster;
+    if (firstEpochs.length < generations.length) yield `manifest ${firstEpochs.length} is not in force`;
     const confirmed = [...this.#clients.values()].flatMap((client) => client.confirmed);
     for (const node of this.#honestMembers) {
       const { name, handle } = node;

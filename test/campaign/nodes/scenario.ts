@@ -53,8 +53,8 @@ export interface NodeScenario {
   readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
-  /** The successors to which all operators have consented, in the order of their first epochs. */
-  readonly changes: readonly (ManifestChange & { readonly epoch: number })[];
+  /** The successors in their order, with the time that each operator takes to consent once the one before is in force. */
+  readonly changes: readonly (ManifestChange & { readonly delaysMs: readonly number[] })[];
   readonly faults: readonly Fault[];
   /** The time at which all faults have ended. */
   readonly healMs: number;
@@ -64,14 +64,17 @@ export function drawNodeScenario(seed: number): NodeScenario {
   const random = new Random(seed).fork('nodes');
   const change = random.pick(['none', 'none', 'none', 'none', 'add', 'remove', 'rotate', 'two']);
   const banks = [...'abcdefg'].slice(0, random.chance(0.03) ? 7 : change === 'remove' ? 5 : 4);
-  const epoch = 1 + random.int(2);
-  const rotation = { epoch, rotate: [random.pick(banks)] };
+  // Consents arrive within one or two periods, so that they meet the start of an epoch at any stage.
+  const spreadMs = (1 + random.int(2)) * PERIOD_MS;
+  const operators = random.fork('operators');
+  const delaysMs = banks.map(() => operators.int(spreadMs));
+  const rotation = { delaysMs, rotate: [random.pick(banks)] };
   const changes = {
     none: [],
-    add: [{ epoch, add: ['new'] }],
-    remove: [{ epoch, remove: [random.pick(banks)] }],
+    add: [{ delaysMs, add: ['new'] }],
+    remove: [{ delaysMs, remove: [random.pick(banks)] }],
     rotate: [rotation],
-    two: [rotation, { epoch: epoch + 1, add: ['new'] }],
+    two: [rotation, { delaysMs: delaysMs.toReversed(), add: ['new'] }],
   }[change]!;
 
   const healMs = random.pick([2, 2, 3, 4]) * PERIOD_MS;

@@ -15,7 +15,7 @@ export async function consent(banks: SimulatedBanks, names: string, next: Genera
 
 export const ATTACKS: Readonly<Record<string, (banks: SimulatedBanks) => Promise<void>>> = {
   async 'a reconfiguration that no quorum has signed is refused'(banks) {
-    const next = banks.prepareSuccessor({ rotate: ['b'] }, 1);
+    const next = banks.prepareSuccessor({ rotate: ['b'] });
     const predecessor = banks.generations[0]!.manifest.consortiumId;
     const succession = toHex(
       encodeReconfiguration({ predecessor, epoch: 1, successor: next.manifest, signatures: [] }),
@@ -29,8 +29,8 @@ export const ATTACKS: Readonly<Record<string, (banks: SimulatedBanks) => Promise
   },
 
   async 'a bank that has signed for one successor signs for no other, even with a lost disk'(banks) {
-    const first = banks.prepareSuccessor({ add: ['c'] }, 1);
-    const second = banks.prepareSuccessor({ add: ['d'] }, 1);
+    const first = banks.prepareSuccessor({ add: ['c'] });
+    const second = banks.prepareSuccessor({ add: ['d'] });
     await consent(banks, 'b', first);
     banks.onLog = (_, event) => event === 'reconfiguration signed' && banks.node('a').replaceDisk();
     await consent(banks, 'a', first);
@@ -44,8 +44,8 @@ export const ATTACKS: Readonly<Record<string, (banks: SimulatedBanks) => Promise
   },
 
   async 'a manifest with retired keys does not return'(banks) {
-    await consent(banks, 'ab', banks.prepareSuccessor({ rotate: ['a'] }, 1));
-    await consent(banks, 'b', { ...banks.generations[0]!, epoch: 2 });
+    await consent(banks, 'ab', banks.prepareSuccessor({ rotate: ['a'] }));
+    await consent(banks, 'b', { ...banks.generations[0]!, after: 1 });
     assert(
       banks.errors[0]?.error.message.includes('already run under'),
       'succession: a bank consents to retired keys',

@@ -16,7 +16,7 @@ import { DEFINITION, schema, TOLERANT } from './world.js';
 it('a manifest changes only with a quorum, and a bank that was away follows', async () => {
   const banks = await SimulatedBanks.start('abcd');
   banks.node('b').computer.crash('power');
-  const next = banks.prepareSuccessor({ rotate: ['a'] }, 1);
+  const next = banks.prepareSuccessor({ rotate: ['a'] });
   await consent(banks, 'ac', next);
   expect([banks.under(next), banks.node('a').read('successors/1.signed.json')]).toEqual(['', null]);
   await consent(banks, 'd', next);
@@ -45,7 +45,7 @@ it('two banks finish a rotation, at whichever write the power of one fails', asy
   for (let write = 1, hasCrashed = true; hasCrashed; write += 2) {
     const banks = await SimulatedBanks.start();
     const { computer } = banks.node('b');
-    const next = banks.prepareSuccessor({ rotate: ['a'] }, 1);
+    const next = banks.prepareSuccessor({ rotate: ['a'] });
     let writes = 0;
     computer.onDiskChange = (path) =>
       path.includes('successors') && ++writes === write && computer.crash('power');
@@ -62,7 +62,7 @@ it('two banks finish a rotation, at whichever write the power of one fails', asy
 it('a removed bank stops without having consented, and rows with it are outside', async () => {
   const banks = await SimulatedBanks.start('abc');
   await banks.read('abc');
-  await consent(banks, 'ac', banks.prepareSuccessor({ remove: ['b'] }, 1));
+  await consent(banks, 'ac', banks.prepareSuccessor({ remove: ['b'] }));
   expect(banks.node('b').isRunning).toBe(false);
   expect((await banks.read('ac'))[0]).toMatchObject({
     unconfirmed: [],
@@ -75,11 +75,11 @@ it('a result of the earlier manifest keeps its pass and its receipt, and its mat
   const withPasses = (passes: object[]) => ({
     schema: defineSchema({ ...DEFINITION, matching: { ...DEFINITION.matching, passes } } as never),
   });
-  await consent(banks, 'ab', banks.prepareSuccessor({}, 1, withPasses([TOLERANT])));
+  await consent(banks, 'ab', banks.prepareSuccessor({}, withPasses([TOLERANT])));
   banks.books = { a: [paid('A')], b: [received('A', 6)] };
   await banks.read('a');
   const [earlier] = await banks.read('b');
-  await consent(banks, 'ab', banks.prepareSuccessor({ rotate: ['b'] }, 2, withPasses([])));
+  await consent(banks, 'ab', banks.prepareSuccessor({ rotate: ['b'] }, withPasses([])));
   const [later] = await banks.read();
   expect(later).toMatchObject({
     matches: [{ pass: 'fees' }],
@@ -94,11 +94,7 @@ it('changed fields need a confirmed export and a restart', async () => {
   const banks = await SimulatedBanks.start();
   await banks.read();
   const fields = { ...DEFINITION.fields, batch: { type: 'string', optional: true } } as const;
-  await consent(
-    banks,
-    'ab',
-    banks.prepareSuccessor({}, 1, { schema: defineSchema({ ...DEFINITION, fields }) }),
-  );
+  await consent(banks, 'ab', banks.prepareSuccessor({}, { schema: defineSchema({ ...DEFINITION, fields }) }));
   const reading = banks.read();
   await banks.wait(1);
   for (const bank of 'ab') {

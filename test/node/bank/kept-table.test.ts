@@ -19,9 +19,9 @@ afterEach(() => vi.restoreAllMocks());
 /** Verifies a seal, and the receipts of an inherited row and of an absent key, from the first manifest. */
 async function expectVerifiable(cluster: TableCluster, bank: string, epoch: number): Promise<void> {
   const genesis = cluster.json('a', 'manifest.json');
-  const reconfigurations = cluster.generations
+  const reconfigurations = cluster.firstEpochs
     .slice(1)
-    .map((each) => cluster.json('a', `successors/${each.epoch}.succession.json`));
+    .map((first) => cluster.json('a', `successors/${first}.succession.json`));
   await verifySeal(genesis, cluster.json(bank, `results/00000${epoch}/seal.json`), { reconfigurations });
   const claimOf = async (k: number) => {
     const receipt = await cluster.node(bank).handle!.receipt({ epoch, key: { k }, absence: true });
@@ -42,7 +42,7 @@ it(
     const first = cluster.json('a', 'results/000000/list.json').result;
 
     const parsing = vi.spyOn(TableLoader.prototype, 'add');
-    await cluster.change(BANKS, { rotate: ['a'] }, 1);
+    await cluster.change(BANKS, { rotate: ['a'] });
     await cluster.seal(1);
     expect(cluster.about('a', 1)).toMatchObject({ records: SIZE, claims: 1, changesSince: 0 });
     expect(a.read('results/000001/changes.csv')).toBe('change,k,v\nchanged,1,new\n');
@@ -51,9 +51,9 @@ it(
 
     cluster.kill();
     await cluster.start('abc');
-    await cluster.change('abc', {}, 2);
+    await cluster.change('abc', {});
     await cluster.seal(2, 'abc');
-    await cluster.change('abc', { add: ['e'] }, 3);
+    await cluster.change('abc', { add: ['e'] });
     for (const bank of 'de') cluster.node(bank).copyReconfigurations(a);
     await cluster.start('abcde');
     await cluster.seal(3, 'abcde');
@@ -98,11 +98,11 @@ it('a private table is kept while its OPRF key is, and its store is deleted afte
   const cluster = new TableCluster({ suite, oprf, config: { keepResults: 1 } });
   await cluster.start();
   await cluster.seal(0);
-  await cluster.change(BANKS, {}, 1);
+  await cluster.change(BANKS, {});
   await cluster.seal(1);
   expect(cluster.about('a', 1)).toMatchObject({ claims: 1, changesSince: 0 });
   await expectVerifiable(cluster, 'a', 1);
-  await cluster.change(BANKS, {}, 2, { newKey: true });
+  await cluster.change(BANKS, {}, { newKey: true });
   await cluster.seal(2);
   expect(cluster.about('a', 2)).toMatchObject({ claims: SIZE, changesSince: null });
   await cluster.until('a', (bank) => !cluster.has(bank, BASES));
@@ -112,9 +112,9 @@ it('a consortium can return to an earlier manifest, whose old runs are no sign o
   const cluster = new TableCluster();
   await cluster.start();
   await cluster.seal(0);
-  await cluster.change(BANKS, {}, 1);
+  await cluster.change(BANKS, {});
   await cluster.seal(1);
-  for (const bank of BANKS) cluster.node(bank).consentTo({ ...cluster.generationAt(0), epoch: 2 });
+  for (const bank of BANKS) cluster.node(bank).consentTo({ ...cluster.generationAt(0), after: 1 });
   await cluster.switched(BANKS, 2);
   await cluster.start();
   await cluster.seal(2);
@@ -127,7 +127,7 @@ it('no bank takes the switch after a key rotation for a rejection by its peers',
   await cluster.seal(0);
   // Banks b and c wait for d's consent under the old manifest, while a, which cannot see d, switches at once.
   cluster.network.setCut('a', 'd', true);
-  await cluster.change('abc', { rotate: ['a'] }, 1);
+  await cluster.change('abc', { rotate: ['a'] });
   await cluster.switched('d', 1);
   expect(cluster.events).not.toContain('rejected by peers');
 });

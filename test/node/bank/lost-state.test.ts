@@ -59,7 +59,7 @@ describe('banks that all lose the table', () => {
     await killAfterVotes(cluster, 'prepare');
     for (const bank of BANKS) replace(cluster, bank, BASES);
     await cluster.start();
-    await cluster.change(BANKS, {}, 1, { emptyStart: true });
+    await cluster.change(BANKS, {}, { emptyStart: true });
     await cluster.seal(1);
     expect(cluster.about('a', 1)).toMatchObject(REBUILT);
   });
@@ -84,7 +84,7 @@ describe('banks that all lose the table', () => {
         signed.add(bank);
         return signReconfiguration.apply(this, request);
       });
-      cluster.propose(BANKS, {}, 1, { emptyStart: true });
+      cluster.propose(BANKS, {}, { emptyStart: true });
       await cluster.until(signers, (bank) => signed.has(bank));
       await cluster.scheduler.advance(500);
       cluster.kill();
@@ -101,9 +101,9 @@ describe('banks that all lose the table', () => {
     const cluster = await afterFirstEpoch();
     await killAfterVotes(cluster, 'prepare');
     const restore = await loseBases(cluster);
-    cluster.propose('ab', {}, 1, { emptyStart: true });
+    cluster.propose('ab', {}, { emptyStart: true });
     await cluster.scheduler.advance(1000);
-    expect(cluster.events).toContain('successor consented to');
+    expect(cluster.events).toContain('change of manifest pending');
     restore();
     await cluster.start('c');
     await cluster.until(BANKS, (bank) => cluster.about(bank, 1));
@@ -117,17 +117,12 @@ describe('banks that all lose the table', () => {
       1,
       (cluster: TableCluster) => killAfterVotes(cluster, 'commit'),
     ],
-    [
-      'before a manifest’s first seal',
-      /first seal/,
-      2,
-      (cluster: TableCluster) => cluster.change(BANKS, {}, 1),
-    ],
+    ['before a manifest’s first seal', /first seal/, 2, (cluster: TableCluster) => cluster.change(BANKS, {})],
   ])('%s sign no empty start, and go on with the file that they ask for', async (_, reason, epoch, reach) => {
     const cluster = await afterFirstEpoch();
     await reach(cluster);
     const restore = await loseBases(cluster);
-    cluster.propose(BANKS, {}, epoch, { emptyStart: true });
+    cluster.propose(BANKS, {}, { emptyStart: true });
     await cluster.request(1);
     // The run times out meanwhile, as it does while operators look for a copy.
     await cluster.scheduler.advance(15_000);

@@ -112,9 +112,9 @@ export class TableCluster extends Cluster {
     );
   }
 
-  change(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): Promise<void> {
-    const [, epoch] = successor;
+  async change(banks: string, ...successor: Parameters<Cluster['prepareSuccessor']>): Promise<void> {
     this.propose(banks, ...successor);
-    return this.switched(banks, epoch);
+    await this.until(banks, () => this.firstEpochs.length === this.generations.length);
+    await this.switched(banks, this.firstEpochs.at(-1)!);
   }
 }

@@ -28,7 +28,7 @@ it('nodes with default limits seal every epoch of one busy day, with a bank down
   cluster.kill('d');
   await sealChanges('abc', [0, 0.2, 1]);
 
-  await cluster.change('abc', { add: ['e'] }, epoch);
+  await cluster.change('abc', { add: ['e'] });
   for (const bank of 'de') cluster.node(bank).copyReconfigurations(cluster.node('a'));
   await cluster.start('de');
   await sealChanges('abcde', [0, 0.2, 1]);

@@ -170,6 +170,9 @@ export class AttackRun {
       stage: round ? 'go' : 'waiting',
       run,
       served: 0,
+      pending: null,
+      rounds: round ? [ESTIMATE.run | VOTE.run] : [],
+      decision: round ? 'run' : null,
       consent: null,
     } as const;
     barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
