@@ -11,6 +11,7 @@ import { toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
 import { enrolInToken } from '../../src/host/pkcs11/token-keystore.js';
 import { openBank } from '../../src/node/bank/open-bank.js';
 import type { BankHandle } from '../../src/node/bank/types.js';
+import { successorKeystore } from '../../src/node/service/config.js';
 import { verifyDecision } from '../../src/replication/core/decisions/document.js';
 import { Folder } from '../cli/folder.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from '../host/pkcs11/softhsm.js';
@@ -33,6 +34,7 @@ class Story extends World {
   /** The number of the question that is open. Only b has voted on it. */
   #question = 0;
   #decided!: Promise<unknown>;
+  #firstEpoch = 0;
   readonly #apis = new Map<string, Api>();
 
   async open(bank: string, writeAheadLog?: 'new' | 'lost'): Promise<void> {
@@ -54,13 +56,22 @@ class Story extends World {
   }
 
   /** Lets the running banks consent to a manifest of `keys`, and waits until those that stay have switched. */
-  async changeManifest(): Promise<void> {
+  async changeManifest(rekeyed?: string): Promise<void> {
     this.manifest = founded([...this.keys.values()], undefined, DELTA_MS);
     const staying = [...this.banks.keys()].filter((bank) => this.keys.has(bank));
     const from = this.lines.length;
+    if (rekeyed)
+      this.secret(
+        successorKeystore(`${rekeyed}/successors`, this.manifest.consortiumId),
+        this.keys.get(rekeyed)!.keystore,
+      );
     for (const bank of this.banks.keys())
-      this.write(`${bank}/successors/${this.epoch}.manifest.json`, manifestDocument(this.manifest));
+      this.write(
+        `${bank}/successors/after-${this.#firstEpoch}.manifest.json`,
+        manifestDocument(this.manifest),
+      );
     await this.said(staying, 'in service', from);
+    this.#firstEpoch = this.epoch;
   }
 
   /** Returns the text of one section of a bank's page. */
@@ -220,8 +231,7 @@ describe('all jobs', () => {
       filter: (path) => !path.endsWith('lock'),
     });
     story.keys.set('b', newKeys('b'));
-    story.secret(`b/successors/${story.epoch}.keystore.json`, story.keys.get('b')!.keystore);
-    await story.changeManifest();
+    await story.changeManifest('b');
     expect(await story.section('c', 'setup')).toContain('b has new keys');
     await story.expectJobsWork('b');
   });

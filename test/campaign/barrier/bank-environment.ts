@@ -28,7 +28,6 @@ import {
 } from './scenario.js';
 
 const EXPORT_FILE = 'export.csv';
-export const RECONFIGURATION_FILE = 'successors/1.succession.json';
 /** The interval at which an export is rewritten. */
 const EXPORT_MS = 15_000;
 /** The time for which a bank is down after a crash at a write. */
@@ -241,7 +240,7 @@ export class BankEnvironment {
     const placed = simulation.placed(this.bank, simulation.now);
     if (placed === this.#placed) return;
     this.#placed = placed;
-    if (placed === 0) this.#remove('successors', '1.manifest.json');
+    if (placed === 0) this.#remove('successors', 'after-0.manifest.json');
     else this.node.consentTo(simulation.cluster.generations[placed]!);
   }
 
@@ -260,7 +259,7 @@ export class BankEnvironment {
       start: (receive) =>
         links.start((from, bytes) => {
           const { channel } = decodeFrame(bytes);
-          if (channel === 'succession' && simulation.honest[from] && !this.node.read(RECONFIGURATION_FILE))
+          if (channel === 'succession' && simulation.honest[from] && this.node.reconfigurations.length === 0)
             simulation.facts.add('a forwarded reconfiguration');
           const waitMs = channel === 'oprf' ? this.#evaluatedAt - simulation.now : 0;
           if (waitMs > 0) process.after(waitMs, () => receive(from, bytes));

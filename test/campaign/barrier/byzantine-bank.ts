@@ -9,6 +9,7 @@ import type { PeerTransport } from '../../../src/host/transport/types.js';
 import {
   BARRIER_STAGES,
   type BarrierStatus,
+  DECISIONS,
   encodeBarrierStatus,
 } from '../../../src/protocol/barrier/status.js';
 import type { Random } from '../../../src/protocol/local/random.js';
@@ -121,6 +122,7 @@ export class ByzantineBank {
           wish: theirs.wish || START,
           stage: 'go',
           run: theirs.run || theirs.wish,
+          pending: theirs.pending ?? successor,
           consent: consentTo(successor),
         };
       // Names ever later runs between the lowest and the highest honest wish.
@@ -152,6 +154,9 @@ export class ByzantineBank {
           stage: random.pick(BARRIER_STAGES),
           run: run(),
           served: run(),
+          pending: random.chance(0.5) ? null : successorId(random.pick([1, 2])),
+          rounds: [...random.bytes(theirs.rounds.length + 1)],
+          decision: random.pick([null, ...DECISIONS]),
           consent: random.chance(0.5) ? null : consentTo(successorId(random.pick([1, 2]))),
         };
       }

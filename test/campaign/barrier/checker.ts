@@ -7,7 +7,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { reconfigurationStatement } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { statementDigest } from '../../../src/consortium/signing/statement.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import type { BarrierStatus, Thresholds } from '../../../src/protocol/barrier/status.js';
+import type { BarrierStatus, Decision, Thresholds } from '../../../src/protocol/barrier/status.js';
 
 /** Returns the digest that a bank signs to replace a manifest from an epoch on. */
 export const reconfigurationDigest = (inForce: Manifest, epoch: number, successor: Uint8Array): Uint8Array =>
@@ -37,6 +37,8 @@ export class BarrierChecker {
   readonly #begun = new Map<string, Records>();
   /** The "bank/epoch" in which a bank has lost its promises with a restored backup. */
   readonly #forgetful = new Set<string>();
+  /** The first decision of an honest bank in each epoch. */
+  readonly #decisions = new Map<number, Decision>();
   /** The last scheduled run that was sealed. */
   #lastScheduled = 0;
 
@@ -51,8 +53,9 @@ export class BarrierChecker {
     if (!holds && this.violations.length < 20) this.violations.push(violation());
   }
 
-  hasSigned(bank: number, epoch: number): boolean {
-    return this.#signed.has(`${bank}/${epoch}`);
+  /** Whether the banks have decided to stop before some epoch. */
+  get isStopped(): boolean {
+    return [...this.#decisions.values()].includes('stop');
   }
 
   /** Notes that a bank returns from a backup, so that it may contradict itself in the epochs up to this one. */
@@ -64,21 +67,27 @@ export class BarrierChecker {
    * Checks a status that an honest bank has decided on.
    * @param isLate whether an honest bank is past the status's epoch, which then supports every step
    */
-  onStatus(bank: number, { epoch, wish, stage, run, consent }: BarrierStatus, isLate: boolean): void {
+  onStatus(bank: number, status: BarrierStatus, isLate: boolean): void {
+    const { epoch, wish, stage, run, pending, decision, consent } = status;
     const { quorum } = this.thresholds;
     this.#note(bank, `wish/${epoch}/${wish}`);
+    if (pending) this.#note(bank, 'pending');
+    if (decision && !this.#decisions.has(epoch)) this.#decisions.set(epoch, decision);
+    this.require(
+      !decision || decision === this.#decisions.get(epoch),
+      () => `agreement: bank ${bank} alone decides to ${decision} in epoch ${epoch}`,
+    );
+    this.require(
+      decision !== 'stop' || this.#count('pending') + this.byzantine >= quorum,
+      () => `consent: bank ${bank} stops before a quorum consents`,
+    );
     if (consent) this.#note(bank, `consent/${epoch}/${toHex(consent.successor)}`);
     if (stage === 'ready' || stage === 'go') this.#note(bank, `ready/${epoch}/${run}`);
     if (stage !== 'go') return;
     this.#note(bank, `go/${epoch}/${run}`);
-    this.#note(bank, `go/${epoch}`);
     this.require(
       isLate || this.#count(`ready/${epoch}/${run}`) + this.byzantine >= quorum,
       () => `haste: bank ${bank} says go in epoch ${epoch} before a quorum is ready for its run`,
-    );
-    this.require(
-      !this.hasSigned(bank, epoch) || this.#isForgetful(bank, epoch),
-      () => `exclusion: bank ${bank} says go in epoch ${epoch}, for which it signed a reconfiguration`,
     );
   }
 
@@ -96,6 +105,10 @@ export class BarrierChecker {
     this.require(
       isLate || this.#count(`go/${epoch}/${run}`) + this.byzantine > 2 * this.thresholds.faults,
       () => `haste: ${where} before 2f + 1 banks say go`,
+    );
+    this.require(
+      isLate || this.#decisions.get(epoch) !== 'stop',
+      () => `exclusion: ${where}, before which the banks stop`,
     );
     const before = this.#begun.get(`${bank}/${epoch}`);
     const isConsistent = !before || before.run < run || before === records;
@@ -122,8 +135,8 @@ export class BarrierChecker {
     );
     this.require(isOnly || isExcused, () => `succession: ${where} after it signed another`);
     this.require(
-      !this.#announced.get(`go/${epoch}`)?.has(bank) || isExcused,
-      () => `exclusion: ${where} after it said go`,
+      this.#decisions.get(epoch) === 'stop',
+      () => `exclusion: ${where} although the banks have not stopped`,
     );
     this.#signed.set(`${bank}/${epoch}`, successor);
   }

@@ -14,7 +14,7 @@ import { Cluster } from '../../../src/testing/cluster.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from '../nodes/cryptography.js';
 import { SCHEMA } from '../nodes/tables.js';
-import { BankEnvironment, COMMON_ROWS, configOf, RECONFIGURATION_FILE } from './bank-environment.js';
+import { BankEnvironment, COMMON_ROWS, configOf } from './bank-environment.js';
 import { ByzantineBank } from './byzantine-bank.js';
 import { BarrierChecker, reconfigurationDigest } from './checker.js';
 import { type BarrierScenario, DELTA, isDuring, MINUTE, nameOf, OPRF_WAIT_MS, START } from './scenario.js';
@@ -185,7 +185,8 @@ export class BarrierSimulation {
     const isDone = () =>
       isIdle ||
       this.#isSplitByOperators() ||
-      this.honest.every(({ observer }) => observer.current.epoch > this.#target);
+      (this.honest.every(({ observer }) => observer.current.epoch > this.#target) &&
+        (!scenario.isUnanimous || checker.successor !== null));
     const limitMs = this.#terminationBound();
     await this.#runUntil(() => isDone() || this.now >= scenario.healMs + limitMs);
     if (checker.violations.length > 0) return;
@@ -217,13 +218,12 @@ export class BarrierSimulation {
   }
 
   /**
-   * Returns whether an honest bank is bound to a successor that its operator, or other operators, have taken
+   * Returns whether the banks have stopped for a successor that their operators have taken
    * back. Progress is not guaranteed then: see docs/explanation/security-of-features.md.
    */
   #isSplitByOperators(): boolean {
     const { checker, scenario } = this;
-    const isSigned = this.honest.some(({ bank }) => checker.hasSigned(bank, 1));
-    return !scenario.isUnanimous && isSigned && !checker.successor && !this.isPast(1);
+    return !scenario.isUnanimous && checker.isStopped && !checker.successor;
   }
 
   /** Lets time pass until a condition holds or a rule is broken. */
@@ -246,8 +246,9 @@ export class BarrierSimulation {
   }
 
   #checkReconfiguration({ bank, node }: BankEnvironment): void {
-    const text = this.#reconfigured.has(bank) ? null : node.read(RECONFIGURATION_FILE);
-    if (text === null) return;
+    const [first] = this.#reconfigured.has(bank) ? [] : node.reconfigurations;
+    if (first === undefined) return;
+    const text = node.read(`successors/${first}.succession.json`)!;
     this.#reconfigured.add(bank);
     const { suite } = this.cluster.options;
     const { manifest } = this.cluster.generations[0]!;

@@ -27,7 +27,7 @@ export interface Outage {
   readonly untilMs: number;
 }
 
-/** An operator's action on the `successors` folder for epoch 1. Successor 0 removes the manifest. */
+/** An operator's action on the `successors` folder. Successor 0 removes the manifest. */
 export interface Placement {
   readonly bank: number;
   readonly atMs: number;

@@ -83,7 +83,7 @@ afterAll(() => {
 
 describe('the guide to adding and removing banks, under the private profile', () => {
   it('refuses changes that cannot work, before it writes anything', async () => {
-    const add = `node add-bank central --config north/node.json --epoch 1 --fingerprint ${'0'.repeat(64)}`;
+    const add = `node add-bank central --config north/node.json --fingerprint ${'0'.repeat(64)}`;
     const before = folder.text('north/node.json');
     expect(await refusal(removeLine)).toContain('the private profile needs 4');
     expect(await refusal(removeLine.replace('west', 'nobody'))).toContain('nobody is not a member');
@@ -112,7 +112,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
     await said(adding, 'waiting for the node to switch');
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
     await expectDone([...adding, joining]);
-    expect(joining.output).toContain(folder.json('north/successors/1.manifest.json').consortiumId);
+    expect(joining.output).toContain(folder.json('north/successors/after-0.manifest.json').consortiumId);
     nodes.push(start('node --config central/node.json --until 1'));
     await expectDone(nodes);
     expect(folder.text('central/results/000001/changes.csv')).toContain('2,20');
@@ -124,7 +124,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
     ]);
   });
 
-  it('removes a bank that is not running, and can be run again with a later epoch', {
+  it('removes a bank that is not running, and can be run again', {
     timeout: 300_000,
   }, async () => {
     const staying = ['central', 'east', 'north', 'south'];
@@ -132,14 +132,13 @@ describe('the guide to adding and removing banks, under the private profile', ()
     await said(first, 'waiting for the node to switch');
     for (const { child } of first) child.kill();
     await Promise.all(first.map(({ ended }) => ended));
-    // Running the commands again with a later epoch withdraws the consent for the earlier one.
-    const second = staying.map((bank) => start(removeLine.replace('--epoch 2', '--epoch 3'), bank));
+    const second = staying.map((bank) => start(removeLine, bank));
     await said(second, 'waiting for the node to switch');
     for (const bank of staying) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
-    expect(await seal(staying, 3)).toEqual(staying);
+    expect(await seal(staying, 2)).toEqual(staying);
     await expectDone(second);
-    expect(folder.json('north/successors/3.manifest.json').banks).toHaveLength(4);
-    expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(false);
+    expect(folder.json('north/successors/after-1.manifest.json').banks).toHaveLength(4);
+    expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(true);
   });
 });
 

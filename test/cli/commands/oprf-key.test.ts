@@ -188,7 +188,7 @@ describe('the setup in the guide', () => {
 });
 
 describe('a successor', { timeout: 240_000 }, () => {
-  const NEXT = 'successors/1.manifest.json';
+  const NEXT = 'successors/after-0.manifest.json';
 
   it('by a refresh keeps the key, and replaces a share that was lost', async () => {
     rmSync(shareFile(folder.at('shares'), manifestAt().oprf!, 'bank-a'));

@@ -89,7 +89,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
   }
 
   async function sealUnderSuccessor(banks: string, epoch: number): Promise<void> {
-    const { consortiumId } = world.json(`c/successors/${epoch}.manifest.json`);
+    const { consortiumId } = world.json(`c/successors/after-${epoch - 1}.manifest.json`);
     const monitors = [...banks].map((bank) => world.nodes.get(bank)!.service.monitor);
     await vi.waitUntil(
       () =>
@@ -136,8 +136,9 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
       genesis: consortiumId,
       reconfigurations: [1],
     });
-    expect(world.text('c/successors/1.manifest.json')).toContain(world.json('a/new.pub.json').identity);
-    expect(statSync(world.at('a/successors/1.keystore.json')).mode & 0o777).toBe(0o600);
+    expect(world.text('c/successors/after-0.manifest.json')).toContain(world.json('a/new.pub.json').identity);
+    const successor = world.json('c/successors/after-0.manifest.json').consortiumId!.slice(0, 16);
+    expect(statSync(world.at(`a/successors/${successor}.keystore.json`)).mode & 0o777).toBe(0o600);
     expect(await world.metricsOf('c')).toMatch(/received_bytes_total\{peer="a"\} [1-9]/);
   });
 
@@ -158,7 +159,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     await must('b', `${KEYGEN} --kdf-cost 10`);
     ({ fingerprint } = await must('b', START.replace(/--old \S+/, '--lost')));
     for (const bank of 'acd') await must(bank, `${APPROVE} --lost`);
-    for (const line of [SIGN, `${INSTALL} --epoch 2`]) for (const bank of BANKS) await must(bank, line);
+    for (const line of [SIGN, INSTALL]) for (const bank of BANKS) await must(bank, line);
     const at = (bank: string) => world.at(`${bank}/successors/2.succession.json`);
     await vi.waitUntil(() => existsSync(at('a')) && existsSync(at('c')), 90_000);
     cpSync(at('c'), at('b'));

@@ -209,7 +209,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
       await rotate('start ../rotation --bank north --old north.keystore.json', 'north'),
     );
     for (const bank of OTHERS) await rotate(`approve ../rotation --fingerprint ${fingerprint}`, bank);
-    for (const line of ['deal ../rotation', 'sign ../rotation', 'install ../rotation --epoch 2'])
+    for (const line of ['deal ../rotation', 'sign ../rotation', 'install ../rotation'])
       for (const bank of FOUNDERS) await rotate(line, bank);
     await seal(FOUNDERS, 2);
     expect(existsSync(world.at('north/successors/2.succession.json'))).toBe(true);
@@ -220,7 +220,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     const joining = start('node join --bank central --data export.csv --pin-file pin');
     await said(joining, 'waiting for');
     const fingerprint = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
-    const add = `node add-bank central --config $BANK/node.json --address ${spareAddress} --fingerprint ${fingerprint} --epoch 3`;
+    const add = `node add-bank central --config $BANK/node.json --address ${spareAddress} --fingerprint ${fingerprint}`;
     const adding = FOUNDERS.map((bank) => start(add, bank));
     for (const run of adding) await said(run, 'waiting for the node to switch');
     const sealing = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 3', bank));
@@ -231,9 +231,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
 
   it('removes a bank', async () => {
     const staying = ['north', 'central', 'south', 'east'];
-    const removing = staying.map((bank) =>
-      start('node remove-bank west --config $BANK/node.json --epoch 4', bank),
-    );
+    const removing = staying.map((bank) => start('node remove-bank west --config $BANK/node.json', bank));
     for (const run of removing) await said(run, 'waiting for the node to switch');
     await seal(staying, 4);
     await expectDone(removing);

@@ -217,13 +217,13 @@ describe('pairs', () => {
     for (const bank of 'bc') cpSync(`${bank}/${bank}.keystore.json`, `next/${bank}.keystore.json`);
     const keystore = (bank: string) => `--keystore next/${bank}.keystore.json`;
     const both = (kind: string) => `next/b.${kind}.json next/c.${kind}.json`;
-    const succeeds = '--succeeds b/successors/2.manifest.json';
+    const succeeds = '--succeeds b/successors/after-1.manifest.json';
     await story.typeAtEach((bank) => `keygen ${keystore(bank)} ${succeeds}`);
     await story.type(`manifest --schema schema.json ${succeeds} --out next.json ${both('pub')}`);
     await story.typeAtEach((bank) => `reveal ${keystore(bank)} next.proposal.json`);
     await story.typeAtEach((bank) => `sign ${keystore(bank)} next.proposal.json ${both('reveal')}`);
     await story.type(`manifest --out next.json next.proposal.json ${both('reveal')} ${both('signature')}`);
-    for (const bank of 'bc') cpSync('next.json', `${bank}/successors/3.manifest.json`);
+    for (const bank of 'bc') cpSync('next.json', `${bank}/successors/after-2.manifest.json`);
     await story.switched(3);
     story.toleratedFee = 1;
     await story.expectPairsWork();

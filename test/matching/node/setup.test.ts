@@ -68,7 +68,7 @@ it('the check of a node names what matching cannot work with', async () => {
   expect(await problems({}, { log: 'lost' })).toBe('');
   world.write('a/data.csv', 'id,ref,amount\n1,A,5\n1,B,5\n');
   expect(await problems({})).toMatch(/data\.csv:3.*line 2 has the same "id"/);
-  world.write('a/successors/1.manifest.json', manifestDocument(MANIFEST));
+  world.write('a/successors/after-0.manifest.json', manifestDocument(MANIFEST));
   expect(await problems({})).toContain('both have matching rules');
 });
 

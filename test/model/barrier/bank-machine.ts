@@ -5,7 +5,7 @@
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { DAY, Driver, EPOCH, NOON, successorId } from '../../protocol/barrier/driver.js';
+import { DAY, Driver, NOON, successorId } from '../../protocol/barrier/driver.js';
 
 export type Event =
   /** The bank sees these statuses of the other three, and ticks. */
@@ -52,6 +52,7 @@ const IGNORED = new Set([
   'invalid',
   'options',
   'saved',
+  'acceptedAt',
 ]);
 
 /** Returns a text that is the same for two hosts exactly if they are in the same state. */
@@ -93,6 +94,9 @@ class Host extends Driver {
   apply(event: Event): void {
     this.outputs = [];
     this.barrier.board.statuses.clear();
+    // Every bank is bank 0 to itself here, so none waits for a coordinator. `stop-agreement.test.ts` covers that.
+    const agreement = Reflect.get(this.barrier, 'agreement');
+    agreement.options = { ...agreement.options, delta: 0 };
     if (event.type === 'hear') {
       const linked = [1, 2, 3].filter((bank) => event.statuses[bank - 1]);
       for (const bank of linked) this.barrier.board.statuses.set(bank, event.statuses[bank - 1]!);
@@ -101,8 +105,9 @@ class Host extends Driver {
     if (event.type === 'day') this.at(NOON + event.day * DAY);
     if (event.type === 'place') this.placed = event.successor;
     if (event.type === 'crash') this.restart().offered = 0;
-    if (event.type === 'place' || event.type === 'crash')
-      this.step({ type: 'consent', epoch: EPOCH, successor: this.placed ? successorId(this.placed) : null });
+    this.consent = this.placed
+      ? { successor: successorId(this.placed), mayAbandon: false, isBaseLost: false }
+      : null;
     for (const output of this.outputs) {
       if (output.type === 'begin') this.offered = output.run;
       if (output.type === 'withdraw') this.offered = 0;

@@ -8,6 +8,7 @@
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
 import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/barrier/driver.js';
 import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
@@ -99,9 +100,22 @@ const verify: BarrierOptions['verify'] = (_, epoch, successor, signature) =>
 
 const textOf = (status: BarrierStatus | null): string => {
   if (!status) return '';
-  const { epoch, wish, stage, run, consent } = status;
-  return [epoch, wish, stage, run, consent?.successor[0], consent?.signature?.[1], consent?.done].join();
+  const { epoch, wish, stage, run, pending, rounds, decision, consent } = status;
+  return [
+    epoch,
+    wish,
+    stage,
+    run,
+    pending?.[0],
+    rounds.join('.'),
+    decision,
+    consent?.successor[0],
+    consent?.signature?.[1],
+    consent?.done,
+  ].join();
 };
+
+const STOP = ESTIMATE.stop | VOTE.stop;
 
 /** Returns the statuses that a Byzantine bank tries on a bank that sees these. */
 function lies(
@@ -121,9 +135,11 @@ function lies(
     null,
     statusOf({ epoch: EPOCH + 1, served: NOON }),
     ...[...runs].flatMap((run) =>
-      (['ready', 'go', 'withdrawn'] as const).map((stage) => statusOf({ run, stage })),
+      (['ready', 'go', 'withdrawn'] as const).map((stage) =>
+        statusOf({ run, stage, rounds: stage === 'go' ? [ESTIMATE.run | VOTE.run] : [] }),
+      ),
     ),
-    ...consents.map((consent) => statusOf({ consent })),
+    ...consents.map((consent) => statusOf({ consent, pending: consent.successor, rounds: [STOP, STOP] })),
   ];
 }
 
@@ -188,7 +204,7 @@ class Search {
   /**
    * Checks that the honest banks get on by themselves once the network is timely and the next scheduled time has
    * come. If none has said `go` or signed another successor, operators who all place the first one get it. If none
-   * has signed, operators who all remove theirs get an epoch with that day's records.
+   * has proposed to stop, operators who all remove theirs get an epoch with that day's records.
    */
   livenessViolation({ banks }: World): string | null {
     const has = (prefix: string) =>
@@ -198,8 +214,8 @@ class Search {
     const runs = this.bounds.earlyMs > 0 ? [run, requestedRun(run)] : [run];
     const isFresh = ({ offered, stored }: BankState, first: BankState) =>
       runs.includes(offered) && offered === first.offered && stored?.day === LAST_DAY;
-    if (!has('signed/') && !this.#settles(states, 0, isFresh))
-      return 'termination: the banks begin no common run';
+    const mayStop = states.some(({ status }) => (status.rounds[0] ?? 0) & ESTIMATE.stop);
+    if (!mayStop && !this.#settles(states, 0, isFresh)) return 'termination: the banks begin no common run';
     const isOpen = this.bounds.successors > 0 && !has('go/') && !has('signed/2');
     if (isOpen && !this.#settles(states, 1, ({ status }) => status.consent?.done === true))
       return 'termination: a unanimous reconfiguration is not completed';
@@ -217,7 +233,7 @@ class Search {
       .map((state) => this.#apply(state, { type: 'place', successor }).next)
       .map((state) => this.#apply(state, { type: 'day', day: LAST_DAY }).next);
     const areDone = () => states.every((state) => isDone(state, states[0]!));
-    for (let round = 0; round < 8 && !areDone(); round++) {
+    for (let round = 0; round < 12 && !areDone(); round++) {
       const before = states;
       states = before.map((state, i) => {
         const statuses = [before[(i + 1) % 3]!.status, before[(i + 2) % 3]!.status, null];
@@ -274,9 +290,10 @@ class Search {
         const promises = new Map(bank.promises);
         const facts = new Set(bank.facts);
         if (status.stage === 'go')
-          promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run }));
+          promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run, decision: null }));
         if (status.consent) promises.set(`consent/${status.consent.successor[0]}`, status);
         if (status.stage === 'ready' || status.stage === 'go') facts.add(`ready/${status.run}`);
+        if (status.decision) facts.add(`decided/${status.decision}`);
         for (const promise of promises.keys()) facts.add(promise);
         for (const output of outputs) {
           if (output.type === 'sign') facts.add(`signed/${output.successor[0]}`);
@@ -326,9 +343,9 @@ function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]
         ? null
         : 'validity: a run is prepared before any is due';
     case 'store':
-      if (own('signed/') > 0) return 'exclusion: a bank that has signed a reconfiguration says go';
       return count(`ready/${output.run}`) >= 2 ? null : 'haste: a bank says go before a quorum is ready';
     case 'begin':
+      if (count('decided/stop') > 0) return 'exclusion: a bank begins an epoch before which one has stopped';
       if (state.stored?.run !== output.run) return 'freshness: a run begins with the records of another';
       if (state.stored.day !== state.day) return "freshness: a run begins with an earlier day's records";
       if ((before.begun?.run ?? 0) > output.run) return 'commitment: a bank returns to an earlier run';
@@ -338,7 +355,8 @@ function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]
     case 'sign':
       if (state.placed !== output.successor[0]) return "consent: a bank signs without its operator's consent";
       if (own('signed/') > 1) return 'succession: a bank signs two successors';
-      if (own('go/') > 0) return 'exclusion: a bank that has said go signs a reconfiguration';
+      if (count('decided/run') > 0)
+        return 'exclusion: a bank signs although one has decided to run the epoch';
       return count(`consent/${output.successor[0]}`) >= 2
         ? null
         : 'consent: a bank signs before a quorum consents';

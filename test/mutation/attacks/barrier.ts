@@ -33,8 +33,9 @@ const consents = (
 ) => statusOf({ consent: { successor, signature, done: false }, ...changes });
 const signs = (bank: number) => consents({}, SUCCESSOR, signatureOf(bank, EPOCH, SUCCESSOR));
 
+/** Stops a bank before the epoch, unless it has decided to run it, and sets its operator's consent. */
 const consent = (bank: Driver, successor: Uint8Array | null = SUCCESSOR): Driver =>
-  bank.step({ type: 'consent', epoch: EPOCH, successor });
+  bank.stop().consentTo(successor);
 
 /** Returns a bank that has begun the run of the first noon. */
 function begun(maxAgeMs: number | null = null): Driver {
@@ -104,21 +105,25 @@ const HANDSHAKE: Attacks = {
     return violation(!bank.status.consent?.signature, 'termination: the bank withholds its signature');
   },
 
-  'an operator consents after its bank has said go'() {
-    const bank = new Driver({ gatherMs: 0 }).at(NOON).hear([ready(), ready(), null]);
-    const isGoing = bank.status.stage === 'go';
-    consent(bank.restart()).hear([consents(), consents(), consents()]);
-    return [
-      ...violation(!isGoing, 'setup: the bank has not said go'),
-      ...violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs after it said go'),
-    ];
+  'an operator consents after the banks have decided to run the epoch'() {
+    const bank = consent(begun().restart()).hear([consents(), consents(), consents()]);
+    return violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs in an epoch that runs');
+  },
+
+  'a quorum says go before the banks have decided to run the epoch'() {
+    const undecided = statusOf({ run: NOON, stage: 'go', decision: null });
+    const bank = new Driver().at(NOON).hear([undecided, undecided, undecided]).stop();
+    return violation(
+      bank.emitted('begin').length > 0,
+      'exclusion: the bank begins an epoch before which it stops',
+    );
   },
 
   'the base is lost after a bank has begun, and its operator consents to an empty start'() {
     const bank = consent(begun()).hear([consents(), consents(), idle]);
     const early = bank.emitted('sign').length;
-    bank.step({ type: 'consent', epoch: EPOCH, successor: SUCCESSOR, abandons: true }).tick();
-    bank.step({ type: 'consent', epoch: EPOCH, successor: OTHER, abandons: true });
+    bank.consentTo(SUCCESSOR, { mayAbandon: true, isBaseLost: true }).tick();
+    bank.consentTo(OTHER, { mayAbandon: true, isBaseLost: true });
     bank.hear([consents({}, OTHER), consents({}, OTHER), idle]);
     return [
       ...violation(early > 0, 'exclusion: the bank signs although it has not abandoned the epoch'),
@@ -126,12 +131,6 @@ const HANDSHAKE: Attacks = {
       ...violation(bank.emitted('sign').length > 1, 'succession: the bank signs two successors'),
     ];
   },
-
-  'the others start the epoch while an operator consents': () =>
-    violation(
-      consent(new Driver()).at(NOON).hear([go(), go(), go()]).emitted('store').length > 0,
-      'exclusion: a bank that consents says go',
-    ),
 
   'an operator removes or replaces the manifest after its bank has signed': () =>
     [signed(), signed().restart()].flatMap((bank) => {
@@ -142,12 +141,6 @@ const HANDSHAKE: Attacks = {
         ...violation(bank.emitted('store').length > 0, 'exclusion: a bank that has signed says go'),
       ];
     }),
-
-  'an operator removes the manifest before a quorum consents'() {
-    const bank = consent(consent(new Driver()).hear([consents(), idle, idle]), null);
-    bank.at(NOON).hear([go(), go(), go()]);
-    return violation(bank.emitted('begin').length !== 1, 'termination: the consent stays in force');
-  },
 
   'a bank is slow to collect the signatures'() {
     const bank = signed()

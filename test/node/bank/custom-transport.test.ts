@@ -65,8 +65,7 @@ it('banks without addresses or data files create a consortium, and admit a fifth
 
   const joining = command('join --bank e --kdf-cost 10');
   const fingerprint = await until(() => /fingerprint of e: (\w{64})/.exec(joining.stderr)?.[1]);
-  const add = (bank: string) =>
-    command(`add-bank e --config ${bank}/node.json --epoch 1 --fingerprint ${fingerprint}`);
+  const add = (bank: string) => command(`add-bank e --config ${bank}/node.json --fingerprint ${fingerprint}`);
   await expectSuccess([...FOUNDERS.map(add), joining]);
   await open('e');
   await until(() => banks.every((bank) => bank.status().linked.length === 4));

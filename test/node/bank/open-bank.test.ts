@@ -146,7 +146,7 @@ describe('an embedded bank', () => {
     const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
     useSchema(
       defineSchema({ name: 'x', version: 2, absence: 'abstain', key: ['k'], fields }),
-      'successors/1.manifest.json',
+      'successors/after-0.manifest.json',
     );
     await world.said(BANKS, 'manifest changed');
     await until(() => world.bank('d').status().problems.length === 0);

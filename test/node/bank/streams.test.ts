@@ -23,7 +23,7 @@ it('banks on streams that split and join chunks seal epochs before and after a c
   const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
   const schema = defineSchema({ name: 'x', version: 2, absence: 'abstain', key: ['k'], fields });
   const successor = manifestDocument(founded(KEYS, schema));
-  for (const bank of BANKS) world.write(`${bank}/successors/1.manifest.json`, successor);
+  for (const bank of BANKS) world.write(`${bank}/successors/after-0.manifest.json`, successor);
   await world.said(BANKS, 'manifest changed');
   for (const result of await world.seal(1))
     expect(result).toMatchObject({ rows: ROWS, manifest: { schema: { version: 2 } } });

@@ -5,6 +5,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
+import { successorKeystore } from '../../../src/node/service/config.js';
 import { nextConfiguration } from '../../../src/node/service/reconfiguration.js';
 import { ReplicationJob } from '../../../src/replication/node/job.js';
 import { COUNTING_MACHINE } from './ledger-api.js';
@@ -22,7 +23,7 @@ async function count(bank: string): Promise<number> {
 
 function propose(banks: Iterable<string>, epoch: number, successor: Manifest): void {
   for (const bank of banks)
-    world.write(`${bank}/successors/${epoch}.manifest.json`, manifestDocument(successor));
+    world.write(`${bank}/successors/after-${epoch - 1}.manifest.json`, manifestDocument(successor));
 }
 
 async function switched(banks: string, from: number): Promise<void> {
@@ -70,8 +71,9 @@ describe('nodes with a replicated log', { timeout: 240_000 }, () => {
     for (const { code } of world.lines.filter(({ msg }) => msg === 'successor not taken'))
       expect(code).toBe('SUCCESSOR_UNFIT');
     const rotated = newKeys('a');
-    world.secret('a/successors/1.keystore.json', rotated.keystore);
-    propose('abcd', 1, founded([rotated, ...KEYS.slice(1)]));
+    const rekeyed = founded([rotated, ...KEYS.slice(1)]);
+    world.secret(successorKeystore('a/successors', rekeyed.consortiumId), rotated.keystore);
+    propose('abcd', 1, rekeyed);
     await switched('abcd', 0);
     await world.halt();
 

@@ -2,6 +2,7 @@ import { chmodSync, cpSync, renameSync, rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { successorKeystore } from '../../../src/node/service/config.js';
 import { build, concordat } from '../../cli/built.js';
 import { NodeProcesses, Submitters } from './node-processes.js';
 import { BANKS, founded, KEYS, newKeys, until } from './world.js';
@@ -43,7 +44,7 @@ it('real nodes keep one ledger, and execute every acknowledged operation exactly
   const reconfigure = async (sealed: number, successor: Manifest): Promise<void> => {
     const from = nodes.lines.length;
     for (const bank of members) {
-      nodes.write(`${bank}/successors/${sealed + 1}.manifest.json`, manifestDocument(successor));
+      nodes.write(`${bank}/successors/after-${sealed}.manifest.json`, manifestDocument(successor));
       await nodes.apis.get(bank)!.post('/epochs', {});
     }
     await nodes.said(members, 'manifest changed', from);
@@ -51,8 +52,9 @@ it('real nodes keep one ledger, and execute every acknowledged operation exactly
   };
 
   const rotated = newKeys('a');
-  nodes.secret('a/successors/1.keystore.json', rotated.keystore);
-  await reconfigure(0, founded([rotated, ...KEYS.slice(1)]));
+  const rekeyed = founded([rotated, ...KEYS.slice(1)]);
+  nodes.secret(successorKeystore('a/successors', rekeyed.consortiumId), rotated.keystore);
+  await reconfigure(0, rekeyed);
   await progress();
 
   // A manifest lists its banks by name, so the fifth member shifts the indexes of three others.

@@ -29,6 +29,7 @@ import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { concordat } from '../../cli/built.js';
+import { statusOf } from '../../protocol/barrier/driver.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -83,7 +84,7 @@ describe('nodes under the private profile', () => {
     ]);
     const second = found(first, true);
     install(first, 'manifest.json');
-    install(second, 'successors/1.manifest.json');
+    install(second, 'successors/after-0.manifest.json');
     await world.start(BANKS, { log: 'new' });
     await world.said(BANKS, 'OPRF outputs complete');
 
@@ -246,7 +247,7 @@ describe('nodes under the private profile', () => {
 
     it('alone join at once under a successor with a minimum table size', async () => {
       await startWithShort(['a']);
-      install(found(first, false, 20), 'successors/1.manifest.json');
+      install(found(first, false, 20), 'successors/after-0.manifest.json');
       world.request(BANKS);
       await world.sealed(BANKS, 0);
       vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
@@ -372,7 +373,7 @@ describe('entering an epoch under the private profile', () => {
     const stageAt = async (now: number) => {
       at.now = now;
       for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries()) {
-        const status = { epoch: session.epoch, wish: at.due, stage, run: at.due, served: 0, consent: null };
+        const status = statusOf({ epoch: session.epoch, stage, run: at.due });
         session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status, now) });
       }
       for (let turn = 0; turn < 3; turn++) {

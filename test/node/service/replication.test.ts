@@ -7,6 +7,7 @@ import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import * as sqlite from '../../../src/host/storage/sqlite.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { type OperatorServer, serveOperator } from '../../../src/node/operator/server.js';
+import { successorKeystore } from '../../../src/node/service/config.js';
 import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { NodeService } from '../../../src/node/service/service.js';
@@ -299,7 +300,8 @@ describe('a node with replication', () => {
     await world.apis.b!.post('/decisions', FEE);
     const successor = founded(KEYS.slice(1), NO_TABLE);
     const from = world.lines.length;
-    for (const bank of 'bcd') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
+    for (const bank of 'bcd')
+      world.write(`${bank}/successors/after-0.manifest.json`, manifestDocument(successor));
     await world.said('bcd', 'in service', from);
     await world.apis.c!.post('/decisions', FEE);
     const document = () => world.apis.d!.request(`/decisions/${encodeURIComponent(FEE.id)}/document`);
@@ -315,9 +317,10 @@ describe('a node with replication', () => {
     for (const bank of BANKS) await world.apis[bank]!.post('/decisions', FEE);
     await until(async () => (await api.request(path)).status === 200);
     const rotated = newKeys('a');
-    world.secret('a/successors/1.keystore.json', rotated.keystore);
-    const successor = manifestDocument(founded([rotated, ...KEYS.slice(1)]));
-    for (const bank of BANKS) world.write(`${bank}/successors/1.manifest.json`, successor);
+    const next = founded([rotated, ...KEYS.slice(1)]);
+    world.secret(successorKeystore('a/successors', next.consortiumId), rotated.keystore);
+    const successor = manifestDocument(next);
+    for (const bank of BANKS) world.write(`${bank}/successors/after-0.manifest.json`, successor);
     const from = world.lines.length;
     world.request(BANKS);
     await world.said(BANKS, 'manifest changed', from);

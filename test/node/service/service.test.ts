@@ -19,7 +19,7 @@ import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { ResultWriter } from '../../../src/node/reconciliation/result-writer.js';
-import { formatProblem } from '../../../src/node/service/config.js';
+import { formatProblem, shortId, successorKeystore } from '../../../src/node/service/config.js';
 import type { InspectOptions } from '../../../src/node/service/inspection.js';
 import { NodeLog } from '../../../src/node/service/logger.js';
 import { nextConfiguration, storeForwarded } from '../../../src/node/service/reconfiguration.js';
@@ -205,12 +205,13 @@ describe('nodes in service', () => {
     await world.halt('d');
     const fresh = newKeys('a');
     const successor = founded([fresh, ...KEYS.slice(1)]);
-    for (const bank of 'abc') world.write(`${bank}/successors/1.manifest.json`, manifestDocument(successor));
+    for (const bank of 'abc')
+      world.write(`${bank}/successors/after-0.manifest.json`, manifestDocument(successor));
     await world.said('a', 'successor not taken');
     expect(existsSync(world.at('b/successors/1.succession.json'))).toBe(false);
     expect(await mistakesOf('a', { thorough: true })).toMatch(/successors.*do not belong to a/);
     const from = world.lines.length;
-    world.secret('a/successors/1.keystore.json', fresh.keystore);
+    world.secret(successorKeystore('a/successors', successor.consortiumId), fresh.keystore);
     await world.said('abc', 'in service', from);
     await world.start('d');
     world.request('ab');
@@ -258,16 +259,16 @@ describe('nodes in service', () => {
       // A rename leaves no moment in which the file is missing.
       renameSync(
         world.write('placed.json', manifestDocument(successor)),
-        world.at('a/successors/1.manifest.json'),
+        world.at('a/successors/after-0.manifest.json'),
       );
       await until(() =>
         world.lines.some(
-          ({ msg, consortiumId }) =>
-            msg === 'successor consented to' && consortiumId === toHex(successor.consortiumId),
+          ({ msg, reason }) =>
+            msg === 'change of manifest pending' && `${reason}`.includes(shortId(successor.consortiumId)),
         ),
       );
     }
-    rmSync(world.at('a/successors/1.manifest.json'));
+    rmSync(world.at('a/successors/after-0.manifest.json'));
     world.request('ab');
     expect(await world.sealed('abcd', 1)).toEqual(COMPLETE);
   });

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -95,12 +95,9 @@ it('the barrier queues a bounded number of bytes for a peer', async () => {
   expect(throttled.mock.calls).toEqual([['info', 'message refused', { peer: 'd', code: 'NODE_INBOX_FULL' }]]);
 });
 
-it.each<[string, (session: Session) => void]>([
-  ['a successor is placed', (session) => writeFileSync(session.successorFile, '')],
-  ['a seal', (session) => session.step({ type: 'sealed', next: 2, run: 0 })],
-])('after %s, the barrier waits for a new clearance', async (_, change) => {
+it('after a seal, the barrier waits for a new clearance', async () => {
   const { session, connected } = await openSession();
-  change(session);
+  session.step({ type: 'sealed', next: 2, run: 0 });
   session.step({ type: 'resend' });
   await advance(TICK_MS);
   expect(connected.announce).not.toHaveBeenCalled();

@@ -6,6 +6,7 @@ import type {
   BarrierOptions,
   BarrierOutput,
   BarrierTick,
+  OperatorConsent,
 } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
@@ -28,13 +29,16 @@ export const signatureOf = (bank: number, epoch: number, successor: Uint8Array):
 const verifySignature = (bank: number, epoch: number, successor: Uint8Array, signature: Uint8Array) =>
   equalBytes(signature, signatureOf(bank, epoch, successor));
 
-/** Returns a status of {@link EPOCH}. The wish is the run unless it is given. */
+/** Returns a status of {@link EPOCH}. Unless they are given, the wish is the run, and the decision fits the rest. */
 export const statusOf = (changes: Partial<BarrierStatus> = {}): BarrierStatus => ({
   epoch: EPOCH,
   wish: changes.run ?? 0,
   stage: 'waiting',
   run: 0,
   served: 0,
+  pending: null,
+  rounds: [],
+  decision: changes.consent ? 'stop' : changes.stage === 'go' ? 'run' : null,
   consent: null,
   ...changes,
 });
@@ -58,6 +62,8 @@ export class Driver {
   saved: Uint8Array | undefined;
   /** The tasks that the host leaves for the test to answer. */
   deferred: readonly BarrierOutput['type'][] = [];
+  /** The operator's consent, which every tick reports. */
+  consent: OperatorConsent | null = null;
   #linked: number[] = [];
 
   /** @param earlyMs the time by which the daily schedule precedes noon */
@@ -112,6 +118,18 @@ export class Driver {
     return this;
   }
 
+  /** Sets the operator's consent or, with null, withdraws it, and ticks. */
+  consentTo(successor: Uint8Array | null, facts: Partial<OperatorConsent> = {}): this {
+    this.consent = successor && { successor, mayAbandon: false, isBaseLost: false, ...facts };
+    return this.tick();
+  }
+
+  /** Lets the bank learn that the others have decided to stop before the epoch. */
+  stop(): this {
+    const stopped = statusOf({ decision: 'stop' });
+    return this.hear([stopped, stopped, null]);
+  }
+
   /** Delivers the statuses of banks 1 to 3, where null means that the link is down, and ticks. */
   hear(statuses: readonly (BarrierStatus | null)[], facts: Partial<BarrierTick> = {}): this {
     this.#linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
@@ -131,6 +149,7 @@ export class Driver {
       isExportChanged: false,
       evaluation: 'ready',
       allowedWaitMs: 0,
+      consent: this.consent,
       ...facts,
     });
     const isAnswered = this.outputs

@@ -1,21 +1,20 @@
 import { describe, expect, it } from 'vitest';
 import { FORWARD_INTERVAL_MS, MAX_RECONFIGURATION_BYTES } from '../../../src/protocol/barrier/handshake.js';
+import { ESTIMATE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { DELTA, Driver, EPOCH, NOON, signatureOf, statusOf, successorId } from './driver.js';
 
 const successor = successorId(1);
-const CONSENT = { type: 'consent', epoch: EPOCH, successor } as const;
-const PASSED_OVER = [{ type: 'passed-over', epoch: EPOCH }];
 
 const signatureBy = (bank: number) => signatureOf(bank, EPOCH, successor);
 const consents = statusOf({ consent: { successor, signature: null, done: false } });
 const signs = (bank: number, done = false) =>
   statusOf({ consent: { successor, signature: signatureBy(bank), done } });
 
-/** Returns a bank whose operator consents, and whose host leaves these tasks to the test. */
+/** Returns a stopped bank whose operator consents, and whose host leaves these tasks to the test. */
 function consenting(...deferred: Driver['deferred']): Driver {
   const bank = new Driver();
   bank.deferred = deferred;
-  return bank.step(CONSENT);
+  return bank.stop().consentTo(successor);
 }
 
 /** Ticks just before and at this time from now, and returns the number of outputs of a type after each. */
@@ -24,30 +23,39 @@ function countsAround(bank: Driver, ms: number, type: Driver['deferred'][number]
 }
 
 describe('a consent', () => {
-  it('counts only for the current epoch, unless that is the first of the manifest', () => {
-    expect(new Driver().step({ ...CONSENT, epoch: EPOCH + 1 }).status.consent).toBeNull();
-    expect(new Driver({ firstEpoch: EPOCH }).step(CONSENT).status.consent).toBeNull();
+  const pending = statusOf({ pending: successor });
+  const votesOf = (bank: Driver, third = pending) =>
+    bank.consentTo(successor).hear([pending, third, null]).status.rounds;
+
+  it('makes the bank propose to stop once a quorum has given it, unless the manifest has sealed nothing', () => {
+    expect(votesOf(new Driver())).toEqual([ESTIMATE.stop]);
+    expect(votesOf(new Driver(), statusOf({ pending: successorId(2) }))).toEqual([]);
+    expect(votesOf(new Driver({ firstEpoch: EPOCH }))).toEqual([]);
   });
 
   it('can be replaced until the bank begins to sign', () => {
-    const other = { ...CONSENT, successor: successorId(2) };
-    expect(consenting().step(other).status.consent?.successor).toEqual(other.successor);
+    const other = successorId(2);
+    expect(consenting().consentTo(other).status.consent?.successor).toEqual(other);
     const signing = consenting('sign').hear([consents, consents, null]);
-    expect(signing.step(other).status.consent?.successor).toEqual(successor);
+    expect(signing.consentTo(other).status.consent?.successor).toEqual(successor);
   });
 
   it('can be repeated without losing the signatures that the bank has collected', () => {
     const bank = consenting()
       .hear([signs(1), null, null])
-      .step(CONSENT);
+      .consentTo(successor.slice());
     expect(bank.hear([consents, signs(2), null]).emitted('assemble')).toHaveLength(1);
   });
 
-  it('is reported as passed over if the epoch begins or is sealed', () => {
+  it('does not keep the bank out of an epoch, and outlasts it', () => {
     const go = statusOf({ run: NOON, stage: 'go' });
-    expect(new Driver().hear([go, go, go]).step(CONSENT).emitted('passed-over')).toEqual(PASSED_OVER);
-    const sealed = consenting().step({ type: 'sealed', next: EPOCH + 1, run: NOON });
-    expect(sealed.emitted('passed-over')).toEqual(PASSED_OVER);
+    const bank = new Driver().consentTo(successor).hear([go, go, go]);
+    expect(bank.emitted('begin')).toHaveLength(1);
+    bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON });
+    expect(bank.hear([pending, pending, null]).status).toMatchObject({
+      epoch: EPOCH + 1,
+      rounds: [ESTIMATE.stop],
+    });
   });
 });
 
@@ -68,7 +76,7 @@ describe('the handshake', () => {
   it('ignores answers of the host that are for another epoch, or that come after the consent has ended', () => {
     const answer = (bank: Driver, epoch: number) =>
       bank.step({ type: 'signed', epoch, signature: signatureBy(0) }).step({ type: 'assembled', epoch });
-    expect(answer(consenting(), EPOCH - 1).status).toEqual(consents);
+    expect(answer(consenting(), EPOCH - 1).status.consent).toEqual(consents.consent);
     expect(answer(new Driver(), EPOCH).status.consent).toBeNull();
   });
 

@@ -1,4 +1,5 @@
 // Runs one of the simulator's Byzantine banks against real nodes.
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChainState } from '../../../src/consortium/manifest/chain.js';
@@ -22,6 +23,7 @@ import {
   encodeBarrierStatus,
   StatusBoard,
 } from '../../../src/protocol/barrier/status.js';
+import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { type Evidence, evidenceName } from '../../../src/protocol/evidence/format.js';
 import { type DryRunProver, ProofHost } from '../../../src/protocol/local/proof-host.js';
 import { Random } from '../../../src/protocol/local/random.js';
