@@ -1,6 +1,6 @@
 /** The subcommands of `concordat node` that set a node up and change a consortium's members or terms. */
 
-import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
@@ -19,11 +19,9 @@ import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
-import { StateFile } from '../host/storage/state-file.js';
 import { inspectNode } from '../node/jobs/inspect.js';
 import { genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
-import { progressIn, readProgress } from '../node/reconciliation/result-writer.js';
 import {
   address,
   CheckedFile,
@@ -41,13 +39,14 @@ import type { NodeSetup } from '../node/service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
-  epochsWith,
   latestConfiguration,
   nextConfiguration,
+  reconfigurationEpochs,
   reconfigurationFile,
 } from '../node/service/reconfiguration.js';
 import { bankFiles, writeOnce } from '../node/setup/bank-files.js';
 import { withComplaintFile } from '../node/setup/complaint.js';
+import { writeConsent } from '../node/setup/consent.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
 import {
   admissionFile,
@@ -122,11 +121,10 @@ and run it again.
 ${PASSWORD_HELP}`;
 
 const CHANGE_HELP = `
-Every remaining bank runs this command with the same epoch, while its node is
+Every remaining bank runs this command, while its node is
 running. It exchanges three rounds of public files, hands the new manifest to
 the node, and ends when the node has switched to it. You can stop it and run it
-again, also with a later epoch.
-Whatever the command does not name stays as it is, in place of any default.
+again. Whatever the command does not name stays as it is, in place of any default.
 ${PASSWORD_HELP}`;
 
 /** Adds `init`, `join`, `add-bank`, `remove-bank` and `change` to `concordat node`. */
@@ -170,11 +168,6 @@ export function defineSetupCommands(node: Command): void {
     exchanging(
       node
         .command(name)
-        .option(
-          '--epoch <n>',
-          'the first epoch after the change, which must not have begun (omit it if the consortium reconciles no table)',
-          wholeNumber(1, 10 ** 15 - 1),
-        )
         .option('--config <file>', 'the node’s configuration', 'node.json')
         .option('--lost-share', 'this bank has lost its share of the OPRF key'),
     ).addHelpText('after', CHANGE_HELP);
@@ -567,7 +560,7 @@ class NewNodeFolder {
 /** Refuses the folder of a node that has a manifest and no write-ahead log. */
 function expectNoLostLog(config: string): void {
   const folder = dirname(config);
-  const firstEpochs = [0, ...epochsWith(join(folder, 'successors'), 'succession')];
+  const firstEpochs = [0, ...reconfigurationEpochs(join(folder, 'successors'))];
   if (
     existsSync(join(folder, 'manifest.json')) &&
     !firstEpochs.some((first) => hasLog(join(folder, 'state'), first))
@@ -580,7 +573,6 @@ function expectNoLostLog(config: string): void {
 interface ChangeFlags extends JsonFlag {
   readonly config: string;
   readonly exchange: string;
-  readonly epoch?: number;
   readonly lostShare?: boolean;
   readonly address?: string;
   readonly fingerprint?: string;
@@ -606,10 +598,9 @@ async function changeManifest(change: MembershipChange | TermsChange, flags: Cha
   try {
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
     if (!isChanged(consortium)) {
-      const epoch = kindOf(consortium.manifest.schema).succession.firstEpoch(consortium, flags.epoch);
-      const manifest = await signSuccessor(setup, change, { ...flags, exchange, epoch }, fingerprint);
+      const manifest = await signSuccessor(setup, change, { ...flags, exchange }, fingerprint);
       setup.keyring.erase();
-      inForce = await awaitSwitch(setup, manifest, epoch);
+      inForce = await awaitSwitch(setup, manifest);
     } else if (change.type !== 'terms' && (!consortium.previous || isChanged(consortium.previous)))
       usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
   } finally {
@@ -631,11 +622,11 @@ async function changeManifest(change: MembershipChange | TermsChange, flags: Cha
 async function signSuccessor(
   { config, consortium, keyring, suite }: NodeSetup,
   change: MembershipChange | TermsChange,
-  flags: ChangeFlags & { readonly epoch: number },
+  flags: ChangeFlags,
   fingerprint: string | undefined,
 ): Promise<Manifest> {
   const { bank, keys } = config;
-  const { exchange, epoch, address, lostShare } = flags;
+  const { exchange, address, lostShare } = flags;
   if (change.type !== 'terms' && change.bank === bank)
     usageError(`${bank} is this bank: the banks that stay run this command`);
   if (change.type !== 'terms' && config.epochs.follow.includes(change.bank))
@@ -644,8 +635,6 @@ async function signSuccessor(
     usageError(
       address ? `--address has no effect with the transport ${config.transport}` : '--address is required',
     );
-  const next = Math.max(consortium.chain.epoch + 1, readProgress(config.directory).published);
-  if (epoch < next) usageError(`--epoch must be ${next} or later`);
   const { ids, ...terms } =
     change.type === 'terms'
       ? changedTerms(consortium.manifest, change)
@@ -700,42 +689,27 @@ function addPeer(file: string, bank: string, address: string): void {
 /**
  * Puts the manifest into the node's folder of successors, which is the bank's consent, and waits until the node has
  * switched to it.
- * @throws `USAGE_INVALID` if the epoch is sealed under the old manifest, or another successor wins
+ * @throws `USAGE_INVALID` if the consent is withdrawn, or another successor wins
  */
 async function awaitSwitch(
   { config, consortium, suite }: NodeSetup,
   manifest: Manifest,
-  epoch: number,
 ): Promise<ConsortiumConfiguration> {
-  const { successors, directory } = config;
-  const fileOf = (first: number): string => join(successors, `${first}.manifest.json`);
-  const document = manifestDocument(manifest);
-  // An earlier run may have consented to the same manifest from another epoch.
-  for (const other of epochsWith(successors, 'manifest'))
-    if (other !== epoch && readFileSync(fileOf(other), 'utf8') === jsonText(document)) rmSync(fileOf(other));
-  writeOnce(
-    fileOf(epoch),
-    document,
-    'it is the consent to another manifest from that epoch; choose a later --epoch',
-  );
-  const condition = kindOf(consortium.manifest.schema).succession.describeSwitch(epoch);
+  const { successors } = config;
+  const file = writeConsent(successors, consortium, manifest);
   warn(
-    `waiting for the node to switch to the new manifest, which it can do once ${condition}; if it does not, its log and its page say why`,
+    `waiting for a quorum to consent and for the node to switch; /ready and the node’s page say who has consented; to withdraw, delete ${file}`,
   );
-  // The file stays open until the command ends, because each new reader checks all of it.
-  const state = new StateFile(directory);
   for (; ; await sleep(POLL_MS)) {
-    // Progress is read first, so that an epoch sealed under the successor is not mistaken for a missed one.
-    const isSealed = progressIn(state).published > epoch;
-    const inForce = latestConfiguration(consortium, successors, suite, epoch);
-    if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
-    if (inForce === consortium && !isSealed) continue;
-    rmSync(fileOf(epoch));
-    usageError(
-      inForce === consortium
-        ? `epoch ${epoch} was sealed before a quorum consented: all banks must run this command again with a later --epoch`
-        : 'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
-    );
+    const first = reconfigurationEpochs(successors).find((epoch) => epoch > consortium.chain.epoch);
+    if (first !== undefined) {
+      const inForce = latestConfiguration(consortium, successors, suite, first);
+      if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
+      usageError(
+        'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
+      );
+    }
+    if (!existsSync(file)) usageError(`the consent is withdrawn, because ${file} was deleted`);
   }
 }
 

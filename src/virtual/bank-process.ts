@@ -132,7 +132,7 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
       served: 0,
       verify: () => false,
     });
-    const facts = () => ({ linked, mayEnter: true, isRequested: true });
+    const facts = () => ({ linked, mayEnter: true, isRequested: true, successor: null });
     this.#gathering = { barrier: { core, pauseMs: PAUSE_MS, facts }, dataset, now };
     this.#holdsStart = true;
   }

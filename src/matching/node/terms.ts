@@ -5,12 +5,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import {
-  type ConsortiumRules,
-  type NewConsortium,
-  nextManifestNumber,
-  type Settings,
-} from '../../node/service/consortium-rules.js';
+import type { ConsortiumRules, NewConsortium, Settings } from '../../node/service/consortium-rules.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { followSuccession } from '../core/succession.js';
 
@@ -91,8 +86,6 @@ export const MATCHING_RULES: ConsortiumRules = {
           'a manifest and its successor must both have matching rules, or neither: create a new consortium',
         );
     },
-    firstEpoch: nextManifestNumber,
-    describeSwitch: () => 'a quorum has consented',
     verify(previous, json, file, suite) {
       const { successor, epoch } = asInput(file, () => followSuccession(previous.manifest, json, suite));
       if (epoch !== previous.chain.epoch + 1)

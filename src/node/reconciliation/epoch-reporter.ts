@@ -1,5 +1,7 @@
 /** Tells the operator what a node's `EpochMachine` does: in the log, on the page, and in the answer of `/ready`. */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { describePendingChange } from '../service/pending-change.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Stall } from '../../protocol/barrier/effects.js';
 import type { StartBarrier } from '../../protocol/barrier/start-barrier.js';
@@ -17,6 +19,13 @@ import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
 import { describeBanks, describeStall } from './stall-text.js';
+
+/** The reasons why a bank could not sign for its operator's successor. */
+const OBSTACLES = {
+  'log-lost': 'this bank has lost its log, and cannot sign yet',
+  'base-missing':
+    'the new manifest keeps the sealed table, which this bank lacks; if no bank has it, withdraw the change and make it again with --empty-start',
+} as const;
 
 /** Reports the outputs and the state of one machine. It decides nothing. */
 export class EpochReporter {
@@ -52,6 +61,18 @@ export class EpochReporter {
     if (stall) return this.#describe(stall);
     if (this.#retried !== epoch) return null;
     return `epoch ${epoch} was not agreed in time and is being retried; check that a quorum of banks can sign`;
+  }
+
+  /** Describes the consents to a successor, and the reason why this bank cannot go on with it. Null if there is neither. */
+  describeChange(successor: Manifest | null): string | null {
+    const { barrier, machine } = this;
+    const { epoch } = machine.state;
+    const { manifest, chain } = this.consortium;
+    const own = successor && machine.obstacleTo(successor);
+    let obstacle: string | null = own && OBSTACLES[own];
+    if (successor && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
+    else if (barrier.isStopped) obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
+    return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 
   /** Reports the end of a read, with its error if it has failed. */
@@ -113,7 +134,7 @@ export class EpochReporter {
   }
 
   onStart(output: StartOutput): void {
-    const { log, monitor, report } = this.service;
+    const { log, report } = this.service;
     switch (output.type) {
       case 'withdraw':
         this.#retried = output.epoch;
@@ -141,22 +162,9 @@ export class EpochReporter {
         return;
       }
       case 'declined': {
-        const { task, epoch, error } = output;
-        // A bank that is still fetching the table signs as soon as it has it.
-        const isEarly = error.code === 'RECONFIGURATION_BASE_MISSING' && this.machine.state.base.name === 'fetching';
-        if (task === 'start') log.alert('error', 'epoch left to the others', { epoch, ...errorFields(error) });
-        else if (!isEarly) log.alert('error', 'successor not taken', errorFields(error));
-        return;
+        const event = output.task === 'start' ? 'epoch left to the others' : 'successor not taken';
+        log.alert('error', event, { epoch: output.epoch, ...errorFields(output.error) });
       }
-      case 'consented':
-        monitor.notice('info', `Epoch ${output.epoch} waits for a quorum to consent to its manifest.`);
-        log.write('info', 'successor consented to', {
-          epoch: output.epoch,
-          consortiumId: toHex(output.successor.consortiumId),
-        });
-        return;
-      case 'passed-over':
-        log.alert('error', 'successor passed over', { epoch: output.epoch });
     }
   }
 
@@ -203,8 +211,8 @@ export class EpochReporter {
     if (epoch === chain.epoch)
       return `${lastResort}, because a manifest cannot be replaced before its first seal`;
     return (
-      `sign a new manifest with an empty start from epoch ${epoch} (\`concordat rotate refresh --empty-start\`). ` +
-      `That needs ${manifest.quorum} banks that have not voted to commit the epoch, and this bank ` +
+      `sign a new manifest with an empty start (\`concordat rotate refresh --empty-start\`). ` +
+      `That needs ${manifest.quorum} banks that have not voted to commit epoch ${epoch}, and this bank ` +
       `${this.machine.parts.bank.mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
     );
   }

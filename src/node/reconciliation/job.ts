@@ -4,23 +4,16 @@
  * seals and to forward reconfigurations.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
-import { statSync } from '../../system/files.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
 import { oprfHostError } from '../oprf/types.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
-import type {
-  JobContext,
-  MainJob,
-  OpenJobOptions,
-  ReadSuccessor,
-  StopCondition,
-  Tick,
-} from '../service/job.js';
+import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
@@ -50,8 +43,6 @@ export class ReconciliationJob implements MainJob {
   /** The latest session, which is kept after its end for the status. */
   #session: Session | null = null;
   #isOpen = false;
-  /** The epoch and the modification time of the successor's file to which the session has consented. */
-  #proposal: { readonly epoch: number; readonly modifiedAt: number } | null = null;
   /** The feed of a program that has called `apply`. */
   #feed: ProgramFeed | null = null;
   /** The first epoch of each manifest's table, up to the manifest in force. */
@@ -148,7 +139,6 @@ export class ReconciliationJob implements MainJob {
     const { config } = service;
     const dependencies = { ...service, results: this.#results, schedule: this.schedule };
     const session = new Session(setup, options, dependencies);
-    this.#proposal = null;
     this.#config = config;
     this.#session = session;
     this.#tableEpochs = configurationsUpTo(consortium).map(tableEpochOf);
@@ -208,18 +198,8 @@ export class ReconciliationJob implements MainJob {
     return session.isNeeded || (awaitsAll && session.isAnyBankBehind);
   }
 
-  async propose(read: ReadSuccessor): Promise<void> {
-    const session = this.#session!;
-    const { epoch, consortium, successorFile: file } = session;
-    const proposal = this.#proposal;
-    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-    if (proposal?.epoch === epoch && proposal.modifiedAt === modifiedAt) return;
-    // The consent to a manifest ends when its file is removed or replaced.
-    this.#proposal = null;
-    if (proposal) await session.consent(null);
-    if (modifiedAt === undefined || epoch === consortium.chain.epoch) return;
-    await session.consent(await read(file, epoch));
-    this.#proposal = { epoch, modifiedAt };
+  propose(successor: Manifest | null): string | null {
+    return this.#session!.propose(successor);
   }
 
   onSwitched({ manifest, chain }: ConsortiumConfiguration): void {

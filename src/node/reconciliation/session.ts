@@ -4,7 +4,6 @@
  * records, queues the results, and keeps the files of reconfigurations.
  */
 
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { reconfigurationStatement } from '../../consortium/reconfiguration/reconfiguration.js';
 import { runOf } from '../../consortium/signing/run.js';
@@ -18,7 +17,6 @@ import type { HostFacts, StartOutput } from '../../protocol/machine/effects.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { statSync } from '../../system/files.js';
 import { monotonicTime } from '../../system/time.js';
 import { type Node, now } from '../epochs/node.js';
 import type { NodeSetup, OpenJobOptions } from '../service/job.js';
@@ -40,11 +38,9 @@ import { type EpochInfo, resultState, runFields } from './result-writer.js';
 
 type OutputOf<Type> = Extract<StartOutput, { type: Type }>;
 
-/** The service's findings about one epoch. They hold until the epoch is sealed or the successor's file changes. */
-interface Findings extends Omit<HostFacts, 'linked'> {
+/** The service's findings about one epoch. They hold until the epoch is sealed. */
+interface Findings extends Pick<HostFacts, 'mayEnter' | 'isRequested'> {
   readonly epoch: number;
-  /** The modification time of the successor's file, if there is one. */
-  readonly modifiedAt: number | undefined;
 }
 
 /** The run that the bank began last, for the details of its result. */
@@ -69,6 +65,7 @@ export class Session {
   /** The bank and its reporter, from {@link Session.open} on. */
   #opened: (ConnectedBank & { readonly reporter: EpochReporter }) | null = null;
   #findings: Findings | null = null;
+  #successor: Manifest | null = null;
   /** The notices and skipped rows of the last read, and of the read whose claims were stored last. */
   readonly #reads: { last?: Partial<EpochInfo>; stored?: Partial<EpochInfo> | undefined } = {};
   #begun: BegunRun | null = null;
@@ -148,15 +145,6 @@ export class Session {
     return [feedProblem ?? ownProblem, delay].filter((reason) => reason !== null).join('; ') || null;
   }
 
-  /** The file in which the operator places a successor for the current epoch. */
-  get successorFile(): string {
-    return join(this.dependencies.config.successors, `${this.epoch}.manifest.json`);
-  }
-
-  get #successorModifiedAt(): number | undefined {
-    return statSync(this.successorFile, { throwIfNoEntry: false })?.mtimeMs;
-  }
-
   /** Whether a reconfiguration is being stored, or signatures on a result are being collected. */
   get #isBusy(): boolean {
     return this.#assembling !== null || this.#opened!.collector.isPending(this.epoch);
@@ -183,9 +171,10 @@ export class Session {
     await node.start();
   }
 
-  /** Gives the operator's consent to a successor manifest or, with null, withdraws it. */
-  consent(successor: Manifest | null): Promise<void> {
-    return this.node!.call({ type: 'consent', epoch: this.epoch, successor });
+  /** Takes the successor to which the operator consents, if any, and describes the pending change. */
+  propose(successor: Manifest | null): string | null {
+    this.#successor = successor;
+    return this.#opened!.reporter.describeChange(successor);
   }
 
   /**
@@ -199,7 +188,7 @@ export class Session {
     const { node, collector } = this.#opened!;
     const isRequested = this.dependencies.isRequested(epoch);
     const last = this.#findings;
-    this.#findings = { epoch, mayEnter, isRequested, modifiedAt: this.#successorModifiedAt };
+    this.#findings = { epoch, mayEnter, isRequested };
     if (last?.epoch !== epoch || last.mayEnter !== mayEnter || last.isRequested !== isRequested)
       await node.call({ type: 'decide' });
     const { base } = node.machine.state;
@@ -220,10 +209,8 @@ export class Session {
 
   #facts(epoch: number): HostFacts | null {
     const findings = this.#findings;
-    // The bank must not enter an epoch for which the operator has just placed a successor.
-    if (findings?.epoch === epoch && findings.modifiedAt === this.#successorModifiedAt)
-      return { mayEnter: findings.mayEnter, isRequested: findings.isRequested, linked: this.options.links.linked() };
-    this.#findings = null;
+    if (findings?.epoch === epoch)
+      return { ...findings, linked: this.options.links.linked(), successor: this.#successor };
     this.dependencies.wake();
     return null;
   }

@@ -13,6 +13,7 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { usageError } from '../../system/errors.js';
+import { statSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { expectProver } from '../epochs/proof-runner.js';
@@ -26,6 +27,7 @@ import { SessionLinks } from './links.js';
 import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
+  consentFile,
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
@@ -77,6 +79,9 @@ export class NodeService {
   #hasToken = false;
   #isResumed = false;
   #failure: string | null = null;
+  /** The checked manifest to which the operator consents, with the path and modification time of its file. */
+  #consent: { readonly manifest: Manifest; readonly version: string } | null = null;
+  #pendingChange: string | null = null;
   #requested = -1;
   #stopAt: number | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -296,12 +301,10 @@ export class NodeService {
     const isWritten = await this.#publish();
     await this.#attempt('results not pruned', () => main.prune());
     if (this.#stopAt === null && isWritten && main.hasReached(this.options)) this.stop();
-    const isSuccessorChecked = await this.#attempt('successor not taken', () =>
-      this.#proposer.propose((file, epoch) => this.#readSuccessor(file, epoch)),
-    );
+    await this.#attempt('successor not taken', () => this.#propose());
     await main.tick({
       isStopping: this.#stopAt !== null,
-      isPrepared: this.hasRecords && isWritten && isSuccessorChecked && current === main.current,
+      isPrepared: this.hasRecords && isWritten && current === main.current,
     });
     if (this.#stopAt !== null)
       return monotonicTime() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
@@ -318,8 +321,29 @@ export class NodeService {
     );
   }
 
-  /** Reads the manifest to which the operator consents, and checks that the node could run under it from `epoch` on. */
-  async #readSuccessor(file: string, epoch: number): Promise<Manifest> {
+  /** Passes the operator's consent to the succession's job. A consent ends when its file is removed or replaced. */
+  async #propose(): Promise<void> {
+    const file = consentFile(this.#config.successors, this.#consortium);
+    const modifiedAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    const version = `${file} ${modifiedAt}`;
+    try {
+      if (version !== this.#consent?.version) {
+        this.#consent = null;
+        this.#proposer.propose(null);
+        if (modifiedAt !== undefined) this.#consent = { manifest: await this.#readSuccessor(file), version };
+      }
+      const reason = this.#proposer.propose(this.#consent?.manifest ?? null);
+      if (reason && reason !== this.#pendingChange)
+        this.log.write('info', 'change of manifest pending', { reason });
+      this.#pendingChange = reason;
+    } catch (error) {
+      this.#pendingChange = `This node refuses the new manifest: ${errorFields(error).reason}`;
+      throw error;
+    }
+  }
+
+  /** Reads the manifest to which the operator consents, and checks that the node could run under it. */
+  async #readSuccessor(file: string): Promise<Manifest> {
     const consortium = this.#consortium;
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
@@ -327,7 +351,7 @@ export class NodeService {
     for (const each of [consortium.manifest, manifest])
       consortium.successionOf(each).expectPossible?.(consortium.manifest.schema, manifest.schema);
     for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
-    await this.#prepare(proposedConfiguration(consortium, manifest, epoch));
+    await this.#prepare(proposedConfiguration(consortium, manifest));
     return manifest;
   }
 
@@ -441,6 +465,7 @@ export class NodeService {
       linked: this.#links?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
       failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
+      pendingChange: this.#pendingChange,
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
       quorum: this.#main.quorum,
       transport: this.#describeTransport(),

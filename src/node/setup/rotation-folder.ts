@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Dkg, DkgResult } from '../../consortium/dkg/dkg.js';
 import { dkgPredecessorOf } from '../../consortium/dkg/offer.js';
-import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { BankEntry, Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
 import { KeyRotation, ROTATION_SHAPES } from '../../consortium/reconfiguration/key-rotation.js';
 import { assembleManifest, signManifest } from '../../consortium/setup/setup.js';
@@ -18,9 +17,12 @@ import { clipped } from '../../report/text/printable.js';
 import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { makeDirectory, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import { makeDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';
+import { successorKeystore } from '../service/config.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { readSetupFile, writeOnce } from './bank-files.js';
+import { writeConsent } from './consent.js';
 import { ShareFolder } from './share-folder.js';
 
 const OTHER_ROTATION = 'it belongs to another rotation; each rotation needs its own folder';
@@ -160,21 +162,20 @@ export class RotationFolder {
   install(
     manifest: Manifest,
     secrets: BankSecrets,
-    { successors, epoch, keystore }: { successors: string; epoch: number; keystore: string },
+    { successors, keystore }: { successors: string; keystore: string },
+    inForce: ConsortiumConfiguration,
   ): string[] {
     const { body } = manifest;
     const { id } = this.#ownEntry(body, secrets);
     // Fails now if the share is missing or damaged, and not when the node switches over.
     if (body.oprf) readShare(this.paths.shares, body, id, secrets);
-    const pathOf = (kind: string): string => join(successors, `${epoch}.${kind}.json`);
-    const files = [
-      { path: pathOf('manifest'), text: jsonText(manifestDocument(manifest)), mode: PUBLIC_FILE },
-    ];
-    if (id === this.rotation.request.id)
-      files.unshift({ path: pathOf('keystore'), text: jsonText(readJson(keystore)), mode: SECRET_FILE });
     makeFolder(successors);
-    writeNewFiles(files.filter(({ path, text }) => !existsSync(path) || jsonText(readJson(path)) !== text));
-    return files.map(({ path }) => path);
+    const keys = { path: successorKeystore(successors, manifest.consortiumId), mode: SECRET_FILE };
+    const hasNewKeys = id === this.rotation.request.id;
+    if (hasNewKeys && !existsSync(keys.path))
+      writeNewFiles([{ ...keys, text: jsonText(readJson(keystore)) }]);
+    const consent = writeConsent(successors, inForce, manifest);
+    return hasNewKeys ? [keys.path, consent] : [consent];
   }
 
   #ownEntry({ banks }: Pick<ManifestBody, 'banks'>, secrets: BankSecrets): BankEntry {

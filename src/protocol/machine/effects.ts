@@ -20,7 +20,10 @@ export interface EpochRun {
 }
 
 /** The facts that only the host knows, and on which the start barrier's decisions rest. */
-export type HostFacts = Pick<BarrierTick, 'linked' | 'mayEnter' | 'isRequested'>;
+export interface HostFacts extends Pick<BarrierTick, 'linked' | 'mayEnter' | 'isRequested'> {
+  /** The successor manifest to which the operator consents, or null. */
+  readonly successor: Manifest | null;
+}
 
 /** The parts of a machine. The host restores each from its own store. */
 export interface MachineParts {
@@ -80,9 +83,7 @@ export type MachineInput =
   /** The answer to `read`. The snapshot is null if the export is missing, invalid or too old. */
   | ({ readonly type: 'records'; readonly snapshot: ExportSnapshot | null } & EpochRun)
   /** Claims whose OPRF outputs are to be requested ahead of their epoch. They are ignored unless the machine is idle. */
-  | { readonly type: 'prefetch'; readonly claims: Claims }
-  /** The operator consents to this successor manifest or, with null, withdraws the consent. */
-  | { readonly type: 'consent'; readonly epoch: number; readonly successor: Manifest | null };
+  | { readonly type: 'prefetch'; readonly claims: Claims };
 
 /** A task or a report that concerns the start of an epoch. */
 export type StartOutput =
@@ -94,7 +95,6 @@ export type StartOutput =
           | 'stalled'
           | 'missed'
           | 'served'
-          | 'passed-over'
           | 'check-forwarded'
           | 'stop-forwarding'
           | 'refused';
@@ -130,8 +130,6 @@ export type StartOutput =
       readonly epoch: number;
       readonly error: ConcordatError<{ readonly code: string }>;
     }
-  /** The barrier has taken the operator's consent. */
-  | { readonly type: 'consented'; readonly epoch: number; readonly successor: Manifest }
   /** Store the reconfiguration with these verified signatures of a quorum, and answer with `assembled`. */
   | {
       readonly type: 'assemble';

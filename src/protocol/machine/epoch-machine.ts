@@ -64,8 +64,6 @@ export interface EpochState {
   run: RunState;
   /** The claims of the last `store` output, which may not be durable yet. */
   stored: { readonly run: number; readonly claims: Claims } | null;
-  /** The successor manifest to which the operator consents. */
-  successor: Manifest | null;
 }
 
 const initialState = (epoch: number): EpochState => ({
@@ -74,7 +72,6 @@ const initialState = (epoch: number): EpochState => ({
   records: { name: 'none' },
   run: { name: 'none' },
   stored: null,
-  successor: null,
 });
 
 /** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
@@ -87,6 +84,8 @@ export class EpochMachine {
   /** Collects the effects on the barrier's channel, until a step of another part comes between. */
   readonly #outbox = new Outbox<StartOutput>();
   readonly #historyRequests = new HistoryRequestQueue();
+  /** The successor manifest to which the operator consented at the last decision. */
+  #successor: Manifest | null = null;
   #isDecisionDue = false;
   #now!: Instant;
 
@@ -103,7 +102,14 @@ export class EpochMachine {
   get isIdle(): boolean {
     const barrier = this.parts.barrier?.core;
     const { records, run } = this.#state;
-    return !barrier?.isWanted && !barrier?.status.consent && records.name !== 'reading' && run.name === 'none';
+    return !barrier?.isWanted && !barrier?.isStopped && records.name !== 'reading' && run.name === 'none';
+  }
+
+  /** Returns the reason why the bank could not sign for a successor manifest now, or null. */
+  obstacleTo(successor: Manifest): 'log-lost' | 'base-missing' | null {
+    const { bank } = this.parts;
+    if (bank.hasAmnesia || bank.abstains) return 'log-lost';
+    return this.#state.base.name === 'held' || this.#startsEmpty(successor) ? null : 'base-missing';
   }
 
   /**
@@ -142,9 +148,6 @@ export class EpochMachine {
         return;
       case 'prefetch':
         if (this.isIdle) oprf?.prefetch(input.claims.records);
-        return;
-      case 'consent':
-        if (input.epoch === this.#state.epoch) this.#consent(input.successor);
         return;
       case 'reconfigure':
         this.#tryBank(input);
@@ -222,10 +225,7 @@ export class EpochMachine {
         return;
       case 'base-unavailable':
         // The bank also fetches the table of an epoch that is not sealed yet.
-        if (state.base.name === 'held') return;
-        state.base = { name: 'unavailable', lacking: event.lacking };
-        // An empty start that was passed over, because the bank had begun the epoch, may be possible now.
-        if (state.successor && !this.parts.barrier?.core.status.consent) this.#consent(state.successor);
+        if (state.base.name !== 'held') state.base = { name: 'unavailable', lacking: event.lacking };
         return;
       case 'records-request':
         this.#passStoredRecords(event.epoch, event.run);
@@ -262,15 +262,9 @@ export class EpochMachine {
     const { bank } = this.parts;
     const base = state.base.name !== 'held' && bank.next.epoch === state.epoch ? bank.base : null;
     if (!base) return;
-    const wasUnavailable = state.base.name === 'unavailable';
     state.base = { name: 'held', base };
     this.#outbox.output({ type: 'base', base });
     this.#decideSoon();
-    if (!wasUnavailable || !state.successor || this.#isStoppedByOthers) return;
-    // A consent that gives up the epoch must not outlast its reason.
-    const { successor } = state;
-    this.#consent(null);
-    this.#consent(successor);
   }
 
   #onRecords(run: number, snapshot: ExportSnapshot | null): void {
@@ -297,7 +291,7 @@ export class EpochMachine {
 
   /**
    * Starts a waiting run, unless the bank has lost its log and does not know yet which epoch the others are in, lacks the
-   * base of the stored claims, or consents to an empty start, which a vote to commit would keep it from signing.
+   * base of the stored claims, or offers to give up the epoch for a successor, which a vote to commit would prevent.
    */
   #startIfAllowed(): void {
     const state = this.#state;
@@ -307,7 +301,7 @@ export class EpochMachine {
     if (state.run.name !== 'waiting' || bank.hasAmnesia || bank.next.epoch !== epoch) return;
     const { run, isLate } = state.run;
     if (barrier && state.base.name !== 'held') return;
-    if (barrier?.core.status.consent && this.#proposesEmptyStart && !isLate) return;
+    if (barrier?.core.status.consent && !isLate) return;
     const claims = this.#claimsOf(run);
     state.run = { name: 'running', run, isLate };
     if (!claims) {
@@ -338,7 +332,8 @@ export class EpochMachine {
     this.#isDecisionDue = false;
     if (!barrier || !facts) return;
     const { core } = barrier;
-    if (!core.status.consent && this.#isStoppedByOthers && bank.mayAbandon) this.#consent(state.successor);
+    const { successor } = facts;
+    this.#successor = successor;
     const records = 'snapshot' in state.records ? state.records : null;
     const waitingFor = oprf?.wait ? 'out-of-budget' : 'evaluating';
     const evaluating = core.board.banksWith(state.epoch, ({ stage }) => stage === 'evaluating');
@@ -349,6 +344,14 @@ export class EpochMachine {
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,
+      consent:
+        successor && !this.obstacleTo(successor)
+          ? {
+              successor: successor.consortiumId,
+              mayAbandon: this.#startsEmpty(successor) && bank.mayAbandon,
+              isBaseLost: state.base.name === 'unavailable',
+            }
+          : null,
     };
     const { persist, send, timers, output } = core.step(tick, this.#now);
     for (const entry of persist) this.#outbox.persist(entry);
@@ -376,7 +379,7 @@ export class EpochMachine {
   /** Carries out an output of the barrier, or passes it to the host. */
   #perform(output: BarrierOutput): void {
     const state = this.#state;
-    const { base, records, successor } = state;
+    const { base, records } = state;
     switch (output.type) {
       case 'read':
         // The barrier enters no run without the base.
@@ -406,7 +409,7 @@ export class EpochMachine {
         return;
       case 'sign':
       case 'assemble':
-        this.#reconfigure(output, successor && equalBytes(successor.consortiumId, output.successor) ? successor : null);
+        this.#reconfigure(output);
         return;
       case 'forward':
         return;
@@ -415,50 +418,21 @@ export class EpochMachine {
     }
   }
 
-  /** @param successor null if its file was removed after the bank signed. The others then forward the reconfiguration. */
-  #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>, successor: Manifest | null): void {
+  /** Signs or assembles a reconfiguration. A bank whose operator has withdrawn after it signed gets it from the others. */
+  #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>): void {
     const { epoch } = task;
+    const successor = this.#successor && equalBytes(this.#successor.consortiumId, task.successor) && this.#successor;
     if (task.type === 'assemble') {
       if (successor) this.#outbox.output({ ...task, successor });
       return;
     }
-    const abandons = this.#proposesEmptyStart;
-    const hasSigned = successor && this.#tryBank({ type: 'reconfigure', epoch, successor, abandons });
+    const hasSigned =
+      successor && this.#tryBank({ type: 'reconfigure', epoch, successor, abandons: this.#startsEmpty(successor) });
     if (!hasSigned) this.#tellBarrier({ type: 'signed', epoch, signature: null });
   }
 
-  #consent(successor: Manifest | null): void {
-    const state = this.#state;
-    const { bank, barrier } = this.parts;
-    const { epoch } = state;
-    state.successor = successor;
-    const cannotGoOn = state.base.name === 'unavailable' || this.#isStoppedByOthers;
-    const abandons = cannotGoOn && bank.mayAbandon && this.#proposesEmptyStart;
-    this.#tellBarrier({ type: 'consent', epoch, successor: successor?.consortiumId ?? null, abandons });
-    const consent = barrier?.core.status.consent;
-    if (successor && consent && equalBytes(consent.successor, successor.consortiumId))
-      this.#outbox.output({ type: 'consented', epoch, successor });
-  }
-
-  get #proposesEmptyStart(): boolean {
-    const { successor } = this.#state;
-    return successor !== null && !keepsTable(this.parts.manifest.body, successor.body);
-  }
-
-  /**
-   * Whether another bank has signed the proposed empty start, and so cannot return to the epoch, and the linked banks
-   * that do not consent are no quorum. The signature is not verified, because a Byzantine bank could make a valid one.
-   */
-  get #isStoppedByOthers(): boolean {
-    const { barrier, bank, manifest } = this.parts;
-    const { epoch, successor } = this.#state;
-    if (!barrier || !this.#proposesEmptyStart) return false;
-    const { board } = barrier.core;
-    const consents = board.consentsTo(epoch, successor!.consortiumId);
-    consents.delete(bank.index);
-    const isSigned = board.present.some((each) => consents.get(each)?.signature);
-    const remaining = board.present.filter((each) => !consents.has(each));
-    return isSigned && remaining.length < manifest.quorum;
+  #startsEmpty(successor: Manifest): boolean {
+    return !keepsTable(this.parts.manifest.body, successor.body);
   }
 }
 

@@ -1,11 +1,10 @@
 /** The job that runs the replicated log and the decisions. It opens a `NodeReplication` for each session. */
 
-import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
 import { hasLog, type NodeConfig, storeFolder } from '../../node/service/config.js';
-import type { Job, JobContext, OpenJobOptions, ReadSuccessor } from '../../node/service/job.js';
+import type { Job, JobContext, OpenJobOptions } from '../../node/service/job.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
@@ -103,13 +102,12 @@ export class ReplicationJob implements Job {
     if (this.machine) expectLogCanFollow(consortium, successor);
   }
 
-  async propose(read: ReadSuccessor): Promise<void> {
-    const { successors } = this.context.setup.config;
-    if (!this.machine && existsSync(join(successors, `${this.#consortium.chain.epoch + 1}.manifest.json`)))
+  propose(successor: Manifest | null): string | null {
+    if (successor && !this.machine)
       usageError(
         `without a table, the manifest changes through the log: at every bank, set replication.firstEpoch to ${this.#consortium.chain.epoch}, and start once with --log new`,
       );
-    await this.#running?.reconfiguration?.propose(read);
+    return this.#running?.reconfiguration?.propose(successor) ?? null;
   }
 
   async handOver(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {

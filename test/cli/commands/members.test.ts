@@ -89,7 +89,7 @@ afterAll(() => {
 
 describe('the guide to changing members and terms, under the private profile', () => {
   it('refuses changes that cannot work, before it writes anything', async () => {
-    const add = `node add-bank central --config north/node.json --epoch 1 --fingerprint ${'0'.repeat(64)}`;
+    const add = `node add-bank central --config north/node.json --fingerprint ${'0'.repeat(64)}`;
     const before = folder.text('north/node.json');
     expect(await refusal(removeLine)).toContain('the private profile needs 4');
     expect(await refusal(removeLine.replace('west', 'nobody'))).toContain('nobody is not a member');
@@ -118,8 +118,8 @@ describe('the guide to changing members and terms, under the private profile', (
     await said(adding, 'waiting for the node to switch');
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
     await expectDone([...adding, joining]);
-    expect(joining.output).toContain(folder.json('north/successors/1.manifest.json').consortiumId);
-    expect(folder.json('north/successors/1.manifest.json').oprf).toMatchObject({ version: 1 });
+    expect(joining.output).toContain(folder.json('north/successors/after-0.manifest.json').consortiumId);
+    expect(folder.json('north/successors/after-0.manifest.json').oprf).toMatchObject({ version: 1 });
     nodes.push(start('node --config central/node.json --until 1'));
     await expectDone(nodes);
     expect(folder.text('central/results/000001/changes.csv')).toContain('2,20');
@@ -131,7 +131,7 @@ describe('the guide to changing members and terms, under the private profile', (
     ]);
   });
 
-  it('removes a bank that is not running, and can be run again with a later epoch', {
+  it('removes a bank that is not running, and can be run again', {
     timeout: 300_000,
   }, async () => {
     const staying = ['central', 'east', 'north', 'south'];
@@ -139,22 +139,21 @@ describe('the guide to changing members and terms, under the private profile', (
     await said(first, 'waiting for the node to switch');
     for (const { child } of first) child.kill();
     await Promise.all(first.map(({ ended }) => ended));
-    // Running the commands again with a later epoch withdraws the consent for the earlier one.
-    const second = staying.map((bank) => start(removeLine.replace('--epoch 2', '--epoch 3'), bank));
+    const second = staying.map((bank) => start(removeLine, bank));
     await said(second, 'waiting for the node to switch');
     for (const bank of staying) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
-    expect(await seal(staying, 3)).toEqual(staying);
+    expect(await seal(staying, 2)).toEqual(staying);
     await expectDone(second);
-    expect(folder.json('north/successors/3.manifest.json').banks).toHaveLength(4);
-    expect(folder.json('north/successors/3.manifest.json').oprf).toMatchObject({ version: 2 });
-    expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(false);
+    expect(folder.json('north/successors/after-1.manifest.json').banks).toHaveLength(4);
+    expect(folder.json('north/successors/after-1.manifest.json').oprf).toMatchObject({ version: 2 });
+    expect(existsSync(folder.at('north/successors/2.succession.json'))).toBe(true);
   });
 
   it('adds a column with one command at each bank, and lists only the row that changed', {
     timeout: 300_000,
   }, async () => {
     const banks = ['central', 'east', 'north', 'south'];
-    const line = `${changeLine} --epoch 4`;
+    const line = changeLine;
     const fields = { ...SCHEMA.fields, branch: { type: 'string', optional: true } };
     folder.write('next-schema.json', { ...SCHEMA, version: 2, fields });
     const mistyped = start(`${line} --delta 999`, 'north');
@@ -166,9 +165,9 @@ describe('the guide to changing members and terms, under the private profile', (
     await said(changing, 'the node to switch');
     expect(changing[0]!.output).toMatch(/table starts empty.* two OPRF evaluations .* only real changes/);
     folder.write('export.csv', 'account,balance,branch\n1,10,\n2,20,Leeds\n');
-    await seal(banks, 4);
+    await seal(banks, 3);
     await expectDone(changing);
-    expect(folder.text('north/results/000004/changes.csv')).toBe(
+    expect(folder.text('north/results/000003/changes.csv')).toBe(
       'change,account,balance,branch\nchanged,2,20,Leeds\n',
     );
     expect(changing[0]!.output).toContain('version 3');

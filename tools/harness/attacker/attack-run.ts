@@ -1,4 +1,5 @@
 // Runs one of the simulator's Byzantine banks against real nodes.
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChainState } from '../../../src/consortium/manifest/chain.js';
@@ -22,6 +23,7 @@ import {
   encodeBarrierStatus,
   StatusBoard,
 } from '../../../src/protocol/barrier/status.js';
+import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { type Evidence, evidenceName } from '../../../src/protocol/evidence/format.js';
 import { type DryRunProver, ProofHost } from '../../../src/protocol/local/proof-host.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -172,6 +174,9 @@ export class AttackRun {
       stage: round ? 'go' : 'waiting',
       run,
       served: 0,
+      pending: null,
+      rounds: round ? [ESTIMATE.run | VOTE.run] : [],
+      decision: round ? 'run' : null,
       consent: null,
     } as const;
     barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
