@@ -639,7 +639,7 @@ async function signSuccessor(
     change.type === 'terms'
       ? changedTerms(consortium.manifest, change)
       : successorTerms(consortium.manifest, change, fingerprint);
-  if (change.type === 'terms') showPrivacyNotice({ ...terms.agreed, banks: ids });
+  if (change.type === 'terms') showPrivacyNotice({ ...terms.agreed, banks: consortium.manifest.banks });
   const inheritance = describeInheritance(
     consortium.manifest.body,
     tableTermsOf(consortium.manifest, ids, terms),

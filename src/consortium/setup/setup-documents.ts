@@ -224,7 +224,7 @@ function readProposal(json: unknown): ManifestProposal {
   // The digest covers the OPRF terms, and so the profile only if the two agree.
   if (proposal.profile !== profileOf(proposal))
     return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
-  if (oprf && oprf.allowances.length !== rest.banks.length)
+  if (rest.oprf && rest.oprf.allowances.length !== rest.banks.length)
     return malformed('"oprf.allowances" does not have one number for each bank');
   // People compare this digest out of band, so it must be the digest of what they sign.
   if (toHex(proposalDigest(proposal)) !== toHex(digest))

@@ -6,7 +6,14 @@ import { decodeFrame } from '../../host/transport/channels.js';
 import type { MainPanel } from '../../node/operator/panel.js';
 import { ResultWriter } from '../../node/reconciliation/result-writer.js';
 import { storeFolder } from '../../node/service/config.js';
-import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../../node/service/job.js';
+import type {
+  JobContext,
+  JobProgress,
+  MainJob,
+  OpenJobOptions,
+  StopCondition,
+  Tick,
+} from '../../node/service/job.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { BankStore, type LogState } from '../../node/storage/store.js';
@@ -33,7 +40,6 @@ interface Session {
 export class MatchingJob implements MainJob {
   readonly name = 'matching';
   readonly unit = 'period';
-  readonly quorum = 2;
   readonly channels = ['matching', 'consents', 'succession'] as const;
   readonly panel: MainPanel;
   readonly schedule: Schedule;
@@ -58,32 +64,20 @@ export class MatchingJob implements MainJob {
     }));
   }
 
-  get current(): number {
-    return this.#periods?.current ?? 1;
-  }
-
-  get requestable(): number {
-    return this.#periods!.next;
-  }
-
-  get published(): number {
-    return this.current;
-  }
-
-  get unwritten(): number {
-    return this.#periods?.isFolderDue ? 1 : 0;
-  }
-
-  get hasCompleteResult(): boolean {
-    return this.#served !== null && this.#served.confirmed.length > 0;
+  get progress(): JobProgress {
+    const current = this.#periods?.current ?? 1;
+    return {
+      current,
+      requestable: this.#periods?.next ?? current,
+      published: current,
+      unwritten: this.#periods?.isFolderDue ? 1 : 0,
+      hasCompleteResult: this.#served !== null && this.#served.confirmed.length > 0,
+      quorum: 2,
+    };
   }
 
   get notReadyReason(): string | null {
     return this.#periods?.notReadyReason ?? null;
-  }
-
-  get mayLeave(): boolean {
-    return !this.#session!.change!.isLingering;
   }
 
   async expectedLog(): Promise<LogState> {
@@ -122,12 +116,9 @@ export class MatchingJob implements MainJob {
       else change.receive(from, channel!, message);
     });
     await change.start();
-  }
-
-  async resume(): Promise<void> {
     // Of the stored progress, only the start of the schedule is used. The book counts the readings.
     this.#results.save();
-    this.#periods!.resume();
+    periods.resume();
   }
 
   resend(): void {
@@ -135,9 +126,12 @@ export class MatchingJob implements MainJob {
     this.#session?.change?.resend();
   }
 
-  async tick({ isStopping }: Tick): Promise<void> {
-    await this.#session!.change!.tick();
+  async tick({ isStopping }: Tick): Promise<boolean> {
+    const { change, options } = this.#session!;
+    await options.service.attempt('results not pruned', () => this.#prune());
+    await change!.tick();
     if (!isStopping) this.#periods!.tick();
+    return this.#periods!.isNeeded || change!.isLingering;
   }
 
   publish(onWritten: () => void): void {
@@ -147,20 +141,16 @@ export class MatchingJob implements MainJob {
     onWritten();
   }
 
-  prune(): void {
+  #prune(): void {
     this.#results.prune((period) => this.context.log.write('info', 'results pruned', { period }), {
-      published: this.published,
+      published: this.progress.published,
       sealNames: /^pair-.+\.json$/,
     });
   }
 
   hasReached({ once = false, until = Number.POSITIVE_INFINITY }: StopCondition): boolean {
     if (once) return this.#served !== null || this.#periods!.hasFailed;
-    return this.published > until;
-  }
-
-  isNeeded(): boolean {
-    return this.#periods!.isNeeded || !this.mayLeave;
+    return this.progress.published > until;
   }
 
   expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
@@ -176,6 +166,10 @@ export class MatchingJob implements MainJob {
 
   propose(successor: Manifest | null): string | null {
     return this.#session!.change!.propose(successor);
+  }
+
+  async handOver(): Promise<boolean> {
+    return !this.#session!.change!.isLingering;
   }
 
   async close(): Promise<void> {

@@ -13,7 +13,14 @@ import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
 import { oprfHostError } from '../oprf/types.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
-import type { JobContext, MainJob, OpenJobOptions, StopCondition, Tick } from '../service/job.js';
+import type {
+  JobContext,
+  JobProgress,
+  MainJob,
+  OpenJobOptions,
+  StopCondition,
+  Tick,
+} from '../service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
@@ -64,29 +71,15 @@ export class ReconciliationJob implements MainJob {
     this.panel = epochsPanel(context.monitor, this);
   }
 
-  get current(): number | null {
-    return this.#session?.epoch ?? null;
-  }
-
-  get requestable(): number {
-    const { epoch, barrier } = this.#session!;
-    return Math.max(epoch, barrier.board.epoch);
-  }
-
-  get published(): number {
-    return this.#results.progress.published;
-  }
-
-  get unwritten(): number {
-    return this.#results.pending.length;
-  }
-
-  get hasCompleteResult(): boolean {
-    return this.#session?.last?.isComplete === true;
-  }
-
-  get mayLeave(): boolean {
-    return this.#session!.mayLeave;
+  get progress(): JobProgress {
+    const session = this.#session;
+    return {
+      current: session?.epoch ?? null,
+      requestable: session ? Math.max(session.epoch, session.barrier.board.epoch) : 0,
+      published: this.#results.progress.published,
+      unwritten: this.#results.pending.length,
+      hasCompleteResult: session?.last?.isComplete === true,
+    };
   }
 
   get notReadyReason(): string | null {
@@ -138,6 +131,9 @@ export class ReconciliationJob implements MainJob {
     const { consortium, service } = options;
     const { config } = service;
     const dependencies = { ...service, results: this.#results, schedule: this.schedule };
+    const { epoch: next } = consortium.chain;
+    const from = this.#session?.epoch ?? next;
+    if (from < next) service.log.alert('warn', 'epochs skipped', { from, next });
     const session = new Session(setup, options, dependencies);
     this.#config = config;
     this.#session = session;
@@ -150,8 +146,6 @@ export class ReconciliationJob implements MainJob {
     this.#isOpen = true;
   }
 
-  async resume(): Promise<void> {}
-
   resend(): void {
     this.#session?.node?.add({ type: 'resend' });
   }
@@ -163,8 +157,11 @@ export class ReconciliationJob implements MainJob {
     return isDamaged ? 'the store of bases is damaged, so the table is fetched again' : null;
   }
 
-  tick({ isStopping, isPrepared }: Tick): Promise<void> {
-    return this.#session!.tick(isPrepared && !isStopping);
+  async tick({ isStopping, isPrepared, awaitsAll }: Tick): Promise<boolean> {
+    const session = this.#session!;
+    await session.dependencies.attempt('results not pruned', () => this.#prune());
+    await session.tick(isPrepared && !isStopping);
+    return session.isNeeded || (awaitsAll && session.isAnyBankBehind);
   }
 
   publish(onWritten: () => void): void {
@@ -176,12 +173,14 @@ export class ReconciliationJob implements MainJob {
     if (!this.#isOpen) this.#results.state.close();
   }
 
-  prune(): void {
+  #prune(): void {
     const node = this.#session!.node!;
     const { base } = node.machine.state;
     this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
-    this.#results.pruneBases(this.#tableEpochs, base.name === 'held' ? base.base.summary.root : null, (before) =>
-      node.add({ type: 'prune-bases', before }),
+    this.#results.pruneBases(
+      this.#tableEpochs,
+      base.name === 'held' ? base.base.summary.root : null,
+      (before) => node.add({ type: 'prune-bases', before }),
     );
   }
 
@@ -193,19 +192,14 @@ export class ReconciliationJob implements MainJob {
     return !(last.wasLate && barrier.board.wishedRun(epoch) > 0);
   }
 
-  isNeeded(awaitsAll: boolean): boolean {
-    const session = this.#session!;
-    return session.isNeeded || (awaitsAll && session.isAnyBankBehind);
-  }
-
   propose(successor: Manifest | null): string | null {
     return this.#session!.propose(successor);
   }
 
-  onSwitched({ manifest, chain }: ConsortiumConfiguration): void {
-    const { epoch: from, reader } = this.#session!;
-    if (manifest.indexOf(this.#config.bank) >= 0) this.#previousReader = reader;
-    if (from < chain.epoch) this.context.log.alert('warn', 'epochs skipped', { from, next: chain.epoch });
+  async handOver({ manifest }: ConsortiumConfiguration): Promise<boolean> {
+    const { mayLeave, reader } = this.#session!;
+    if (mayLeave && manifest.indexOf(this.#config.bank) >= 0) this.#previousReader = reader;
+    return mayLeave;
   }
 
   async close(): Promise<void> {

@@ -76,7 +76,7 @@ export class Session {
   constructor(
     private readonly setup: NodeSetup,
     private readonly options: OpenJobOptions,
-    private readonly dependencies: SessionDependencies,
+    readonly dependencies: SessionDependencies,
   ) {
     const { manifest, chain } = options.consortium;
     const { config, schedule, results } = dependencies;
@@ -166,7 +166,10 @@ export class Session {
       mayForwardTo: (from) => barrier.step({ type: 'left-behind', from }, now()).output.length > 0,
     });
     const { node } = connected;
-    this.#opened = { ...connected, reporter: new EpochReporter(consortium, dependencies, node.machine, barrier) };
+    this.#opened = {
+      ...connected,
+      reporter: new EpochReporter(consortium, dependencies, node.machine, barrier),
+    };
     if (previous) this.reader.takeOver(previous, node.bases);
     await node.start();
   }
@@ -333,7 +336,10 @@ export class Session {
       storeForwarded(this.consortium, bytes, config.successors, this.setup.suite);
       node.add({ type: 'forwarded-checked', isValid: true });
     } catch (error) {
-      log.alert('warn', 'reconfiguration refused', { peer: reporter.nameOf(from), code: errorFields(error).code });
+      log.alert('warn', 'reconfiguration refused', {
+        peer: reporter.nameOf(from),
+        code: errorFields(error).code,
+      });
       node.add({ type: 'forwarded-checked', isValid: false });
     }
   }

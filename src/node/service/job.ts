@@ -66,6 +66,8 @@ export interface ServiceCalls {
   report(error: unknown): void;
   /** Returns whether the operator has requested this epoch. */
   isRequested(epoch: number): boolean;
+  /** Runs work whose failure is logged as `event`, is retried later, and does not end the session. */
+  attempt(event: string, work: () => void): Promise<boolean>;
   /** Triggers the next tick without waiting for its interval. */
   wake(): void;
   /** Ends the session with an error. */
@@ -87,22 +89,20 @@ export interface OpenJobOptions {
 }
 
 /** One job of a bank. */
-export interface Job {
+export interface Job<JobPanel = Panel> {
   /** The name by which a `Succession` refers to the job. */
   readonly name: string;
-  /** The channels whose frames the job receives. */
+  /** The channels whose frames the job receives. A job that is turned off has none. */
   readonly channels: readonly Channel[];
   /** The job's HTTP routes and metrics. */
-  readonly panel: Panel;
-  /** Whether the job has a write-ahead log beside the bank's, so that `--log new` may be meant for it alone. */
-  readonly hasOwnLog?: boolean;
+  readonly panel: JobPanel;
   /** The reason why the job has stopped while the others go on, or null. */
   readonly failure?: string | null;
   /** The reason why the job could not do its work now, or null. */
   readonly notReadyReason: string | null;
   /** Returns the configuration before the latest one if the job has not finished with it, and otherwise null. */
   unfinishedConfiguration?(): ConsortiumConfiguration | null;
-  /** Opens the job's stores and starts its transport. Jobs are opened in the order of their list. */
+  /** Opens the job's stores, recovers its position and starts its transport. Jobs are opened in the order of their list. */
   open(options: OpenJobOptions): Promise<void>;
   /** Tells the job that a peer may have missed messages. */
   resend?(): void;
@@ -115,10 +115,8 @@ export interface Job {
    * every tick. Returns the state of a pending change in words, or null if no bank consents to one.
    */
   propose(successor: Manifest | null): string | null;
-  /** Hands the job's state to a verified successor. It is called until it returns true. */
+  /** Hands the job's state to a verified successor. It is called until it returns true, and the node then switches. */
   handOver?(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean>;
-  /** Tells the succession's job that the node has switched to another configuration. */
-  onSwitched?(next: ConsortiumConfiguration): void;
   /** Closes whatever is open. It is also called if `open` failed or was not reached. */
   close(): Promise<void>;
 }
@@ -134,18 +132,14 @@ export interface StopCondition {
 /** The state of the service at a tick. */
 export interface Tick {
   readonly isStopping: boolean;
+  /** Whether a node that stops also waits for the banks that are not linked. */
+  readonly awaitsAll: boolean;
   /** Whether the node has records, and has written all earlier results. */
   readonly isPrepared: boolean;
 }
 
-/** The job that holds the bank's store, reads its records, and writes numbered results. A node has exactly one. */
-export interface MainJob extends Job {
-  readonly panel: MainPanel;
-  /** The word for the work that yields one result, such as `epoch`. */
-  readonly unit: string;
-  readonly schedule: Schedule;
-  /** The number of banks that a result takes, if it is not the manifest's quorum. */
-  readonly quorum?: number;
+/** The position of a main job in its numbered results. */
+export interface JobProgress {
   /** The number of the result that is being worked on, or of the next one. It is null until it is known. */
   readonly current: number | null;
   /** The number of the result that a request would be for. */
@@ -156,23 +150,22 @@ export interface MainJob extends Job {
   readonly unwritten: number;
   /** Whether the last result that this bank worked on is complete. */
   readonly hasCompleteResult: boolean;
-  /** Whether the node may leave its manifest now. */
-  readonly mayLeave: boolean;
+  /** The number of banks that the next result takes, if it is not the manifest's quorum. */
+  readonly quorum?: number;
+}
+
+/** The job that holds the bank's store, reads its records, and writes numbered results. A node has exactly one. */
+export interface MainJob extends Job<MainPanel> {
+  /** The word for the work that yields one result, such as `epoch`. */
+  readonly unit: string;
+  readonly schedule: Schedule;
+  readonly progress: JobProgress;
   /** Returns the state in which the bank's write-ahead log should be, if the operator did not state it. */
   expectedLog(consortium: ConsortiumConfiguration): Promise<LogState>;
-  /** Recovers the job's position, once all jobs are open. */
-  resume(): Promise<void>;
-  /** Does the work that is due. */
-  tick(state: Tick): Promise<void>;
+  /** Does the work that is due, and returns whether other banks rely on this one, so that it should not stop yet. */
+  tick(state: Tick): Promise<boolean>;
   /** Writes the results that wait. It is also called after `close`. */
   publish(onWritten: () => void): void;
-  /** Deletes the results that are no longer to be kept. */
-  prune(): void;
   /** Returns whether the job has the results after which the node is to stop. */
   hasReached(condition: StopCondition): boolean;
-  /**
-   * Returns whether other banks rely on this one, so that it should not stop yet.
-   * @param awaitsAll whether banks that are not linked count too
-   */
-  isNeeded(awaitsAll: boolean): boolean;
 }

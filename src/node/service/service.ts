@@ -112,7 +112,7 @@ export class NodeService {
 
   /** The first epoch whose results have not been written. */
   get published(): number {
-    return this.#main.published;
+    return this.#main.progress.published;
   }
 
   /** The jobs' parts of the operator's server. */
@@ -138,8 +138,8 @@ export class NodeService {
   request(): { epoch: number } | { refused: string } {
     if (!this.hasRecords) return { refused: 'this node has no data, so it takes part in no epoch' };
     if (this.#stopAt !== null || !this.#isResumed) return { refused: 'the node is starting or stopping' };
-    const { unit, requestable } = this.#main;
-    this.#requested = requestable;
+    const { unit, progress } = this.#main;
+    this.#requested = progress.requestable;
     this.log.write('info', `${unit} requested`, { [unit]: this.#requested });
     this.#wake();
     return { epoch: this.#requested };
@@ -180,7 +180,7 @@ export class NodeService {
     }
     this.#retryAt.clear();
     await this.#publish();
-    const { unwritten, hasCompleteResult } = this.#main;
+    const { unwritten, hasCompleteResult } = this.#main.progress;
     this.log.write(unwritten > 0 ? 'error' : 'info', 'stopped', { unwritten });
     return unwritten === 0 && (!this.options.once || hasCompleteResult);
   }
@@ -220,6 +220,7 @@ export class NodeService {
       isRequested: (epoch) =>
         !this.options.cut &&
         (this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1)),
+      attempt: (event, work) => this.#attempt(event, work),
       wake: () => this.#wake(),
       fail: (error) => {
         failure ??= error;
@@ -244,10 +245,9 @@ export class NodeService {
         listen: this.setup.transport ? null : config.listen,
         consortiumId: toHex(consortium.manifest.consortiumId),
       });
-      await this.#main.resume();
       this.#isResumed = true;
       this.#failure = null;
-      this.log.write('info', 'in service', { [this.#main.unit]: this.#main.current });
+      this.log.write('info', 'in service', { [this.#main.unit]: this.#main.progress.current });
       while (!(await this.#tick())) {
         this.options.onChange?.();
         await this.#sleep(TICK_MS);
@@ -287,29 +287,29 @@ export class NodeService {
     if (!stated) return this.#main.expectedLog(this.#consortium);
     const hasRun = hasLog(this.#config.directory, this.#consortium.chain.epoch);
     // A bank that has run before and now turns on another job states `new` for that job alone.
-    if (stated === 'new' && hasRun && this.jobs.some(({ hasOwnLog }) => hasOwnLog)) return 'existing';
+    if (stated === 'new' && hasRun && this.jobs.slice(1).some(({ channels }) => channels.length > 0))
+      return 'existing';
     return stated;
   }
 
   /** Does all work that is due, and returns whether the session is over. */
   async #tick(): Promise<boolean> {
     const main = this.#main;
-    const { current } = main;
+    const { current } = main.progress;
     this.#detectClockJump();
     const rejection = this.#rejection;
     if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();
-    await this.#attempt('results not pruned', () => main.prune());
     if (this.#stopAt === null && isWritten && main.hasReached(this.options)) this.stop();
     await this.#attempt('successor not taken', () => this.#propose());
-    await main.tick({
+    const isNeeded = await main.tick({
+      awaitsAll: this.options.awaitsAll ?? false,
       isStopping: this.#stopAt !== null,
-      isPrepared: this.hasRecords && isWritten && current === main.current,
+      isPrepared: this.hasRecords && isWritten && current === main.progress.current,
     });
-    if (this.#stopAt !== null)
-      return monotonicTime() >= this.#stopAt || !main.isNeeded(this.options.awaitsAll ?? false);
+    if (this.#stopAt !== null) return monotonicTime() >= this.#stopAt || !isNeeded;
     // This is the only place where a running node leaves its manifest.
-    if (main.mayLeave) await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
+    await this.#attempt('reconfiguration not applied', () => this.#switchConfiguration());
     return this.#consortium !== this.#opened;
   }
 
@@ -380,7 +380,6 @@ export class NodeService {
     if (!this.#next) return;
     const { config } = this.#next;
     for (const job of this.jobs) if (job.handOver && !(await job.handOver(consortium, config.peers))) return;
-    this.#proposer.onSwitched?.(consortium);
     // A peer lingers for this long, and is given as long again to open its new links.
     this.#switchEndsAt = monotonicTime() + 2 * lingerMs(this.#consortium.manifest);
     this.#next = null;
@@ -456,18 +455,19 @@ export class NodeService {
   #status(): NodeStatus {
     const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
+    const { current, quorum } = this.#main.progress;
     const [failedWork] = this.#retryAt.keys();
     const reason = failedWork ?? this.#rejection ?? this.#firstOf((job) => job.notReadyReason);
     const notReadyReason = this.#isResumed ? reason : 'it is starting';
     return {
       manifest,
-      epoch: this.#main.current ?? chain.epoch,
+      epoch: current ?? chain.epoch,
       linked: this.#links?.linked().map((bank) => manifest.banks[bank]!.id) ?? [],
       failure: this.#failure ?? this.#firstOf((job) => job.failure),
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       pendingChange: this.#pendingChange,
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
-      quorum: this.#main.quorum,
+      quorum,
       transport: this.#describeTransport(),
       hasToken: this.#hasToken,
       isStoreLost: this.options.log === 'lost',

@@ -43,10 +43,6 @@ export class ReplicationJob implements Job {
     return this.#isOn ? ['log', 'decisions'] : [];
   }
 
-  get hasOwnLog(): boolean {
-    return this.#isOn;
-  }
-
   /** The log and the decisions. They are `unavailable` between two sessions, and null if turned off. */
   get access(): ReplicationAccess | 'unavailable' | null {
     return this.#running ?? (this.#isOn ? 'unavailable' : null);
