@@ -65,7 +65,7 @@ describe('a change of terms', () => {
   const parameters = { statistics: 'on', delta: 250, maxDifferences: 999, disclosureRateLimit: 7 } as const;
   const shared = manifestWith({ parameters });
   const { oprf } = changedTerms(shared, change({ profile: 'private' })).agreed;
-  const secret = manifestWith({ parameters, oprf: { ...oprf!, version: 1, commitments: [] } });
+  const secret = manifestWith({ parameters, oprf: { ...oprf, version: 1 } as never });
 
   it('keeps whatever it does not name', () => {
     const kept = { name: 'Seven', faults: 1, roles: [], proofs: { maxRows: 5 } as never };
