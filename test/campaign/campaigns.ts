@@ -58,7 +58,7 @@ async function epochs(): Promise<Campaign<Scenario>> {
       const privateCoverage = {
         'a crash in an OPRF round': oprf.some(({ crashes }) => crashes > 0),
         'an exhausted budget': oprf.some(
-          ({ periodsWaited, sittingOut }) => periodsWaited > 0 || sittingOut.length > 0,
+          ({ daysWaited, sittingOut }) => daysWaited > 0 || sittingOut.length > 0,
         ),
         'an OPRF server proven faulty': oprf.some(({ proven }) => proven.size > 0),
         'a reconfiguration under private': verdict.reconfigured,

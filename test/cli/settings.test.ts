@@ -13,6 +13,7 @@ import { loadBls } from '../../src/crypto/bls/load.js';
 import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import { CIRCUIT_DIGEST } from '../../src/crypto/proofs/circuit-constants.js';
 import { readShare } from '../../src/node/oprf/share-file.js';
+import { takeTopUp } from '../../src/node/oprf/top-ups.js';
 import type { SettingName } from '../../src/node/service/consortium-rules.js';
 import { readManifestFile } from '../../src/node/service/reconfiguration.js';
 import { readSetupFile } from '../../src/node/setup/bank-files.js';
@@ -77,7 +78,7 @@ const initArguments = (bank: string): string[] => [
 ];
 
 /** Runs `node init` for these banks at the same time, and returns all that they print, in order. */
-async function init(banks = BANKS): Promise<string> {
+async function init(banks = BANKS, more: Record<string, string[]> = {}): Promise<string> {
   let said = '';
   const spies = [process.stdout, process.stderr].map((stream) =>
     vi.spyOn(stream, 'write').mockImplementation((text) => {
@@ -85,7 +86,7 @@ async function init(banks = BANKS): Promise<string> {
       return true;
     }),
   );
-  const codes = await Promise.all(banks.map((bank) => run(initArguments(bank))));
+  const codes = await Promise.all(banks.map((bank) => run([...initArguments(bank), ...(more[bank] ?? [])])));
   for (const spy of spies) spy.mockRestore();
   expect(codes, said).toEqual(banks.map(() => 0));
   return said;
@@ -97,22 +98,23 @@ describe('a consortium that takes the defaults', () => {
     expect(proposal()).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      oprf: { minTableSize: 0, maxDailyGain: null },
+      oprf: { allowances: [1000, 1000, 1000, 1000] },
     });
     expect(JSON.parse(stdout)).toMatchObject({ profile: 'private', privacy: privacyNotice(proposal()) });
   });
 
   it('is the same through node init, which shows the notice first and may be stopped after it has signed', async () => {
-    writeConsortium({ records: 1000 });
+    writeConsortium({});
     const said = await init();
-    expect(said).toContain('"records" is ignored');
     const created = readManifestFile(folder.at('a/manifest.json'), suite);
     expect(folder.json('a/manifest.json')).toMatchObject({
       profile: 'private',
       parameters: { statistics: 'none' },
-      oprf: { minTableSize: 0, maxDailyGain: null },
+      oprf: { allowances: [1000, 1000, 1000, 1000] },
     });
-    expect(said.slice(0, said.indexOf('.pub.json'))).toContain(privacyNotice(created.body).join('\n  '));
+    const notice = privacyNotice({ ...created.body, oprf: {} });
+    expect(said.slice(0, said.indexOf('.pub.json'))).toContain(notice.join('\n  '));
+    expect(said.slice(0, said.indexOf('.reveal.json'))).toContain('allowances are: a 1,000, b 1,000');
 
     for (const name of ['node.json', 'manifest.json', 'state'])
       rmSync(folder.at(`a/${name}`), { recursive: true });
@@ -124,23 +126,50 @@ describe('a consortium that takes the defaults', () => {
   });
 });
 
+describe('OPRF allowances', () => {
+  it('follow from the export of each bank, or from what it states, and can be topped up', async () => {
+    writeConsortium({});
+    folder.write('a.csv', `account,balance\n${Array.from({ length: 1200 }, (_, i) => `${i},1\n`).join('')}`);
+    await init(BANKS, { a: ['--data', folder.at('a.csv')], b: ['--rows', '1500', '--daily-changes', '100'] });
+    expect(folder.json('c/manifest.json').oprf.allowances).toEqual([1200, 1700, 1000, 1000]);
+
+    const topUp = (...args: string[]) => concordat(folder.at('c'), 'node', 'top-up', ...args);
+    expect(refusal(await topUp('z', '5', '--reason', 'a merger'), 2)).toContain('z is not a bank');
+    expect(refusal(await topUp('a', '5', '--reason', ' '), 2)).toContain('--reason must say why');
+    expect(await topUp('a', '5', '--reason', 'a merger')).toMatchObject({ code: 0 });
+    const take = () => takeTopUp(folder.at('c/state'), readManifestFile(folder.at('c/manifest.json'), suite));
+    expect([take(), take()]).toEqual([
+      expect.objectContaining({ bank: 'a', tokens: 5, reason: 'a merger' }),
+      null,
+    ]);
+  });
+
+  it('above twice the median must be agreed', async () => {
+    await concordat(folder.path, 'keygen', '--id', 'e', '--kdf-cost', '10', '--rows', '2001');
+    expect(refusal(await manifest('e.pub.json', ...KEYS), 2)).toMatch(/e proposes .* 2001, more than twice/);
+    expect(await manifest('--oprf-allowances', 'e=2001', 'e.pub.json', ...KEYS)).toMatchObject({ code: 0 });
+    expect(privacyNotice(proposal())[1]).toContain('e 2,001 (MORE THAN TWICE THE MEDIAN)');
+  });
+});
+
 describe('creation never falls back to shared', () => {
   it.each([
     ['with three banks', {}, ['a', 'b', 'c'], /protects nothing.*"profile": "shared"/],
     ['with f = 0', { faults: 0 }, BANKS, /protects nothing/],
     ['with an unknown profile', { profile: 'open' }, BANKS, /profile.*must be one of shared, private/],
     [
-      'with a ceiling of 0',
-      { oprfMaxDailyGain: 0 },
+      'with an allowance of 0',
+      { oprfAllowances: { a: 0 } },
       BANKS,
-      /oprfMaxDailyGain.*must be a whole number from 1/,
+      /oprfAllowances.*must be a whole number from 1/,
     ],
     [
       'with a budget under shared',
-      { profile: 'shared', oprfMaxDailyGain: 9 },
+      { profile: 'shared', oprfAllowances: { a: 9 } },
       BANKS,
-      /require "profile": "private"/,
+      /requires "profile": "private"/,
     ],
+    ['with the allowance of no bank', { oprfAllowances: { z: 9 } }, BANKS, /names z, which is not one/],
     ['with proofs but no choice of totals', { proofs: 'required' }, BANKS, /add "statistics": "on"/],
   ])('node init stops %s, before it makes keys', async (_, settings, banks, reason) => {
     writeConsortium(settings, banks);
@@ -186,9 +215,7 @@ describe('every parameter of a manifest', () => {
     statistics: 'on',
     maxDifferences: 999,
     disclosureRateLimit: 7,
-    oprfMaxDailyGain: 11,
-    oprfMinTableSize: 12,
-    oprfPeriod: 13,
+    oprfAllowances: { a: 11, c: 5000 },
     proofs: 'required',
     ceremony: 'ceremony',
     provingTime: 14,
@@ -206,7 +233,7 @@ describe('every parameter of a manifest', () => {
       maxDifferences: 999,
       disclosureRateLimit: 7,
     } satisfies ProtocolParameters,
-    oprf: { maxDailyGain: 11, minTableSize: 12, period: 13 } satisfies Required<OprfLimits>,
+    oprf: { allowances: [11, 1000, 5000, 1000] } satisfies Required<OprfLimits>,
     proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
     roles: [{ name: 'auditor', banks: [1] }],
   } satisfies Record<Chosen, unknown>;
@@ -229,7 +256,7 @@ describe('every parameter of a manifest', () => {
   it('can be set by an option of manifest', async () => {
     const options = Object.entries(settings).flatMap(([name, value]) => [
       asOption(name as SettingName),
-      String(value),
+      name === 'oprfAllowances' ? 'a=11,c=5000' : String(value),
     ]);
     const { code, stderr } = await manifest(...options, ...KEYS);
     expect(code, stderr).toBe(0);

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { type Rules, search } from './oprf-budget/search.js';
 
-const RULES: Rules = { rank: 2, realigns: true, limitsPeriod: true };
-const CUMULATIVE_ONLY = { realigns: false, limitsPeriod: false };
+const RULES: Rules = {
+  isMonotonic: true,
+  capsDowntime: true,
+  resetsFuture: true,
+  outlivesManifest: true,
+  saves: true,
+};
 
-describe('the model of an OPRF budget that follows the table', () => {
+describe('the model of an OPRF budget', () => {
   it.each(['guessing', 'waiting'] as const)('finds no violation of the bound on %s', (property) => {
     const { found, states } = search(RULES, property);
     expect(found).toBeNull();
@@ -12,13 +17,12 @@ describe('the model of an OPRF budget that follows the table', () => {
   });
 
   it.each([
-    ['waiting', CUMULATIVE_ONLY],
-    ['guessing', CUMULATIVE_ONLY],
-    ['waiting', { realigns: false }],
-    ['guessing', { limitsPeriod: false }],
-    ['guessing', { rank: 1 }],
-    ['waiting', { rank: 3 }],
-  ] as const)('finds too much %s with %j', (property, change) =>
-    expect(search({ ...RULES, ...change }, property).found).toBe(property),
+    ['guessing', 'isMonotonic'],
+    ['guessing', 'capsDowntime'],
+    ['guessing', 'outlivesManifest'],
+    ['waiting', 'resetsFuture'],
+    ['waiting', 'saves'],
+  ] as const)('finds too much %s without the rule %s', (property, rule) =>
+    expect(search({ ...RULES, [rule]: false }, property).found).toBe(property),
   );
 });

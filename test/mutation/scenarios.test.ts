@@ -128,13 +128,13 @@ const EPOCHS: readonly EpochSettings[] = [
   {
     strategies: ['budget-thief'],
     records: 4,
-    oprf: { maxDailyGain: 6, epochsPerPeriod: 100 },
+    oprf: { ...SMALL_BUDGETS.oprf, epochsPerDay: 100 },
     reconfiguration: SAME_BANKS,
   },
   { ...FEW_GUESSES, strategies: ['greedy-guesser'], epochs: 2 },
   { ...FEW_GUESSES, strategies: ['greedy-guesser'], reconfiguration: SAME_BANKS },
-  { strategies: ['greedy-guesser'], records: 4, oprf: { maxDailyGain: 6, epochsPerPeriod: 3 }, epochs: 3 },
-  { records: 4, oprf: { maxDailyGain: 6, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] } },
+  { strategies: ['greedy-guesser'], records: 4, oprf: { ...SMALL_BUDGETS.oprf, epochsPerDay: 3 }, epochs: 3 },
+  { records: 4, oprf: { ...SMALL_BUDGETS.oprf, crashes: [{ bank: 0, step: 1, share: 1, downMs: 50 }] } },
   { ...FEW_GUESSES, banks: 5, reconfiguration: { ...SAME_BANKS, leaving: [4] } },
 ];
 

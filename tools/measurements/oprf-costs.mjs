@@ -45,8 +45,7 @@ const { manifest, secrets, shares } = createConsortium({
   faults: 1,
   schema,
   suite,
-  // The servers read no export, so only the manifest tells them the size of the table.
-  oprf: { minTableSize: 2 * records },
+  oprf: { allowances: Array(256).fill(2 * records) },
   random: new Random(1),
 });
 const directory = mkdtempSync(join(tmpdir(), 'concordat-oprf-'));

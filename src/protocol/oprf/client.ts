@@ -44,7 +44,7 @@ export interface OprfClientStatus {
    * last tick. This is a suspicion, not evidence.
    */
   readonly silent: readonly number[];
-  /** The servers that report too few tokens. */
+  /** The servers that have too few tokens for all requests. */
   readonly short: readonly number[];
   /**
    * The top-up with which each of the `short` servers could pay for all requests, or 0 if there is none. A Byzantine
@@ -122,7 +122,7 @@ class ServerState {
   isResponsive = true;
   /** The ids of the batches with an unanswered request. */
   readonly awaited = new Set<string>();
-  /** The tokens that the server has last reported for the current requests. Null if it has reported none. */
+  /** The tokens that the server has reported, less the batches finished since. Null if it has reported none. */
   available: number | null = null;
   #sequence = 0;
   #corrections = 0;
@@ -200,8 +200,8 @@ export class OprfClient {
   get status(): OprfClientStatus {
     const [first] = this.#batches;
     const queued = this.#queue.reduce((sum, { inputs }) => sum + inputs.length / ELEMENT_LENGTH, 0);
-    const short = this.#short;
     const needed = this.#cost + this.#reserve;
+    const short = this.#serversBelow(needed);
     const isSilent = ({ awaited, available }: ServerState) =>
       this.#isFunded
         ? first?.isOverdue && awaited.has(first.request!.id)
@@ -231,15 +231,14 @@ export class OprfClient {
     return Math.min(this.#cost, bucketCapacity(this.#allowance)) + this.#reserve;
   }
 
-  get #short(): number[] {
-    const target = this.#target;
-    return this.#serversWhere(({ isFaulty, available }) => !isFaulty && (available ?? target) < target);
+  #serversBelow(tokens: number): number[] {
+    return this.#serversWhere(({ isFaulty, available }) => !isFaulty && (available ?? tokens) < tokens);
   }
 
   /** Whether fewer than 2f + 1 servers remain that could pay for the requests. */
   get #isOutOfReach(): boolean {
     const sound = this.#serversWhere((state) => !state.isFaulty);
-    return sound.length - this.#short.length < this.#terms.commitments.length;
+    return sound.length - this.#serversBelow(this.#target).length < this.#terms.commitments.length;
   }
 
   #serversWhere(test: (state: ServerState) => unknown): number[] {
@@ -383,6 +382,7 @@ export class OprfClient {
     const { inputs } = pending.batch;
     this.#effects.push({ type: 'outputs', inputs, elements, outputs });
     pending.isDone = true;
+    for (const state of this.#servers) state.available &&= Math.max(0, state.available - pending.cost);
     if (!pending.wantsTranscript) return;
     const { commitments } = this.#terms;
     const transcript = encode(oprfTranscriptCodec, {

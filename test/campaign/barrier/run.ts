@@ -73,7 +73,7 @@ export class BarrierSimulation {
       terms: {
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: 'none' },
-        oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? { minTableSize: 100_000 } : undefined,
+        oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? {} : undefined,
       },
       configOf: (name) => {
         const settings = honest[banks.indexOf(name)];

@@ -43,9 +43,9 @@ export function withPrivateProfile(drawn: Scenario): Scenario {
     byzantine,
     ...(reconfiguration && { reconfiguration: { ...reconfiguration, newKey: random.chance(0.3) } }),
     oprf: {
-      maxDailyGain: random.chance(0.6) ? 1 + random.int(records) : null,
-      minTableSize: random.chance(0.2) ? 2 * records : 0,
-      epochsPerPeriod: random.fork('periods').pick([1, 1, 2, 100]),
+      // Guessers spend whole buckets, so every bank has a small allowance, also one that joins later.
+      allowances: Array(2 * banks).fill(1 + random.int(Math.ceil(records / (random.chance(0.6) ? 2 : 0.5)))),
+      epochsPerDay: random.fork('periods').pick([1, 1, 2, 100]),
       maySitOut: byzantine.length < faults && !reconfiguration && !drawn.compared,
       batchSize: random.pick([3, 8, OPRF_BATCH_SIZE, OPRF_BATCH_SIZE]),
       crashes:

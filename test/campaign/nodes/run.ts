@@ -83,7 +83,7 @@ class NodeSimulation {
       terms: {
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: hasStatistics ? 'on' : 'none' },
-        oprf: profile === 'private' ? { minTableSize: 100_000 } : undefined,
+        oprf: profile === 'private' ? {} : undefined,
       },
       configOf: () => ({
         stopMs: PERIOD_MS,

@@ -113,15 +113,15 @@ describe('the setup in the guide', () => {
   it.each([
     ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
     [
-      'manifest --schema schema.json --profile shared --oprf-max-daily-gain 5 *.pub.json',
-      'require --profile private',
+      'manifest --schema schema.json --profile shared --oprf-allowances bank-a=5 *.pub.json',
+      'requires --profile private',
     ],
     [
       'manifest --schema schema.json --succeeds manifest.json --faults 0 *.pub.json',
       'a successor of a private',
     ],
     ['manifest --schema schema.json --new-key *.pub.json', 'requires --succeeds'],
-    ['manifest --oprf-max-daily-gain 5 manifest.proposal.json', 'fixed in the proposal'],
+    ['manifest --oprf-allowances bank-a=5 manifest.proposal.json', 'fixed in the proposal'],
     ['keygen --id x --profile shared --succeeds manifest.json', 'and so are its successors'],
     ['keygen --id x --lost-share', 'requires --succeeds'],
     [SETUP[2], 'signed already'],

@@ -37,7 +37,7 @@ const all = [...'defgabc'].map((id, i) => {
   return { id, secrets, oneTime: filled(100 + i), share: null };
 });
 const four = all.slice(0, 4);
-const limits = { maxDailyGain: 10, minTableSize: 100 };
+const limits = { allowances: [10, 20, 30, 40] };
 const banks = four.map((bank) => ({
   ...setupKeys(suite.bls, bank.secrets, bank.id, filled(0)),
   keyOffer: createDkgOffer(bank.id, bank, null, bank.secrets, suite.identity),
@@ -105,10 +105,10 @@ describe('the OPRF key', () => {
     expect([made.terms.version, giveKey(made.shares, 0, 1, 2)]).toEqual([2, false]);
   });
 
-  it.each(['version', 'maxDailyGain', 'minTableSize'])(
-    'has its %s under the digests of proposal and manifest',
-    (name) => {
-      const other = { oprf: { ...body.oprf!, [name]: 2 } };
+  it.each([{ version: 2 }, { allowances: [10, 20, 40, 30] }])(
+    'has %j under the digests of proposal and manifest',
+    (change) => {
+      const other = { oprf: { ...body.oprf!, ...change } };
       expect(proposalDigest({ ...proposal, ...other })).not.toEqual(reveals[0]!.proposal);
       expect(manifestDigest({ ...body, ...other })).not.toEqual(manifest.consortiumId);
     },

@@ -47,7 +47,7 @@ describe('a consortium without a table', () => {
     expect(() => decode(optionalSchemaCodec, other)).toThrow(/schema/);
   });
 
-  it.each([{}, { name: 'x', oprfMinTableSize: 10 }, { name: 'x', profile: 'private' as const }])(
+  it.each([{}, { name: 'x', oprfAllowances: { a: 10 } }, { name: 'x', profile: 'private' as const }])(
     'is not made by mistake from the settings %o, whose schema was forgotten',
     (settings) => {
       const context = { schema: NO_TABLE, banks: terms.banks, spell: (name: string) => name };

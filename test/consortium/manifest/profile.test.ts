@@ -41,16 +41,16 @@ describe('a proposal', () => {
     expect(propose({ parameters: { delta: 5 } })).toMatchObject({
       profile: 'private',
       parameters: { delta: 5, statistics: 'none' },
-      oprf: { version: 1, minTableSize: 0, maxDailyGain: null },
+      oprf: { version: 1, allowances: [1000, 1000, 1000, 1000] },
     }));
 
   it('opens totals by default under shared', () =>
     expect(propose({ profile: 'shared', banks: withoutOffers }).parameters.statistics).toBe('on'));
 
   it.each([
-    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, maxDailyGain: 0 } }],
-    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, minTableSize: 1.5 } }],
-    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, minTableSize: 1_000_000_001 } }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, allowances: [0] } }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, allowances: [1.5] } }],
+    ['OPRF_KEY_PLAN_INVALID', { oprf: { version: 1, allowances: [1_000_000_001] } }],
     ['PROFILE_PROTECTS_NOTHING', { faults: 0 }],
     ['PROFILE_HASH_PARTITION', { schema: partition(schema, 2)[0]! }],
     ['PROFILE_INVALID', { profile: 'open' as never }],
@@ -102,8 +102,13 @@ it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(
 );
 
 describe('the privacy notice', () => {
-  const shared = { banks: Array(7).fill(0), faults: 2, schema, parameters: { statistics: 'none' } } as const;
-  const hidden = { ...shared, oprf: { minTableSize: 3000, period: 3600 } };
+  const shared = {
+    banks: [...'abcdefg'].map((id) => ({ id })),
+    faults: 2,
+    schema,
+    parameters: { statistics: 'none' },
+  } as const;
+  const hidden = { ...shared, oprf: { allowances: [1000, 1000, 1000, 1000, 1000, 2000, 7000] } };
 
   it('has five lines, and never presents the rate limit as a bound', () => {
     for (const terms of [shared, hidden]) {
@@ -119,16 +124,19 @@ describe('the privacy notice', () => {
 
   it('states the thresholds and the guess bound of these terms under private', () =>
     expect(privacyNotice(hidden).join()).toMatch(
-      /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can save up for 21,500 guesses in 3,600 s, or about 32,000 if every.*plant records.*without a ceiling/,
+      /only if 5 banks claim.*that 3 honest banks hold.*2 Byzantine banks can test 510,000 guesses in 30 days.*short account number/,
     ));
 
-  it('states what a ceiling leaves to planted records', () =>
-    expect(privacyNotice({ ...hidden, oprf: { maxDailyGain: 900 } })[1]).toMatch(
-      /With 1,000 records.*up to 10,000 guesses in one day/,
+  it('lists the allowances, and flags one above twice the median', () =>
+    expect(privacyNotice(hidden)[1]).toContain('e 1,000, f 2,000, g 7,000 (MORE THAN TWICE THE MEDIAN).'));
+
+  it('gives an example while the allowances are unknown', () =>
+    expect(privacyNotice({ ...hidden, banks: shared.banks.slice(3), faults: 1, oprf: {} })[1]).toContain(
+      'With 100,000 rows, 1 Byzantine bank can test 5,100,000 guesses in 30 days',
     ));
 
   it('says that a leader reads a record of two banks, but only where it can', () => {
-    const [amongFour] = privacyNotice({ ...hidden, banks: Array(4).fill(0), faults: 1 });
+    const [amongFour] = privacyNotice({ ...hidden, banks: shared.banks.slice(3), faults: 1 });
     expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold.*concordat match/);
     expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
   });

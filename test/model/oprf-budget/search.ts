@@ -1,72 +1,89 @@
 /**
- * A model of one token bucket at one honest OPRF server, among three honest banks and a Byzantine one. An evaluation of
- * need gains one token. Honest announcements arrive at once. The floor, the ceiling and lost counts are not modelled.
+ * A model of one client's token bucket at one honest OPRF server. A tick earns one token. The server restarts, its wall
+ * clock jumps, it loses its counts, and manifests succeed each other. The client is either Byzantine, and spends whatever
+ * it can, or honest, with an export that every tick replaces. Top-ups and lost messages are left to the campaign.
  */
 
 import { breadthFirst } from '../base/breadth-first.js';
 
 /** The rules that a search can remove. */
 export interface Rules {
-  /** The rank of the announcement that counts, from 1 for the highest. */
-  readonly rank: number;
-  /** Whether a bank's new need counts in each period, even if its cumulative need is behind the credited figure. */
-  readonly realigns: boolean;
-  /** Whether a period's grants are limited to the capacity plus the need of that period. */
-  readonly limitsPeriod: boolean;
+  /** Whether a running server refills by monotonic time, instead of its wall clock. */
+  readonly isMonotonic: boolean;
+  /** Whether the credit for downtime ends at the capacity. */
+  readonly capsDowntime: boolean;
+  /** Whether a start resets a stored time that lies in the future. */
+  readonly resetsFuture: boolean;
+  /** Whether a successor manifest keeps the bucket. */
+  readonly outlivesManifest: boolean;
+  /** Whether an honest client spends nothing until it can pay for its whole export. */
+  readonly saves: boolean;
 }
 
 interface State {
-  readonly period: number;
-  /** The need of each honest bank in this period. The first bank runs the server. */
-  readonly recent: readonly number[];
-  /** The cumulative need of each honest bank, less the credited figure. */
-  readonly uncredited: readonly number[];
-  /** The need of this period that the server has accepted. */
-  readonly accepted: number;
+  readonly ticks: number;
+  /** The error of the wall clock, now and at the last start. */
+  readonly skew: number;
+  readonly skewAtStart: number;
+  /** The time up to which the bucket has been refilled. */
+  readonly refilledAt: number;
   readonly tokens: number;
-  readonly spent: number;
+  /** What the stated bound still allows: a bucket, a token a tick, and a bucket for each start that may refill. */
+  readonly allowed: number;
+  /** The ticks since the honest client last paid for a whole export. */
+  readonly waited: number;
 }
 
-const CAPACITY = 2;
-const PERIODS = 3;
-/** The figures that the Byzantine bank can announce. The last exceeds any honest one. */
-const LIES = [0, 1, 2, PERIODS * CAPACITY + 1];
+const CAPACITY = 4;
+const TICKS = 8;
+const SKEWS = [-6, 0, 6];
+/** The cost of the honest client's export, which exceeds what a tick earns. */
+const EXPORT = 3;
 
-const ranked = (figures: readonly number[], rank: number): number =>
-  figures.toSorted((a, b) => b - a)[rank - 1]!;
-
-/** Searches all orders of exports, false announcements, requests and new periods for a violation of one property. */
+/** Searches all orders of events for a violation of one property. */
 export function search(rules: Rules, property: 'guessing' | 'waiting') {
-  function credit(state: State, lie: number): State {
-    const counted = (figures: readonly number[]) =>
-      Math.max(0, figures[0]!, ranked([...figures, lie], rules.rank));
-    const gain = counted(state.uncredited);
+  function refill(state: State, now: number, limit = CAPACITY): State {
+    const earned = Math.max(0, now - state.refilledAt);
     return {
       ...state,
-      uncredited: state.uncredited.map((need) => need - gain),
-      accepted: Math.max(state.accepted, counted(state.recent)),
-      tokens: Math.min(CAPACITY, state.tokens + gain),
+      refilledAt: state.refilledAt + earned,
+      tokens: Math.min(limit, state.tokens + earned),
     };
   }
 
-  function* successors(state: State): Generator<State | typeof property> {
-    const { period, recent, uncredited, accepted, tokens, spent } = state;
-    const left = rules.limitsPeriod ? Math.min(tokens, CAPACITY + accepted - spent) : tokens;
-    if (property === 'guessing' && spent > CAPACITY + ranked(recent, 1)) yield property;
-    if (property === 'waiting' && spent + left < ranked(recent, 2)) yield property;
-    if (left > 0) yield { ...state, tokens: tokens - 1, spent: spent + 1 };
-    for (const lie of LIES) yield credit(state, lie);
-    for (const [bank, need] of recent.entries()) {
-      if (need === CAPACITY) continue;
-      const raised = uncredited.with(bank, uncredited[bank]! + 1);
-      yield credit({ ...state, recent: recent.with(bank, need + 1), uncredited: raised }, 0);
-    }
-    if (period === PERIODS) return;
-    const carried = rules.realigns ? uncredited.map((need) => Math.max(0, need)) : uncredited;
-    yield { period: period + 1, recent: [0, 0, 0], uncredited: carried, accepted: 0, tokens, spent: 0 };
+  function restart(state: State): State {
+    const now = state.ticks + state.skew;
+    const refilledAt = rules.resetsFuture ? Math.min(state.refilledAt, now) : state.refilledAt;
+    const allowed = state.allowed + (state.skew > state.skewAtStart ? CAPACITY : 0);
+    const started = {
+      ...state,
+      refilledAt,
+      skewAtStart: state.skew,
+      allowed: Math.min(allowed, 4 * CAPACITY),
+    };
+    return refill(started, now, rules.capsDowntime ? CAPACITY : Number.POSITIVE_INFINITY);
   }
 
-  const none = [0, 0, 0];
-  const initial = { period: 1, recent: none, uncredited: none, accepted: 0, tokens: CAPACITY, spent: 0 };
-  return breadthFirst<State, typeof property>(initial, successors);
+  function tick(state: State): State {
+    const ticks = state.ticks + 1;
+    const now = ticks + (rules.isMonotonic ? state.skewAtStart : state.skew);
+    const next = refill({ ...state, ticks, allowed: state.allowed + 1 }, now);
+    if (property === 'guessing') return next;
+    if (next.tokens >= EXPORT) return { ...next, tokens: next.tokens - EXPORT, waited: 0 };
+    return { ...next, tokens: rules.saves ? next.tokens : 0, waited: next.waited + 1 };
+  }
+
+  function* successors(state: State): Generator<State | typeof property> {
+    const { tokens, allowed, waited } = state;
+    if (property === 'guessing' ? allowed < 0 : waited >= EXPORT) yield property;
+    if (property === 'guessing' && tokens > 0) yield { ...state, tokens: tokens - 1, allowed: allowed - 1 };
+    if (state.ticks < TICKS) yield tick(state);
+    for (const skew of SKEWS) yield { ...state, skew };
+    yield restart(state);
+    if (!rules.outlivesManifest) yield { ...state, tokens: CAPACITY };
+    if (allowed <= CAPACITY) yield { ...state, tokens: CAPACITY, allowed: allowed + CAPACITY };
+  }
+
+  const start = { ticks: 0, skew: 0, skewAtStart: 0, refilledAt: 0, waited: 0 };
+  return breadthFirst<State, typeof property>({ ...start, tokens: CAPACITY, allowed: CAPACITY }, successors);
 }

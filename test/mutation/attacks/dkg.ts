@@ -112,9 +112,7 @@ export async function dkgAttacks(): Promise<Attacks> {
   const sharing = once(() => genesis().dkg.combine(genesis().dealings));
   const terms = (more?: Partial<OprfTerms>): OprfTerms => ({
     version: 1,
-    minTableSize: 0,
-    maxDailyGain: null,
-    period: 86_400,
+    allowances: [1000, 1000, 1000, 1000],
     commitments: sharing().commitments,
     ...more,
   });
@@ -299,7 +297,10 @@ export async function dkgAttacks(): Promise<Attacks> {
     })),
     'terms of a lower threshold': () =>
       [terms().commitments.slice(0, 2), terms().commitments.with(2, filled(0))].flatMap((commitments) =>
-        unless(oprfTermsFault(terms({ commitments }), 1), 'two shares evaluate the OPRF'),
+        unless(
+          oprfTermsFault({ oprf: terms({ commitments }), faults: 1, banks: four }),
+          'two shares evaluate the OPRF',
+        ),
       ),
     'a proposal that ignores offers': () =>
       refused('OPRF_KEY_PLAN_INVALID', () => proposeManifest(proposed(published()), bls)),

@@ -1,4 +1,5 @@
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
@@ -13,19 +14,20 @@ import type { OprfMessageBody, OprfRefusalReason } from '../../../src/protocol/o
 import { batchId, oprfCost, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import type { NetworkAttack, OprfNetwork, OprfReply, Tamper } from './oprf-network.js';
-import { endOf, group, noon, split } from './oprf-network.js';
+import { group, split } from './oprf-network.js';
 
-/** A budget for four batches of three with their check elements, and for one more input. */
-const SEVENTEEN = { minTableSize: 8 };
+/** A bucket for four batches of three with their check elements. */
+const SIXTEEN = { allowance: 4 };
 const HUGE = Number.MAX_SAFE_INTEGER;
 const silent = () => null;
+/** Reports its balance, and then falls silent. */
+const stalling: Tamper = (reply) => (reply.type === 'balance' ? undefined : null);
 const refusing =
   (reason: OprfRefusalReason, number: number) =>
   (reply: OprfReply): OprfMessageBody => ({
     ...reply,
     type: 'refusal',
     reason,
-    periodEnd: number,
     sequence: number,
     left: 0,
   });
@@ -69,7 +71,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     for (const [i, [fault, change]] of faultsOf().entries())
       for (const count of i === 1 ? [3, 1] : [3]) {
         const net = network();
-        net.tamper.set(3, change).set(2, silent);
+        net.tamper.set(3, change).set(2, stalling);
         net.run(net.client.request(net.digests(count)), 1);
         const proven = net.of('evidence').map(({ evidence }) => verifyOprfEvidence(net.manifest, evidence));
         check(
@@ -79,7 +81,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
         );
         check(
           net.client.status,
-          { state: 'asking', lacking: count, silent: [2], short: [], renewsAt: null, faulty: [3] },
+          { state: 'asking', lacking: count, silent: [2], short: [], shortfall: 0, faulty: [3] },
           'status',
         );
         net.tamper.delete(2);
@@ -91,43 +93,66 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   'f Byzantine servers cannot withhold an output that the budget covers'({ network, check, seed }) {
     const changes: Tamper[] = [
       silent,
-      refusing('budget', endOf(0)),
+      stalling,
+      refusing('budget', 0),
       refusing('stale', HUGE),
-      refusing('period', HUGE),
+      refusing('key', HUGE),
       (reply) => ({ ...reply, left: HUGE }),
       faultsOf()[1]![1],
     ];
     for (const [i, change] of changes.entries()) {
       const isLarge = i === seed % changes.length;
-      const net = network(isLarge ? { ...SEVENTEEN, faults: 2 } : SEVENTEEN);
+      const net = network(isLarge ? { ...SIXTEEN, faults: 2 } : SIXTEEN);
       net.tamper.set(1, change);
       if (isLarge) net.tamper.set(4, changes.at(i - 1)!);
       net.loss = (i + seed) % 3 === 0 ? 0.2 : 0;
-      const inputs = net.digests(19);
+      const inputs = net.digests(12);
       net.run(net.client.request(inputs), net.loss > 0 ? 40 : 2);
-      const lacking = split(inputs)
-        .slice(0, 13)
-        .filter((input) => !net.elementsByInput.has(toHex(input)));
+      const lacking = split(inputs).filter((input) => !net.elementsByInput.has(toHex(input)));
       check(lacking.length, 0, 'covered inputs without an output');
     }
   },
 
-  'a batch that the budget cuts is completed in the next period, also by servers that are behind'({
-    network,
-    check,
-  }) {
-    const net = network(SEVENTEEN);
-    net.tamper.set(3, refusing('budget', HUGE));
-    net.run(net.client.request(net.digests(18)));
-    const progress = () => [net.client.status.state, net.client.status.lacking];
-    check(progress(), ['exhausted', 5], 'at the end of the budget');
-    check(net.client.status.renewsAt, 1000 * endOf(0), 'the renewal that it waits for');
-    for (const machine of [net.servers[0]!, net.servers[1]!, net.client]) machine.advance(noon(1));
+  'a client spends nothing until it can pay for all, whatever f servers report'({ network, check }) {
+    const net = network(SIXTEEN);
+    net.run(net.client.request(net.digests(9)), 1);
+    net.tamper.set(3, (reply) => ({ ...reply, left: HUGE }));
+    net.run(net.client.request(net.digests(6)), 1);
+    const progress = () => [net.client.status.state, net.servers[2]!.usage()[0]!.total];
+    check(progress(), ['exhausted', 12], 'spent while saving');
+    check([net.client.status.short, net.client.status.shortfall], [[0, 1, 2], 4], 'the remedy');
+    for (const server of net.servers) server.advance(DAY_MS);
     net.run(net.client.tick(), 1);
-    check(progress(), ['asking', 5], 'while a server is behind');
-    net.servers[2]!.advance(noon(1));
-    net.run(net.client.tick());
-    check([...progress(), net.servers[2]!.usage()[0]!.total], ['done', 0, oprfCost(18, 3)], 'in the end');
+    check(progress(), ['done', 20], 'in the end');
+    check(
+      net.of('funded').map(({ isLow }) => isLow),
+      [false, true],
+      'warnings',
+    );
+  },
+
+  'a request beyond the capacity is finished as the bucket refills'({ network, check }) {
+    const net = network(SIXTEEN);
+    net.run(net.client.request(net.digests(18)));
+    for (let day = 1; day <= 2; day++) {
+      check(net.client.status.state, 'exhausted', 'before the refill');
+      for (const server of net.servers) server.advance(day * DAY_MS);
+      net.run(net.client.tick(), 1);
+    }
+    check(
+      [net.client.status.state, net.servers[2]!.usage()[0]!.total],
+      ['done', oprfCost(18, 3)],
+      'in the end',
+    );
+  },
+
+  'a prefetch leaves the tokens for an epoch'({ network, check }) {
+    const net = network(SIXTEEN);
+    const inputs = net.digests(9);
+    net.run(net.client.request(inputs, true), 1);
+    check([net.client.status.state, net.elementsByInput.size], ['exhausted', 0], 'prefetched');
+    net.run([...net.client.cancel(), ...net.client.request(inputs)], 1);
+    check(net.elementsByInput.size, 9, 'outputs for the epoch');
   },
 
   'only 2f + 1 servers evaluate, and all charge once'({ network, check }) {
@@ -157,7 +182,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'silent servers cost one timeout, and refusing ones none'({ network, check }) {
-    for (const change of [silent, refusing('busy', endOf(0))])
+    for (const change of [stalling, refusing('busy', 0)])
       for (const server of [1, 2, 3]) {
         const net = network();
         net.tamper.set(server, change);
@@ -168,25 +193,30 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
           timeouts++;
           net.run(net.client.tick());
         }
-        check([timeouts <= Number(change === silent), net.elementsByInput.size], [true, 5], 'timeouts');
+        check([timeouts <= Number(change === stalling), net.elementsByInput.size], [true, 5], 'timeouts');
       }
   },
 
-  'an overstated progress report is not refunded'({ network, check }) {
-    const net = network(SEVENTEEN);
+  'a false progress report gains nothing'({ network, check }) {
+    const net = network(SIXTEEN);
     const blinded = net.elements(1);
     const request = net.request(blinded);
-    const report = { type: 'progress', sequence: 1, batch: batchId(blinded), count: 500 } as const;
+    const report = { type: 'progress', sequence: 1, batch: batchId(blinded), count: 9 } as const;
     net.serve(signOprfMessage(net.party(0), { ...net.read(request), ...report }));
     net.restart(1);
     net.serve(request);
-    check(net.servers[1]!.usage()[0]!.total, 17, 'charges');
+    check(net.servers[1]!.usage()[0]!.total, 9, 'charges');
+    const unpaid = net.elements(5);
+    net.serve(
+      signOprfMessage(net.party(0), { ...net.read(request), ...report, batch: batchId(unpaid), count: 1 }),
+    );
+    check(net.serve(net.request(unpaid)), 'malformed', 'evaluated for the price of one');
   },
 
   'a client that crashes, or gives up, pays once'({ network, check }) {
     const net = network();
     const inputs = net.digests(6);
-    net.tamper.set(2, silent).set(3, silent);
+    net.tamper.set(2, stalling).set(3, stalling);
     net.run(net.client.request(inputs));
     net.run([...net.client.request(net.digests(1)), ...net.client.cancel()]);
     check([net.client.status.state, net.elementsByInput.size], ['done', 0], 'after giving up');
@@ -199,14 +229,14 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
 
   'a server speaks for itself, and once for each request'({ network, check }) {
     const net = network();
-    net.loss = 1;
+    for (const server of net.servers.keys()) net.tamper.set(server, stalling);
     net.run(net.client.request(net.digests(3)), 1);
     net.serve(net.of('send').findLast(({ to }) => to === 1)!.bytes);
     const answer = net.lastSent();
     const types = (from: number, bytes: Uint8Array) =>
       net.client.receive(from, bytes).map(({ type }) => type);
     check(types(3, answer), ['dropped'], 'an answer that another passes on');
-    const refusal = refusing('budget', endOf(0))(net.read(answer));
+    const refusal = refusing('budget', 0)(net.read(answer));
     check(
       types(1, signOprfMessage(net.party(1), { ...refusal, client: 3 })),
       ['dropped'],
@@ -244,15 +274,14 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'an honest server cannot be framed'({ network, check, refusal }) {
-    const net = network(SEVENTEEN);
-    // The budget covers 17 elements, so the server never reads the last one.
-    const blinded = joinBytes([net.elements(17), new Uint8Array(32)]);
+    const net = network(SIXTEEN);
+    const blinded = net.elements(16);
     net.serve(net.request(blinded));
     const answer = net.lastSent();
     net.evaluate(1);
     const frames = {
       'a right answer': { blinded, answer },
-      'other elements': { blinded: net.elements(18), answer },
+      'other elements': { blinded: net.elements(16), answer },
       'an altered proof': { blinded, answer: answer.with(-70, answer.at(-70)! ^ 1) },
       'a refusal': { blinded, answer: net.lastSent() },
     };

@@ -1,7 +1,7 @@
 // OPRF servers and one client on a network that reorders messages. The test knows the whole key, and checks every output against it.
 
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
-import type { OprfTerms } from '../../../src/consortium/manifest/oprf-terms.js';
+import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -34,8 +34,10 @@ const once = <T>(name: string | number, create: () => T): T =>
 export type Check = (actual: unknown, expected: unknown, what: string) => void;
 
 /** The parameters of a network's manifest. */
-export interface NetworkTerms
-  extends Partial<Pick<OprfTerms, 'minTableSize' | 'maxDailyGain' | 'period' | 'version'>> {
+export interface NetworkTerms {
+  /** The allowance of every bank; 25 by default. */
+  readonly allowance?: number;
+  readonly version?: number;
   readonly faults?: number;
   /** Selects one of several sharings of the same key. */
   readonly sharing?: number;
@@ -55,17 +57,12 @@ export type NetworkAttack = (tools: {
 /** Returns the reply that a Byzantine server sends instead of the honest one; null drops it, undefined keeps it. */
 export type Tamper = (reply: OprfReply) => OprfMessageBody | null | undefined;
 
-export type OprfReply = Exclude<
-  OprfMessageBody,
-  { readonly type: 'request' | 'progress' | 'announcement' | 'refill' }
->;
+export type OprfReply = Exclude<OprfMessageBody, { readonly type: 'request' | 'progress' | 'inquiry' }>;
 type EffectOf<T> = Extract<OprfEffect, { readonly type: T }>;
 
 function createManifest({
   faults = 1,
-  minTableSize = 50,
-  maxDailyGain = null,
-  period = DAY,
+  allowance = 25,
   version = 1,
   sharing = 0,
   isReversed = false,
@@ -79,9 +76,7 @@ function createManifest({
   const polynomial = [key, ...Array.from({ length: 2 * faults }, (_, i) => draw(`${sharing} ${i}`))];
   const oprf = {
     version,
-    minTableSize,
-    maxDailyGain,
-    period,
+    allowances: ids.map(() => allowance),
     commitments: polynomial.map(group.multiplyBase),
   };
   const { parameters, banks } = consortium.manifest;
@@ -105,12 +100,8 @@ function createManifest({
 /** Splits concatenated values of 32 bytes. */
 export const split = (packed: Uint8Array) => unpack(packed, 'packed');
 
-/** The default period, in seconds. */
-export const DAY = 86_400;
 /** Returns noon, in milliseconds, this many days after the day on which a network starts. */
-export const noon = (days: number) => 1000 * DAY * (5.5 + days);
-/** Returns the end of that day, in seconds. */
-export const endOf = (days: number) => DAY * (6 + days);
+export const noon = (days: number) => DAY_MS * (5.5 + days);
 
 /** A consortium in which every bank is a server, and bank 0 is also the client. */
 export class OprfNetwork {
@@ -162,7 +153,7 @@ export class OprfNetwork {
     this.servers[bank] = new OprfServer({
       ...this.party(bank),
       share,
-      counts: this.disks[bank] ?? 'new',
+      counts: this.disks[bank] ?? null,
       ...options,
     });
   }
@@ -194,7 +185,7 @@ export class OprfNetwork {
 
   /** Signs a request, by default from bank 0 to bank 1. */
   request(blinded: Uint8Array, changes: Partial<OprfRequest> = {}, signer = changes.client ?? 0) {
-    const header = { client: 0, server: 1, periodEnd: endOf(0), version: this.manifest.oprf!.version };
+    const header = { client: 0, server: 1, version: this.manifest.oprf!.version };
     return signOprfMessage(this.party(signer), {
       type: 'request',
       ...header,
@@ -233,7 +224,7 @@ export class OprfNetwork {
       }
       this.#pending.splice(this.#random.bytes(1)[0]! % this.#pending.length, 1)[0]!();
     }
-    if (ticks > 0 && this.client.status.state === 'asking') this.run(this.client.tick(), ticks - 1);
+    if (ticks > 0 && this.client.status.state !== 'done') this.run(this.client.tick(), ticks - 1);
   }
 
   /** Executes a server's effects and all that follow from them. */

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Attacks } from './attack.js';
-import { attacksOnBudgets } from './oprf-budgets.js';
 import { searchChoices } from './oprf-choice.js';
 import { attacksOnClients } from './oprf-clients.js';
 import type { Check, NetworkAttack, NetworkTerms } from './oprf-network.js';
@@ -42,7 +41,6 @@ export function oprfProtocolAttacks(): Attacks {
   return Object.fromEntries(
     Object.entries({
       ...attacksOnServers,
-      ...attacksOnBudgets,
       ...attacksOnClients,
       'no behaviour of servers defeats the choice among them': searchChoices,
     }).map(([name, attack]) => [name, runner(attack)]),

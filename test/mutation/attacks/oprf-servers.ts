@@ -1,64 +1,65 @@
+import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
 import { decodeScalar, encodeScalar, GENERATOR, Scalars } from '../../../src/crypto/oprf/ristretto.js';
 import type { OprfAnswer } from '../../../src/protocol/oprf/messages.js';
 import type { NetworkAttack, NetworkTerms } from './oprf-network.js';
-import { DAY, endOf, noon, split } from './oprf-network.js';
+import { noon, split } from './oprf-network.js';
 
-/** A bucket that holds 16 tokens, and gains 4 in each period. */
-const SMALL = { minTableSize: 0, maxDailyGain: 4 };
+/** A bucket that holds 16 tokens, and gains 4 a day. */
+const SMALL = { allowance: 4 };
 
 /** Attempts of a Byzantine client to exceed its budget, or to spend another bank's. */
 export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
-  'a greedy client gets a full bucket once and its gain each period'({ network, check }) {
+  'a greedy client gets a full bucket once and its allowance each day'({ network, check }) {
     const net = network(SMALL);
-    check([net.evaluate(14), net.evaluate(5), net.evaluate(1)], [14, 2, 'budget'], 'granted');
-    check(net.evaluate(1, { periodEnd: endOf(1) }), 'period', 'granted for naming the next period');
-    for (const now of [noon(-1), noon(0), 1000 * endOf(0) - 1]) net.servers[1]!.advance(now);
-    check(net.evaluate(1), 'budget', 'granted after the clock was set back');
-    const grants = [0, 1].map(() => {
-      net.servers[1]!.advance(noon(2));
-      return net.evaluate(9, { periodEnd: net.servers[1]!.renewsAt / 1000 });
-    });
-    check(grants, [4, 'budget'], 'granted two periods later');
+    const server = net.servers[1]!;
     check(
-      net.servers[1]!.usage()[0]!,
-      { bank: 'bank-0', used: 4, left: 0, total: 20, repeated: 0, refused: 4 },
-      'metered',
+      [14, 3, 2, 1].map((count) => net.evaluate(count)),
+      [14, 'budget', 2, 'budget'],
+      'granted',
     );
-    check(net.servers[1]!.usage()[2]!.left, 16, 'left to another');
+    for (let hour = 1; hour <= 24; hour++) server.advance((hour * DAY_MS) / 24);
+    check([net.evaluate(5), net.evaluate(4)], ['budget', 4], 'granted a day later');
+    for (const time of [0, DAY_MS]) server.advance(time);
+    check(net.evaluate(1), 'budget', 'granted for the same day again');
+    server.advance(100 * DAY_MS);
+    check(server.usage()[0], { bank: 'bank-0', left: 16, total: 20, repeated: 0, refused: 4 }, 'saved up');
   },
 
-  'a window across a renewal holds a bucket and one gain, and no more'({ network, check }) {
+  'downtime counts once, and a time in the future stops no refill'({ network, check }) {
     const net = network(SMALL);
-    const grants = [-1, 0, 1000 * DAY - 1].map((offset) => {
-      net.servers[1]!.advance(1000 * endOf(0) + offset);
-      return net.evaluate(17, { periodEnd: net.servers[1]!.renewsAt / 1000 });
-    });
-    check(grants, [16, 4, 'budget'], 'granted around midnight');
-  },
-
-  'another period in a successor brings no renewal forward'({ network, check }) {
-    const net = network(SMALL);
-    net.evaluate(16);
-    const leftUnder = (period: number, now: number) => {
-      const next = network({ ...SMALL, period, sharing: 1 });
-      next.restart(1, { counts: net.disks[1]!, now });
-      return next.servers[1]!.usage()[0]!.left;
+    const leftAt = (days: number, counts = net.disks[1]!) => {
+      net.restart(1, { now: noon(days), counts });
+      return net.servers[1]!.usage()[0]!.left;
     };
+    net.evaluate(16);
     check(
-      [leftUnder(60, 1000 * endOf(0) - 1), leftUnder(60, 1000 * endOf(0))],
-      [0, 4],
-      'left under a shorter period',
+      [0, 1, 1, 365].map((days) => leftAt(days)),
+      [0, 4, 4, 16],
+      'left after downtime',
     );
-    check([leftUnder(7 * DAY, noon(1)), leftUnder(7 * DAY, noon(2))], [0, 4], 'left under a longer period');
+    leftAt(-365);
+    check(leftAt(-364, net.servers[1]!.counts()), 4, 'left a day after the clock was set back');
   },
 
-  'a request that is replayed in a later period costs nothing'({ network, check }) {
+  'a top-up serves one bank, and a backup does not repeat it'({ network, check, refusal }) {
     const net = network(SMALL);
-    const [cut, refused, withheld] = [21, 1, 1].map((count) => net.request(net.elements(count)));
-    check([net.serve(cut!), net.serve(refused!)], [16, 'budget'], 'granted at first');
-    net.servers[1]!.advance(noon(1));
-    for (const bytes of [cut, refused, withheld]) net.serve(bytes!);
-    check(net.servers[1]!.usage()[0]!.left, 4, 'left after the replays');
+    const left = () => net.servers[1]!.usage().map((usage) => usage.left);
+    net.runServer(1, net.servers[1]!.topUp(0, 10));
+    net.servers[1]!.advance(DAY_MS);
+    check(left(), [26, 16, 16, 16], 'left after the top-up');
+    net.restart(1);
+    check(left(), [16, 16, 16, 16], 'left after a restart');
+    for (const [bank, tokens] of [
+      [4, 1],
+      [0, 0],
+      [0, 1.5],
+      [0, 2 ** 53],
+    ] as const)
+      check(
+        refusal(() => net.servers[1]!.topUp(bank, tokens)),
+        'OPRF_MISUSED',
+        'a wrong top-up',
+      );
   },
 
   'only a new key refills the counts'({ network, check }) {
@@ -70,14 +71,13 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
       'effects',
     );
     net.restart(1, { now: noon(-1) });
-    net.servers[1]!.advance(noon(0));
     check(net.servers[1]!.usage()[0]!.left, 1, 'left after a restart');
     const reshared = network({ ...SMALL, sharing: 1, isReversed: true });
     const rekeyed = network({ ...SMALL, version: 2 });
-    for (const next of [reshared, rekeyed]) next.restart(1, { counts: net.disks[1] ?? 'new' });
-    check(reshared.evaluate(9, { client: 3 }), 1, 'granted at another index after a resharing');
+    for (const next of [reshared, rekeyed]) next.restart(1, { counts: net.disks[1] ?? null });
+    check(reshared.evaluate(2, { client: 3 }), 'budget', 'granted at another index after a resharing');
     check(
-      [rekeyed.evaluate(1, { version: 1 }), rekeyed.evaluate(17)],
+      [rekeyed.evaluate(1, { version: 1 }), rekeyed.evaluate(16)],
       ['key', 16],
       'granted under a new key',
     );
@@ -93,51 +93,27 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
       return next.serve(next.request(elements, { client }), client);
     };
     check(again({}, 0), 14, 'repeated after a restart');
-    check(again({ sharing: 1, isReversed: true }, 3), 2, 'repeated at other places');
-    check(again({ faults: 2 }, 0), 2, 'repeated under another threshold');
-    check(again({ sharing: 1 }, 0), 2, 'repeated after a refresh');
+    check(again({ sharing: 1, isReversed: true }, 3), 'budget', 'repeated at other places');
+    check(again({ faults: 2 }, 0), 'budget', 'repeated under another threshold');
+    check(again({ sharing: 1 }, 0), 'budget', 'repeated after a refresh');
   },
 
-  'a start under an earlier manifest does not refill a newcomer'({ network, check }) {
-    const later = network({ ...SMALL, faults: 2 });
-    const earlier = network(SMALL);
-    later.evaluate(15, { client: 6 });
-    earlier.restart(1, { counts: later.disks[1]! });
-    later.restart(1, { counts: earlier.servers[1]!.counts() });
-    check(later.servers[1]!.usage()[6]!.left, 1, 'left to the newcomer');
-  },
-
-  'a server without its own counts and share fails safe'({ network, check, refusal }) {
+  'a server refuses counts and shares that are not its own'({ network, check, refusal }) {
     const net = network(SMALL);
     const counts = net.servers[1]!.counts();
     const later = network({ ...SMALL, version: 2 }).servers[1]!.counts();
-    for (const wrong of [counts.with(-3, 1), counts.subarray(0, 40), new Uint8Array(0), later])
+    for (const wrong of [counts.subarray(0, 40), new Uint8Array(0), later])
       check(
         refusal(() => net.restart(1, { counts: wrong })),
         'OPRF_COUNTS_UNUSABLE',
         'unusable counts',
       );
-    for (const wrong of [
-      { share: encodeScalar(net.shares[2]!) },
-      { counts: undefined as never },
-      { bank: 4 },
-      { now: Number.NaN },
-    ])
+    for (const wrong of [{ share: encodeScalar(net.shares[2]!) }, { bank: 4 }, { now: Number.NaN }])
       check(
         refusal(() => net.restart(1, wrong)),
         'OPRF_MISUSED',
         `a wrong ${Object.keys(wrong)}`,
       );
-    // The clock is set back by a day at the same time.
-    net.restart(1, { counts: 'lost', now: noon(-1) });
-    net.restart(1, { counts: net.servers[1]!.counts() });
-    check(
-      net.evaluate(9, { periodEnd: net.servers[1]!.renewsAt / 1000 }),
-      'budget',
-      'granted in the period of the loss',
-    );
-    net.servers[1]!.advance(noon(1));
-    check(net.evaluate(9, { periodEnd: endOf(1) }), 4, 'granted after the loss');
   },
 
   "nobody spends another's budget"({ network, check }) {

@@ -128,7 +128,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
     const body = {
       ...shared.body,
       parameters: { ...shared.body.parameters, ...parameters },
-      oprf: { version: 1, minTableSize: 0, maxDailyGain: null, period: 86_400, commitments },
+      oprf: { version: 1, allowances: secrets.map(() => 1000), commitments },
     };
     const manifest = Manifest.assemble(
       body,
@@ -162,7 +162,7 @@ export async function createPrivateConsortium(changes: Partial<Parameters<typeof
           new OprfServer({
             ...party(bank),
             share: encodeScalar(key + 2n * x + 3n * x * x),
-            counts: 'new',
+            counts: null,
           }),
       );
       const client = new OprfClient(party(0));

@@ -2,21 +2,16 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
-import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
-import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Node } from '../../../src/node/epochs/node.js';
 import { OPRF_INBOX_LIMITS } from '../../../src/node/oprf/context.js';
 import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
-import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
-import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
+import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -49,7 +44,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(await harness.evaluate(datasetOf(3)), { end: 'done', obtained: 6 }, 'service: no outputs');
     await harness.open(1, { share: null });
     await harness.open(1);
-    same(await harness.left(), 14, 'budget: a restart refilled it');
+    same(await harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
     harness.passes = (from) => Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
@@ -67,112 +62,29 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     );
   },
 
-  async 'lost counts grant nothing for two periods, and restart empty'(harness) {
+  async 'a server goes on at once after its counts are lost or damaged'(harness) {
     await harness.openAll();
-    const old = harness.disks[1]!.content(COUNTS);
-    const losses = {
-      missing: () => harness.remove(1, COUNTS),
-      damaged: () => harness.damage(1, COUNTS),
-      old: () => harness.disks[1]!.put(COUNTS, old),
-    };
-    let epoch = 0;
-    for (const [reason, lose] of Object.entries(losses)) {
+    for (const lose of [() => harness.remove(1, COUNTS), () => harness.damage(1, COUNTS)]) {
+      await harness.evaluate(datasetOf(2, BigInt(harness.now)));
       await lose();
-      const left: number[] = [];
-      for (let i = 0; i < 3; i++) {
-        await harness.open(1);
-        left.push(await harness.left());
-        await harness.enter(++epoch);
-        await harness.pass(PERIOD);
-      }
-      same(left, [0, 0, 10], `budget: it grants from counts that are ${reason}`);
+      await harness.open(1);
+      same(await harness.left(), 20, 'service: it does not start with full buckets');
     }
-    same(
-      harness.eventsOf(1, 'counts-lost').map(({ reason }) => reason),
-      Object.keys(losses),
-      'silence: a loss was not told',
-    );
-  },
-
-  async 'seals renew no budget, and the clock renews it without a seal'(harness) {
-    await harness.openAll();
-    await harness.evaluate(datasetOf(7));
-    for (const epoch of [1, 2, 3]) await harness.enter(epoch);
-    await harness.evaluate(datasetOf(7, 1n), 100);
-    same(await harness.left(), 0, 'budget: a seal renewed it');
-    await harness.pass(PERIOD + 5000);
-    same((await harness.hosts[0]!.status()).cached, 21, 'termination: the clock renewed nothing');
-  },
-
-  async 'a digest counts as need once, through other exports, compaction and restarts'(harness) {
-    const needAfter = async (dataset: Dataset) => {
-      await harness.open(0);
-      await harness.evaluate(dataset, 100);
-      return (await harness.hosts[0]!.status()).figures.need;
-    };
-    same(
-      [await needAfter(datasetOf(3)), await needAfter(datasetOf(3)), await needAfter(datasetOf(3, 1n))],
-      [7, 7, 11],
-      'budget: an export counted twice',
-    );
-    // Damage to the last record, a batch, makes the next start rewrite the file.
-    harness.damage(0, ELEMENTS);
-    await harness.openAll();
-    same(await needAfter(datasetOf(3)), 11, 'budget: an earlier export counted again');
-    same(await needAfter(datasetOf(4)), 14, 'budget: evaluated records counted again');
-  },
-
-  async 'lost announcements are repeated, and a brief shortage alarms nobody'(harness) {
-    await harness.openAll();
-    const first = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(12)));
-    same(await harness.within(first, 1000), null, 'budget: one bank alone set the table size');
-    same(harness.eventsOf(0, 'waiting'), [], 'silence: the first bank to read its export is alarmed');
-    harness.passes = (from) => from !== 1;
-    await harness.within(harness.hosts[1]!.evaluate(wholeClaims(datasetOf(12))), 100);
-    harness.passes = () => true;
-    same((await harness.within(first))?.obtained, 24, 'termination: a lost announcement stops a bank');
-  },
-
-  async 'busy servers get time for a full batch before it is sent again'(harness) {
-    await harness.open(0, { share: null, patienceMs: 30_000 });
-    let sent = 0;
-    harness.passes = () => Boolean(++sent);
-    await harness.evaluate(datasetOf(256), 9000);
-    same(sent, 3, 'waste: a batch was repeated while servers may be evaluating it');
-    await harness.pass(2000);
-    same(sent, 6, 'termination: a batch was not repeated');
-  },
-
-  async 'a bank with amnesia takes its counts for lost'(harness) {
-    await harness.openAll();
-    harness.banks[1]!.hasAmnesia = true;
-    await harness.enter(0);
-    same(await harness.left(), 0, 'budget: it trusts the counts beside an old log');
-    await harness.pass(2 * PERIOD);
-    await harness.enter(0);
-    same(await harness.left(), 10, 'service: it never serves again');
-    await harness.open(1);
-    same(await harness.left(), 0, 'budget: it starts from the counts beside a lost log');
+    same(harness.eventsOf(1, 'counts-lost').length, 1, 'silence: damage was not told');
   },
 
   async 'a reconfiguration keeps counts and outputs, and a new key neither'(harness) {
     await harness.openAll();
     await harness.evaluate(datasetOf(7));
-    await harness.enter(1);
-    await harness.pass(PERIOD);
     [harness.consortium, harness.store] = [found(FOUNDED), 'second'];
-    const twin = new OprfHost(harness.machine(1), harness.banks[1]!, () => {});
+    const twin = new OprfHost(harness.machine(1), () => {});
     same(await endOf(twin.open()), 'LOG_LOCKED', 'budget: two servers grant it side by side');
-    await harness.remove(2, COUNTS);
-    same(await endOf(harness.open(2)), 'OPRF_MISCONFIGURED', 'budget: it guesses whether it has had counts');
-    await harness.open(2, { isFirstShare: false });
     await harness.openAll();
     same(
       [await harness.left(), (await harness.evaluate(datasetOf(7)))?.obtained],
-      [16, 0],
+      [5, 0],
       'budget: a refresh refilled it',
     );
-    same(harness.eventsOf(2, 'counts-lost').length, 1, 'budget: a successor without counts began anew');
     [harness.consortium, harness.store] = [found(harness.consortium, true), 'third'];
     await harness.openAll();
     same(
@@ -180,28 +92,25 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       'other-key',
       'oprf: a new key is not told from damage',
     );
-    same(
-      [(await harness.evaluate(datasetOf(7)))?.obtained, (await harness.hosts[2]!.status()).countsLost],
-      [14, false],
-      'oprf: not voided',
-    );
+    same((await harness.evaluate(datasetOf(7)))?.obtained, 14, 'oprf: not voided');
     [harness.consortium, harness.store] = [FOUNDED, 'fourth'];
     same(await endOf(harness.open(1)), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
   },
 
   async 'a kill during evaluation costs nothing, and damage only what is behind it'(harness) {
     await harness.openAll();
-    harness.passes = (_, to) => to !== 0;
+    let balances = 3;
+    harness.passes = (_, to) => to !== 0 || balances-- > 0;
     same(
       [await harness.evaluate(datasetOf(3), 100), await harness.left()],
-      [null, 14],
+      [null, 13],
       'service: nothing was paid',
     );
     harness.passes = () => true;
     await harness.openAll();
     same(
       [(await harness.evaluate(datasetOf(4)))?.obtained, await harness.left()],
-      [8, 11],
+      [8, 10],
       'waste: a batch was paid for twice',
     );
     harness.damage(0, ELEMENTS);
@@ -221,7 +130,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     );
   },
 
-  async 'a dataset waits for a quorum, and says so where servers refuse'(harness) {
+  async 'a dataset waits for a quorum, and names the silent servers'(harness) {
     await harness.openAll();
     harness.passes = (_, to) => to < 2;
     const waiting = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(1)));
@@ -232,49 +141,10 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       [2, 3],
       'silence: nobody is suspected',
     );
-    await harness.remove(1, COUNTS);
-    await harness.open(1);
-    harness.passes = (_, to) => to < 3;
     const second = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(2)));
-    await harness.pass(20_000);
-    same(
-      harness.eventsOf(0, 'waiting'),
-      [{ type: 'waiting', lacking: 4, refusedBy: ['b'], renewsAt: 2 * PERIOD }],
-      'silence: one silent bank hides that it waits',
-    );
     same((await waiting).end, 'superseded', 'termination: the first dataset still waits');
     harness.passes = () => true;
     same(await harness.within(second), { end: 'done', obtained: 4 }, 'termination: it has stopped asking');
-  },
-
-  async 'a Byzantine server that grants one more output each time buys no time'(harness) {
-    await harness.openAll();
-    await harness.remove(1, COUNTS);
-    await harness.open(1);
-    const { manifest, secrets, transport, oprf } = harness.machine(3);
-    let granted = 0;
-    transport.start((from, bytes) => {
-      const request = openOprfMessage(manifest, suite.identity, bytes);
-      if (request?.type !== 'request') return;
-      const part = request.blinded.subarray(0, 32 * ++granted);
-      const evaluation = blindEvaluate(nobleRistretto, decodeScalar(oprf.share!), part);
-      const answer = signOprfMessage(
-        { manifest, secrets, identity: suite.identity },
-        { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), used: 0, left: 1 },
-      );
-      transport.send(from, answer);
-    });
-    await harness.evaluate(datasetOf(9), 12_000);
-    same(
-      harness.eventsOf(0, 'waiting').length > 0,
-      true,
-      'termination: a Byzantine bank delays it one output at a time',
-    );
-    same(
-      (await harness.hosts[0]!.status()).cached > 1,
-      true,
-      'waste: what the byzantine granted is not kept',
-    );
   },
 
   async 'a flood is bounded, and holds no other bank up'(harness) {
@@ -344,39 +214,9 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(fs.content(ELEMENTS).length < 1 << 20, true, 'memory: the file grows without an output');
   },
 
-  async 'a day on which all banks exceed the ceiling delays the epoch, and no more'(harness) {
+  async 'one short bank serves the others, follows their seal, and joins later'(harness) {
     const bare = { ...harness.machine(0), oprf: undefined };
     same(await endOf(Node.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
-    const nodes = await openNodes(harness);
-    await harness.within(
-      Promise.all(nodes.map((node) => node.oprf!.evaluate(wholeClaims(datasetOf(17, 1n))))),
-    );
-    const sealing = Promise.all(nodes.map((node) => node.reconcile(datasetOf(17))));
-    same(
-      await harness.within(sealing, 2 * PERIOD - harness.now - 1),
-      null,
-      'budget: an epoch began without all outputs',
-    );
-    same(
-      harness.eventsOf(0, 'waiting').filter(({ refusedBy }) => refusedBy.length === ALL.length),
-      [
-        { type: 'waiting', lacking: 16, refusedBy: [...'abcd'], renewsAt: PERIOD },
-        { type: 'waiting', lacking: 6, refusedBy: [...'abcd'], renewsAt: 2 * PERIOD },
-      ],
-      'termination: it does not come closer with each period',
-    );
-    same(
-      (await harness.within(sealing))?.map(({ inputs, outcome }) => [
-        inputs,
-        (outcome ? sortedRows(outcome) : undefined)?.length,
-      ]),
-      ALL.map(() => [ALL, 17]),
-      'termination: the chain has halted',
-    );
-    same((await nodes[1]!.oprf!.status()).usage[0]!.total, 35 + 18, 'waste: waiting cost evaluations');
-  },
-
-  async 'one short bank serves the others, follows their seal, and joins later'(harness) {
     const nodes = await openNodes(harness);
     // Bank 3 serves nobody, so every output of the others takes the short bank's answer.
     await nodes[3]!.close();
@@ -391,8 +231,10 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       'termination: one short bank stops all',
     );
     nodes[0]!.catchUp();
-    await harness.pass(PERIOD - harness.now - 1);
+    await harness.pass(600_000);
     same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
+    await harness.within(Promise.all(nodes.slice(0, 3).map((node) => node.oprf!.topUp(0, 25))));
+    await harness.pass(10_000);
     const [joined] = (await harness.within(Promise.all([late, others()]), 600_000)) ?? [];
     same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
   },

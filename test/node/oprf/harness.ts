@@ -19,16 +19,13 @@ const keys = ids.map((id) => drawKeys(suite.bls, new Random(id)));
 const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
 
-/** The budget period, in milliseconds. */
-export const PERIOD = 3_600_000;
-
-/** A bucket holds 21 tokens while tables are small, and gains 10 a period. */
+/** A bucket holds 20 tokens. */
 export const found = (before?: Consortium, newKey = false): Consortium =>
   createConsortium({
     ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
-    oprf: { minTableSize: 10, maxDailyGain: 10, period: PERIOD / 1000 },
+    oprf: { allowances: [5, 5, 5, 5] },
   });
 export const FOUNDED = found();
 
@@ -43,12 +40,11 @@ export const datasetOf = (size: number, value = 0n): Dataset =>
 export const wholeClaims = (dataset: Dataset): Claims =>
   claimsOf(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
 
-/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
+/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. */
 export class OprfHarness {
   consortium = FOUNDED;
   store = 'store';
   readonly disks = ids.map(() => new Disk());
-  readonly banks = ids.map(() => ({ next: { epoch: 0 }, hasAmnesia: false }));
   readonly events = ids.map((): OprfEvent[] => []);
   readonly failures: unknown[] = [];
   readonly hosts: OprfHost[] = [];
@@ -114,7 +110,7 @@ export class OprfHarness {
   async open(bank: number, oprf: Partial<OprfOptions> = {}): Promise<void> {
     this.cutPower(bank);
     const machine = this.machine(bank, oprf);
-    const host = new OprfHost(machine, this.banks[bank]!, (failure) => this.failures.push(failure));
+    const host = new OprfHost(machine, (failure) => this.failures.push(failure));
     await host.open();
     machine.transport.start((from, bytes) => host.receive(from, bytes));
     this.hosts[bank] = host;
@@ -123,14 +119,6 @@ export class OprfHarness {
 
   async openAll(): Promise<void> {
     for (const bank of ids.keys()) await this.open(bank);
-  }
-
-  async enter(epoch: number): Promise<void> {
-    for (const [bank, host] of this.hosts.entries()) {
-      this.banks[bank]!.next = { epoch };
-      await host.recordProgress();
-      await host.settled();
-    }
   }
 
   /** What a promise comes to within so much time; null if to nothing. */

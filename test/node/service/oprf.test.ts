@@ -4,9 +4,7 @@ import { manifestDocument } from '../../../src/consortium/manifest/documents.js'
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { type Clock, nodeClock } from '../../../src/host/clock.js';
 import { StateFile } from '../../../src/host/storage/state-file.js';
-import { Node } from '../../../src/node/epochs/node.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
@@ -27,7 +25,6 @@ import { Random } from '../../../src/protocol/local/random.js';
 import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
 import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
-import { gracePeriodOf } from '../../../src/protocol/sync/epoch-sync.js';
 import { concordat } from '../../cli/built.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
@@ -37,12 +34,12 @@ const countAt = ({ board }: StartBarrier, ...stages: BarrierStage[]): number =>
   board.banksWith(0, ({ stage }) => stages.includes(stage)).length;
 
 const keys = KEYS.map(({ secrets }) => keysFrom(suite.bls, secrets));
-const found = (before?: Consortium, newKey = false, minTableSize = 0) =>
+const found = (before?: Consortium, newKey = false) =>
   createConsortium({
     ...{ name: 'x', ids: BANKS, faults: 1, schema: MANIFEST.schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { delta: 1000 },
-    oprf: { maxDailyGain: 10, minTableSize },
+    oprf: { allowances: BANKS.map(() => 4) },
   });
 const first = found();
 const { manifest } = first;
@@ -67,7 +64,7 @@ function install({ manifest, shares, secrets }: Consortium, file: string): void 
 
 const tracker = (oprfPrefetch?: 'always') =>
   new OprfStatusTracker(manifest, {
-    config: { results: world.path, epochs: { oprfPrefetch } },
+    config: { bank: 'a', directory: world.path, results: world.path, epochs: { oprfPrefetch } },
     log: { write() {}, throttled() {}, alert() {} },
     wake() {},
     fail() {},
@@ -146,66 +143,8 @@ describe('nodes under the private profile', () => {
   });
 
   describe('that exceed their budget', () => {
-    const DAY = 86_400_000;
-    /** Returns an export of nine records. They take 19 evaluations, and the smallest bucket holds 16. */
+    /** Returns an export of nine records. They take 19 evaluations, and a bucket holds 16. */
     const nineOf = (value: string) => `k,v\n${[...'123456789'].map((k) => `${k},${value}\n`).join('')}`;
-    /** Starts four nodes at noon, with nine records at these banks and one at the others. Returns what moves the clock by a day. */
-    async function startWithShort(short: readonly string[]) {
-      const real = Date.now;
-      let offset = DAY / 2 - (real() % DAY);
-      vi.spyOn(Date, 'now').mockImplementation(() => real() + offset);
-      // Timers do not jump with the clock, so the long ones are cut: the pauses before reporting and asking again, and the wait before a bank
-      // takes the seal of an epoch that it has not begun.
-      const cut = new Map([
-        [300_000, 300],
-        [10_000, 300],
-      ]);
-      if (short.length === 1) cut.set(gracePeriodOf(manifest), 1000);
-      const clock: Clock = { after: (delay, ring) => nodeClock.after(cut.get(delay) ?? delay, ring) };
-      const { open } = Node;
-      vi.spyOn(Node, 'open').mockImplementation((options) => open({ ...options, clock }));
-      await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0 } });
-      install(first, 'manifest.json');
-      for (const bank of BANKS)
-        world.write(`${bank}/data.csv`, short.includes(bank) ? nineOf('x') : 'k,v\n1,x\n');
-      await world.start(BANKS, { log: 'new' });
-      await world.said(short, short.length === 1 ? 'OPRF outputs missing' : 'OPRF outputs complete');
-      return () => {
-        offset += DAY;
-      };
-    }
-    const monitorOf = (bank: string) => world.nodes.get(bank)!.service.monitor;
-
-    it('all on one day say what they wait for, and seal after the renewal', async () => {
-      const stages = vi.spyOn(StartBarrier.prototype, 'step').mock.contexts as StartBarrier[];
-      const nextDay = await startWithShort(BANKS);
-      const midnight = new Date(Math.ceil(Date.now() / DAY) * DAY).toJSON();
-      // The first export has emptied the buckets, and the ceiling lets them gain no more today.
-      for (const bank of BANKS) world.write(`${bank}/data.csv`, nineOf('yy'));
-      world.request(BANKS);
-      await until(() => stages.some((barrier) => countAt(barrier, 'out-of-budget') === 4));
-      expect(world.lines.findLast(({ msg }) => msg === 'OPRF outputs missing')).toMatchObject({
-        lacking: 9,
-        renewsAt: midnight,
-      });
-      const sentence = `it lacks 9 OPRF outputs; its budget grows when other banks read as many changes, and at ${midnight}`;
-      await until(() => monitorOf('a').status().notReadyReason!.includes('a, b, c, d'));
-      expect(monitorOf('a').status().notReadyReason).toBe(
-        `${sentence}. Refused by a, b, c, d: check that the export is right and that those banks have read theirs; then wait, or agree on a manifest with a higher "oprfMinTableSize" (or "oprfMaxDailyGain", if it has one)`,
-      );
-      expect(await world.pageOf('a')).toContain(
-        `takes no part in epochs: ${sentence}. Refused by a, b, c, d: check`,
-      );
-      // A full bucket of 19 and the ceiling of 10, at 1.5 guesses for each token.
-      expect(await world.pageOf('a')).toMatch(/table of 9 records.*about 43 guesses/);
-      expect(await world.metricsOf('a')).toContain('concordat_oprf_waiting 1\n');
-      expect(world.lines.filter(({ msg }) => msg === 'epoch begun')).toEqual([]);
-      nextDay();
-      await world.sealed(BANKS, 0);
-      expect(world.table('a', 0)).toBe(nineOf('yy'));
-      expect(monitorOf('a').status().notReadyReason).toBeNull();
-    });
-
     /** Returns the problems and notices that node check has for this export of bank a. */
     const findingsWith = async (text: string, log?: 'new') => {
       world.write('a/data.csv', text);
@@ -219,55 +158,9 @@ describe('nodes under the private profile', () => {
       await world.configure();
       install(first, 'manifest.json');
       expect(await findingsWith('k,v\n1,x\n2,x\n', 'new')).toBe('');
-      expect(await findingsWith(nineOf('x'), 'new')).toMatch(/^notice: .* 19 OPRF.*"oprfMinTableSize"$/);
-    });
-
-    it('are warned by node check while they run, about the changes alone', async () => {
-      await startWithShort(BANKS);
-      expect(await findingsWith(nineOf('x'))).toBe('');
-      world.request(BANKS);
-      await world.sealed(BANKS, 0);
-      expect(await findingsWith(nineOf('x'))).toBe('');
-      expect(await findingsWith(nineOf('y'))).toMatch(/^notice: .* 10 OPRF.*about 0, gains 10 a day/);
-      expect(await findingsWith(nineOf('x').replaceAll(',x', '0,x'))).toMatch(
-        /^the export takes 19 OPRF.*at most 10.*"oprfMaxDailyGain"$/,
+      expect(await findingsWith(nineOf('x'), 'new')).toMatch(
+        /takes 19 OPRF.*about 16.*node top-up a 3 --reason/,
       );
-    });
-
-    it('are warned by node check although their own server has the tokens', async () => {
-      await world.configure({ oprfThreads: 0 });
-      install(found(undefined, false, 20), 'manifest.json');
-      for (const bank of BANKS) world.write(`${bank}/data.csv`, 'k,v\n100,x\n');
-      await world.start(BANKS, { log: 'new' });
-      world.request(BANKS);
-      await world.sealed(BANKS, 0);
-      expect(await findingsWith(nineOf('x'))).toMatch(/^notice: .* 19 OPRF.*up to about/);
-    });
-
-    it('alone join at once under a successor with a minimum table size', async () => {
-      await startWithShort(['a']);
-      install(found(first, false, 20), 'successors/1.manifest.json');
-      world.request(BANKS);
-      await world.sealed(BANKS, 0);
-      vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
-      world.request(BANKS);
-      await world.sealed(BANKS, 1);
-      expect(world.json('a/results/000001/seal.json').inputs).toEqual(BANKS);
-    });
-
-    it('alone sit out, follow the seal, and join after the renewal', async () => {
-      const nextDay = await startWithShort(['a']);
-      world.request(BANKS);
-      await world.sealed(BANKS, 0);
-      const inputs = (epoch: number) => world.json(`a/results/00000${epoch}/seal.json`).inputs;
-      expect(inputs(0)).toEqual(['b', 'c', 'd']);
-      nextDay();
-      await world.said(['a'], 'OPRF outputs complete');
-      // The others wait for all now, however slow the machine is.
-      vi.spyOn(StragglerTimeout.prototype, 'isOver').mockReturnValue(false);
-      world.request(BANKS);
-      await world.sealed(BANKS, 1);
-      expect(inputs(1)).toEqual(BANKS);
     });
   });
 
@@ -290,9 +183,7 @@ describe('nodes under the private profile', () => {
     const heading = {
       client: 0,
       server: 3,
-      periodEnd: 0,
       version: 1,
-      used: 0,
       left: 0,
       batch: batchId(blinded),
     };
@@ -323,7 +214,7 @@ describe('nodes under the private profile', () => {
 describe('entering an epoch under the private profile', () => {
   /** Bank a, on a clock that the test sets. Banks b and c are ready, and d claims to be evaluating. */
   function approach() {
-    const at = { now: 0, due: 1, granted: 5000, countsLost: false };
+    const at = { now: 0, due: 1, granted: 0 };
     vi.spyOn(performance, 'now').mockImplementation(() => at.now);
     const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
     const session = new Session(
@@ -356,7 +247,7 @@ describe('entering an epoch under the private profile', () => {
     const evaluate = vi.fn(async () => ({ end: 'done' }));
     const status = async () => ({
       ...at,
-      usage: [0, 1e6, 0, at.granted].map((total) => ({ total, used: 0 })),
+      usage: [0, 1e6, 0, at.granted].map((total) => ({ total })),
     });
     const connected = {
       node: {
@@ -405,8 +296,6 @@ describe('entering an epoch under the private profile', () => {
     await waits(2500, 2000 + 60_240);
     await waits(0, 2000 + 10_240);
     await waits(200_000, 2000 + 900_000);
-    at.countsLost = true;
-    await waits(0, 2000 + 900_000);
   });
 
   it('restarts evaluation for changed records, but never for the schedule', async () => {

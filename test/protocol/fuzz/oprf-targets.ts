@@ -91,14 +91,15 @@ function evaluationTargets(
   const party = (bank: number) => ({ manifest, bank, secrets: members[bank]!.secrets, identity, now: 0 });
   const sent = (effects: readonly OprfEffect[]) => effects.filter((effect) => effect.type === 'send');
   const serve = (bank: number, request: Uint8Array) => {
-    const server = new OprfServer({ ...party(bank), share: shares[bank]!, counts: 'new' });
+    const server = new OprfServer({ ...party(bank), share: shares[bank]!, counts: null });
     return sent(worked(ristretto, server, server.receive(CLIENT, request)));
   };
   const ask = () => {
     const client = new OprfClient(party(CLIENT));
-    const first = sent(worked(ristretto, client, client.requestTranscript(INPUT)));
+    const inquiries = sent(worked(ristretto, client, client.requestTranscript(INPUT)));
+    const first = inquiries.flatMap(({ to, bytes }) => sent(client.receive(to, serve(to, bytes)[0]!.bytes)));
     // After a timeout the client asks every server.
-    return { client, first, requests: sent(client.tick()) };
+    return { client, inquiries, first, requests: sent(client.tick()) };
   };
   const requests = ask().requests.sort((a, b) => a.to - b.to);
   const answers = requests.map(({ to, bytes }) => serve(to, bytes)[0]!.bytes);
@@ -125,26 +126,20 @@ function evaluationTargets(
   const { oprfOutput } = verifyOprfTranscript(manifest, transcript);
   const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
-  const figures = { need: 9, periodNeed: 9, tableSize: 4, wantsReply: true };
-  const announcement = signOprfMessage(party(CLIENT), {
-    ...report,
-    type: 'announcement',
-    server: 1,
-    ...figures,
-  });
-  const refill = signOprfMessage(party(BYZANTINE), { ...right, type: 'refill' });
+  const inquiry = ask().inquiries[1]!.bytes;
+  const balance = signOprfMessage(party(BYZANTINE), { ...right, type: 'balance', paid: 1 });
   return [
     coded('OPRF message', oprfMessageCodec, [requests[0]!.bytes, progress, acknowledgement, ...answers], {
       weight: CHEAP,
     }),
-    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes, progress, announcement], {
+    coded('OPRF request, served', oprfMessageCodec, [requests[1]!.bytes, progress, inquiry], {
       weight: SIGNED,
       check: ({ body }) => unthrowing(() => serve(1, signOprfMessage(party(CLIENT), body))),
     }),
     coded(
       'OPRF reply, received',
       oprfMessageCodec,
-      [answers[BYZANTINE]!, signOprfMessage(party(BYZANTINE), refusal), refill],
+      [answers[BYZANTINE]!, signOprfMessage(party(BYZANTINE), refusal), balance],
       {
         weight: SIGNED,
         check: ({ body }) =>

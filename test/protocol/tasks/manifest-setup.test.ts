@@ -65,7 +65,7 @@ describe('the setup of a manifest', () => {
     }));
     const successor = complete(second);
     expectCompatibleSuccessor(manifest, successor);
-    expect(successor.oprf).toMatchObject({ version: 1, minTableSize: 0, maxDailyGain: null });
+    expect(successor.oprf).toMatchObject({ version: 1 });
     expect(successor.oprf!.commitments[0]).toEqual(manifest.oprf!.commitments[0]);
     expectShares(successor, second);
   });

@@ -35,7 +35,9 @@ import {
 } from '../simulate/disputed-fixture.js';
 
 const alike = (banks: number, records: number) => datasetsOf(banks, records, (truth) => truth);
-const DEFAULT_LIMITS = {};
+/** Returns the same allowance for every bank. */
+const each = (allowance: number, banks = 4) => ({ allowances: Array(banks).fill(allowance) });
+const DEFAULT_LIMITS = each(4);
 
 describe('OPRF outputs ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
@@ -74,20 +76,20 @@ describe('OPRF outputs ahead of an epoch', () => {
   it('are paid once through crashes and a partition; what a budget does not cover waits for the next', () => {
     const crashes = [0, 1, 2].map((bank) => ({ bank, step: 2 + bank, share: 0.5, downMs: 300 }));
     const { simulation, record } = run(alike(4, 6), {
-      oprf: { maxDailyGain: 3, batchSize: 2, crashes },
+      oprf: { ...each(4), batchSize: 2, crashes },
       network: networkPreset('partition', { banks: 4 }),
     });
-    expect(record.oprf).toMatchObject({ crashes: 6, got: [12, 12, 12, 12], periodsWaited: 1 });
+    expect(record.oprf).toMatchObject({ crashes: 6, got: [12, 12, 12, 12], daysWaited: 1 });
     expect([sortedRows(record.sealed[0]!.outcome!).length, simulation.checker.violations]).toEqual([6, []]);
   });
 
-  it('delay the epoch on a day on which all banks exceed the ceiling, and the chain goes on', () => {
+  it('delay the epoch on a day on which all banks exceed their allowances, and the chain goes on', () => {
     const { simulation, record } = run(alike(4, 7), {
-      oprf: { maxDailyGain: 3, maySitOut: true },
+      oprf: { ...each(4), maySitOut: true },
     });
     const changed = datasetsOf(4, 7, (truth) => truth.with(AMOUNT, 1n));
     const records = [record, simulation.runEpoch(changed), simulation.runEpoch(changed)];
-    expect(records.map(({ oprf }) => oprf!.periodsWaited)).toEqual([0, 1, 0]);
+    expect(records.map(({ oprf }) => oprf!.daysWaited)).toEqual([0, 1, 0]);
     expect(records.map(({ sealed }) => sortedRows(sealed[0]!.outcome!).length)).toEqual([7, 7, 7]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4, 4]);
     expect(simulation.checker.violations).toEqual([]);
@@ -95,13 +97,13 @@ describe('OPRF outputs ahead of an epoch', () => {
 
   it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
     const datasets = datasetsOf(4, 10, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
-    const { simulation, record } = run(datasets, { oprf: { maxDailyGain: 3, maySitOut: true } });
+    const { simulation, record } = run(datasets, { oprf: { ...each(4), maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
     const records = [record, simulation.runEpoch(datasets), simulation.runEpoch(datasets)];
-    expect(records.map(({ oprf }) => [oprf!.periodsWaited, oprf!.sittingOut, oprf!.got[2]])).toEqual([
-      [0, [2], 16],
-      [0, [2], 3],
-      [0, [], 1],
+    expect(records.map(({ oprf }) => [oprf!.daysWaited, oprf!.sittingOut, oprf!.got[2]])).toEqual([
+      [0, [2], 15],
+      [0, [2], 0],
+      [0, [], 5],
     ]);
     expect(records.map(({ sealed }) => sealed[0]!.inputs.join())).toEqual(['0,1,3', '0,1,3', '0,1,2,3']);
     expect(simulation.checker.violations).toEqual([]);
@@ -110,10 +112,10 @@ describe('OPRF outputs ahead of an epoch', () => {
   it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
     const datasets = datasetsOf(4, 9, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
     const { simulation, record } = run(datasets, {
-      oprf: { maxDailyGain: 3, maySitOut: true },
+      oprf: { ...each(4), maySitOut: true },
       byzantine: { 3: 'silent' },
     });
-    expect(record).toMatchObject({ complete: true, oprf: { periodsWaited: 1, sittingOut: [] } });
+    expect(record).toMatchObject({ complete: true, oprf: { daysWaited: 1, sittingOut: [] } });
     expect(simulation.checker.violations).toEqual([]);
   });
 
@@ -128,7 +130,7 @@ describe('OPRF outputs ahead of an epoch', () => {
       const { manifest, secrets } = first.consortium;
       const ids = manifest.banks.map(({ id }) => id);
       const same = { schema: manifest.schema, faults: 1, suite, oprf: DEFAULT_LIMITS };
-      const keys = secrets.map((each) => keysFrom(suite.bls, each));
+      const keys = secrets.map((own) => keysFrom(suite.bls, own));
       const next = new SimulatedConsortium(
         {
           ...same,
@@ -165,17 +167,11 @@ describe('OPRF outputs ahead of an epoch', () => {
 
 describe('attacks on the OPRF', () => {
   /** Rounds without their epochs, in which the last banks lie. */
-  function rounds(
-    banks: number,
-    byzantineBanks: number,
-    adversary: Adversary,
-    epochs = 1,
-    epochsPerPeriod = 1,
-  ) {
+  function rounds(banks: number, byzantineBanks: number, adversary: Adversary, epochs = 1, epochsPerDay = 1) {
     const [violations, sent]: [string[], OprfMessageBody[]] = [[], []];
     const oprfRounds = new OprfRounds({
       consortium: consortiumOf(banks),
-      oprf: { ...TIGHT, epochsPerPeriod, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
+      oprf: { epochsPerDay, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
       adversaries: new Map(Array.from({ length: byzantineBanks }, (_, i) => [banks - 1 - i, adversary])),
       network: networkPreset('synchronous', { banks }),
       ...{ suite, violations, random: new Random(1), epoch: 0, previous: null, onTrace: () => {} },
@@ -186,8 +182,6 @@ describe('attacks on the OPRF', () => {
     );
     return { ...oprf.at(-1)!, violations, sent };
   }
-  const TIGHT = { maxDailyGain: 3 };
-  /** The capacity of the smallest bucket. */
   const FULL = 16;
   const made = new Map<number, Consortium>();
   function consortiumOf(banks: number): Consortium {
@@ -201,17 +195,17 @@ describe('attacks on the OPRF', () => {
       parameters: { delta: 101 },
     };
     if (!made.has(banks))
-      made.set(banks, createConsortium({ ...options, random: new Random(1), oprf: TIGHT }));
+      made.set(banks, createConsortium({ ...options, random: new Random(1), oprf: each(4, banks) }));
     return made.get(banks)!;
   }
 
   it.each([
-    [4, 1, 2, 28],
+    [4, 1, 2, 30],
     [7, 2, 1, 53],
   ])(
     'of %i banks %i greedy guessers test in %i epochs exactly the bound of %i',
     (banks, faults, epochs, bound) => {
-      expect(guessBound(banks, faults, FULL + (epochs - 1) * TIGHT.maxDailyGain)).toBe(bound);
+      expect(guessBound(each(4, banks).allowances, faults, epochs - 1)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
         byzantineOutputs: bound,
         guesses: bound,
@@ -220,10 +214,10 @@ describe('attacks on the OPRF', () => {
     },
   );
 
-  it('confirm no more guesses in twenty epochs than the four periods allow in which these fall', () => {
-    const bound = guessBound(4, 1, FULL + 3 * TIGHT.maxDailyGain);
+  it('confirm no more guesses in twenty epochs than the four days allow on which these fall', () => {
+    const bound = guessBound(each(4).allowances, 1, 3);
     expect(rounds(4, 1, resolveAdversary('greedy-guesser'), 20, 5)).toMatchObject({
-      periods: 4,
+      days: 3,
       guesses: bound,
       violations: [],
     });
@@ -231,13 +225,11 @@ describe('attacks on the OPRF', () => {
 
   it('ring the alarm when they are one more than f', () => {
     expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations).toEqual([
-      // Their false announcements are believed too.
-      ...new Array(4).fill(expect.stringMatching(/^budget: .* more than its budget$/)),
-      'guessing: epoch 0: Byzantine banks can test 80 guesses, where 24 is the bound',
+      'guessing: epoch 0: Byzantine banks can test 64 guesses, where 24 is the bound',
     ]);
     expect(rounds(4, 2, resolveAdversary('silent'))).toMatchObject({
       got: [0, 0, 0, 0],
-      violations: ['termination: epoch 0: banks wait for OPRF outputs that no budget renewal provides'],
+      violations: ['termination: epoch 0: banks wait for OPRF outputs that no refill provides'],
     });
   });
 
@@ -260,26 +252,18 @@ describe('attacks on the OPRF', () => {
     ['another key', ['wrong-evaluation']],
     ['no proof', ['no-proof']],
     ['slow', []],
-    ['stingy', []],
+    ['stingy', ['wrong-evaluation']],
     ['refusal', []],
   ] as const)('a bad server (%s) keeps no OPRF output from anybody, and is proven of %j', (lie, faults) => {
     const { got, proven, violations } = rounds(4, 1, { name: lie, oprf: tellServerLies([lie]) });
     expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
   });
 
-  it('a thief has requests answered again in their period and refused after it, and none charged', () => {
-    const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 3, 2);
-    const left = (type: OprfMessageBody['type'], day: number) =>
-      new Set(
-        sent.flatMap((body) =>
-          body.type === type && 'left' in body && body.periodEnd === day * 86_400 && body.client < 3
-            ? [body.left]
-            : [],
-        ),
-      );
+  it('a thief has requests answered again, and none charged', () => {
+    const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 2, 2);
+    const left = sent.flatMap((body) => (body.type === 'answer' && body.client < 3 ? [body.left] : []));
     // Two OPRF outputs and their check cost three evaluations.
-    expect([left('answer', 1), left('answer', 2)]).toEqual([new Set([FULL - 3]), new Set()]);
-    expect([left('refusal', 2), violations]).toEqual([new Set([FULL]), []]);
+    expect([new Set(left), violations]).toEqual([new Set([FULL - 3]), []]);
   });
 
   it.each(['guessed-records', 'false-oprf-element'])(
@@ -292,7 +276,7 @@ describe('attacks on the OPRF', () => {
       const outcome = record.sealed[0]!.outcome!;
       const { breaks } = outcome;
       const rows = sortedRows(outcome);
-      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 16);
+      expect(record.oprf!.byzantineOutputs).toBe(name === 'false-oprf-element' ? 10 : 15);
       expect(new Set(breaks.flatMap(({ dissenters }) => dissenters))).toEqual(new Set(['bank-3']));
       expect(rows.map(({ values }) => values)).toEqual(
         record.datasets[0]!.entries.map(({ values }) => values),
@@ -311,7 +295,7 @@ describe('attacks on the OPRF', () => {
       records: 10,
       disputed: 0.5,
       byzantine: [{ bank: 4, strategies, trigger: { kind: 'always' } }],
-      oprf: { minTableSize: 57 },
+      oprf: each(30, 5),
     });
     expect(verdict.violations).toEqual([]);
     expect(verdict.acted).toContain('padded-inclusion-request');
@@ -324,7 +308,7 @@ describe('attacks on the OPRF', () => {
       byzantine: [
         { bank: 3, strategies: ['guessed-records', 'false-row-commitment'], trigger: { kind: 'always' } },
       ],
-      oprf: { minTableSize: 13 },
+      oprf: each(7),
     });
     expect(verdict.violations).toEqual([]);
   });
@@ -384,7 +368,7 @@ describe('a leader with a share and all the hashing it wants', () => {
   it('recovers exactly what it had evaluated under the private profile, and all only with 2f + 1 shares', () => {
     const { secrets, evaluated, recovered } = attack(DEFAULT_LIMITS);
     const paid = secrets.filter((digest) => evaluated.has(digest));
-    expect([evaluated.size, paid.length]).toEqual([guessBound(4, 1, 16), 3]);
+    expect([evaluated.size, paid.length]).toEqual([guessBound(each(4).allowances, 1, 0), 3]);
     expect(recovered({ bought: evaluated })).toEqual(paid);
     expect(recovered({ reads: [0, 1, 2, 3], shares: [0, 1] })).toEqual([]);
     expect(recovered({ shares: [0, 1, 2] })).toEqual(secrets);
@@ -417,38 +401,32 @@ describe('the search for leaks under the private profile', () => {
 });
 
 describe('the OPRF report', () => {
-  it('has budgets, bound and bytes, and says for how many renewals the epoch waited', async () => {
+  it('has budgets, bound and bytes', async () => {
     const tables = datasetsOf(4, 9, (truth, i, bank) => (i === 0 || bank === 0 ? truth : null));
     const { report } = await datasetsOutcome({
       schema: POSITIONS,
       datasets: tables.map((dataset, i) => ({ id: `bank-${i + 1}`, dataset })),
       seed: 1,
       profile: 'private',
-      oprfMaxDailyGain: 4,
     });
     expect(report).toMatchObject({
       violations: [],
       agreement: true,
-      oprf: { messages: 68, periodsWaited: 1, bound: { perPeriod: 34, soFar: 34 } },
+      oprf: { daysWaited: 0, bound: { in30Days: 51_000, soFar: 6000 } },
     });
-    expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', asked: 18, got: 18 });
+    expect(report.oprf!.perBank[0]).toEqual({ bank: 'bank-1', allowance: 1000, asked: 18, got: 18 });
     const table = JSON.stringify(oprfTable(report));
-    expect(table).toContain('1 Byzantine bank can test 34 a day, 34 in all so far');
-    expect(table).toContain('Delayed: by 1 renewal of the budget');
+    expect(table).toContain('1 Byzantine bank can test 51,000 in 30 days, 6,000 so far');
   });
 
-  it.each([
-    { profile: 'closed' },
-    { oprfMaxDailyGain: 5 },
-    { profile: 'private', oprfMaxDailyGain: 0 },
-    { profile: 'private', oprfMinTableSize: -1 },
-    { profile: 'private', records: 300, epochs: 2, change: 1, oprfMaxDailyGain: 1 },
-    { profile: 'private', protocol: 'naive' },
-  ])('is refused for %j', async (options) => {
-    await expect(
-      simulationReport({ records: 1, ...(options as GeneratedPlanOptions) }),
-    ).rejects.toMatchObject({
-      code: 'OPTION_INVALID',
-    });
-  });
+  it.each([{ profile: 'closed' }, { profile: 'private', protocol: 'naive' }])(
+    'is refused for %j',
+    async (options) => {
+      await expect(
+        simulationReport({ records: 1, ...(options as GeneratedPlanOptions) }),
+      ).rejects.toMatchObject({
+        code: 'OPTION_INVALID',
+      });
+    },
+  );
 });
