@@ -45,7 +45,7 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
     | NoInfer<Readonly<Record<Name, OwnRecords<S> | OpenBankOptions<S>['records']>>>
     | NoInfer<(bank: string, request: RecordsRequest) => OwnRecords<S> | PromiseLike<OwnRecords<S>>>
     | undefined;
-  /** The profile, `shared` by default. Under `private`, the OPRF budget follows the table, as on real nodes. */
+  /** The profile, `shared` by default. Under `private`, every bank has a daily OPRF allowance of a million. */
   readonly profile?: Profile | undefined;
   /** The parameters of the manifest. Omitted ones have their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;

@@ -131,7 +131,7 @@ describe('OPRF allowances', () => {
     writeConsortium({});
     folder.write('a.csv', `account,balance\n${Array.from({ length: 1200 }, (_, i) => `${i},1\n`).join('')}`);
     await init(BANKS, { a: ['--data', folder.at('a.csv')], b: ['--rows', '1500', '--daily-changes', '100'] });
-    expect(folder.json('c/manifest.json').oprf.allowances).toEqual([1200, 1700, 1000, 1000]);
+    expect(folder.json('c/manifest.json').oprf).toMatchObject({ allowances: [1200, 1700, 1000, 1000] });
 
     const topUp = (...args: string[]) => concordat(folder.at('c'), 'node', 'top-up', ...args);
     expect(refusal(await topUp('z', '5', '--reason', 'a merger'), 2)).toContain('z is not a bank');

@@ -395,12 +395,12 @@ const PRIVATE_PROFILE: Area = {
   title: 'The private profile',
   codes: {
     OPRF_UNAVAILABLE:
-      'Repeat the request later. If [the budget is used up](../guides/private-profile.md#if-the-budget-runs-out), wait for the next period; otherwise check that a quorum of banks is running.',
+      'Repeat the request later. If [the budget is used up](../guides/private-profile.md#if-the-budget-runs-out), wait for the refill or ask for a top-up; otherwise check that a quorum of banks is running.',
     OPRF_MISCONFIGURED:
       "Correct what `reason` names. Under the `private` profile, a node needs its key share, its folder of counts, and plain records in the manifest's schema.",
     OPRF_THREAD_FAILED: 'Restart the node. If the machine ran out of memory, lower `oprfThreads`.',
     OPRF_COUNTS_UNUSABLE:
-      "Run under the newest manifest: put any missing files back into `successors`. A host of your own passes `'lost'` in place of damaged counts, never an older copy.",
+      'Run under the newest manifest: put any missing files back into `successors`. A host of your own passes null in place of damaged counts.',
     OPRF_MISUSED: 'Correct the option or the call that `reason` names.',
     OPRF_NOT_PROVEN:
       'Do not rely on it. Check that the file is unchanged, and that the manifest is the one under which it was made.',

@@ -28,7 +28,7 @@ export interface OprfBatch {
   readonly seed: Uint8Array;
 }
 
-/** One shareholder's evaluation of a blinded batch, or of a prefix of it. */
+/** One shareholder's evaluation of a blinded batch. */
 export interface ShareEvaluation extends Evaluation {
   /** The holder's index, from 0. */
   readonly holder: number;
@@ -38,10 +38,7 @@ export interface ShareEvaluation extends Evaluation {
  * The result of combining evaluations: either the OPRF elements, or the holders that evaluated incorrectly.
  */
 export interface CombinedEvaluations {
-  /**
-   * The unblinded OPRF elements, concatenated, 32 bytes each. If some holder evaluated only the first inputs
-   * of the batch, only those are covered.
-   */
+  /** The unblinded OPRF elements, concatenated, 32 bytes each. */
   readonly elements: Uint8Array;
   /** The holders whose proofs are invalid. */
   readonly culprits: readonly number[];
@@ -89,15 +86,14 @@ export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
   return joinBytes(elements);
 }
 
-/** Verifies a holder's DLEQ proof for the prefix of the blinded elements that it evaluated. */
+/** Verifies a holder's DLEQ proof for the blinded elements. */
 export function verifyShareEvaluation(
   group: Ristretto,
   commitments: readonly Uint8Array[],
   blinded: Uint8Array,
   share: ShareEvaluation,
 ): boolean {
-  const covered = blinded.subarray(0, share.evaluated.length);
-  return verifyEvaluation(group, publicShare(group, commitments, share.holder), covered, share);
+  return verifyEvaluation(group, publicShare(group, commitments, share.holder), blinded, share);
 }
 
 /**
@@ -116,7 +112,7 @@ function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], lengt
 }
 
 /**
- * Interpolates the holders' evaluations, verifies the result and unblinds it. Complete evaluations are
+ * Interpolates the holders' evaluations, verifies the result and unblinds it. The evaluations are
  * verified together against the public key with the check element; a wrong OPRF element passes with
  * probability 2^-128. If that check fails or is unavailable, each holder's proof is verified.
  *
@@ -165,5 +161,5 @@ export function combine(
   }
   const wrong = shares.filter((share) => !verifyShareEvaluation(group, commitments, blinded, share));
   if (wrong.length > 0) return { elements: new Uint8Array(0), culprits: wrong.map(({ holder }) => holder) };
-  return unblind(interpolate(group, shares, Math.min(batch.inputs.length, ...lengths) / ELEMENT_LENGTH));
+  return unblind(interpolate(group, shares, blinds.length));
 }

@@ -128,7 +128,8 @@ export class OprfNode extends HostedProcess<OprfInput, OprfStep> {
     this.#server = new OprfServer({ ...party, share, counts: storage.counts });
     this.#client = new OprfClient({ ...party, batchSize });
     // After a crash the batches are the same as before it, so the servers do not charge for them again.
-    const lacking = unpack(wanted, 'wanted').filter((digest) => !storage.cache.get(digest));
+    const digests = wanted.length > 0 ? unpack(wanted, 'wanted') : [];
+    const lacking = digests.filter((digest) => !storage.cache.get(digest));
     const effects = this.#runJobs(this.#client, this.#client.request(joinBytes(lacking)));
     this.#retry = new OprfRetryTimer(this.#client, {
       manifest: party.manifest,

@@ -7,6 +7,7 @@ import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import {
   batchOf,
+  inquiryId,
   type OprfMessageBody,
   oprfMessageCodec,
   signOprfMessage,
@@ -69,10 +70,13 @@ class ScriptedServers {
   }
 
   #replyTo(body: OprfMessageBody): OprfMessageBody | null {
+    // Every server reports its balance, so that the search reaches the choice among them.
+    if (body.type === 'inquiry')
+      return { ...body, type: 'balance', batch: inquiryId(body.batches), left: 100, paid: 0 };
     if (body.type !== 'request' && body.type !== 'progress') return null;
     if (body.type === 'request') this.asked.add(body.server);
     const behaviour = this.behaviours[body.server];
-    const header = { ...body, batch: batchOf(body).batch, used: 0, left: 100 };
+    const header = { ...body, batch: batchOf(body).batch, left: 100 };
     if (behaviour === 'silent') return null;
     if (behaviour === 'refusing') return { ...header, type: 'refusal', reason: 'busy' };
     if (body.type === 'progress') return { ...header, type: 'acknowledgement' };

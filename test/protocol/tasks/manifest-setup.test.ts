@@ -54,8 +54,8 @@ describe('the setup of a manifest', () => {
       for (const [i, { oprfShare }] of setups.entries())
         expect(isShareOf(manifest.oprf!, manifest.indexOf(BANKS[i]!), oprfShare!)).toBe(true);
     };
-    const first = await startAll(() => ({}));
-    expect(first[0]!.privacyNotice[1]).toContain('3,225 guesses in one day');
+    const first = await startAll(() => ({ rows: 1500 }));
+    expect(first[0]!.privacyNotice[1]).toContain('5,100,000 guesses in 30 days');
     const manifest = await loadManifest(manifestDocument(complete(first)));
     expect(manifest).toMatchObject({ name: 'Four', faults: 1, profile: 'private', dryRun: false });
     expectShares(manifest, first);
@@ -65,7 +65,7 @@ describe('the setup of a manifest', () => {
     }));
     const successor = complete(second);
     expectCompatibleSuccessor(manifest, successor);
-    expect(successor.oprf).toMatchObject({ version: 1 });
+    expect(successor.oprf).toMatchObject({ version: 1, allowances: [1500, 1500, 1500, 1500] });
     expect(successor.oprf!.commitments[0]).toEqual(manifest.oprf!.commitments[0]);
     expectShares(successor, second);
   });
