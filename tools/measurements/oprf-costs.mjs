@@ -15,10 +15,8 @@ import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../dist/consortium/signing/suite.js';
 import { loadBls } from '../../dist/crypto/bls/load.js';
 import { loadRistretto } from '../../dist/crypto/oprf/ristretto-load.js';
-import { memoryBases } from '../../dist/data/base/base-store.js';
-import { claimsOf } from '../../dist/data/base/claims.js';
-import { nodeClock } from '../../dist/host/clock.js';
-import { OprfHost } from '../../dist/node/oprf/host.js';
+import { decodeFrame } from '../../dist/host/transport/channels.js';
+import { Node } from '../../dist/node/epochs/node.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
 import { SimulatedConsortium } from '../../dist/sim/hosts/simulated-consortium.js';
@@ -45,8 +43,7 @@ const { manifest, secrets, shares } = createConsortium({
   faults: 1,
   schema,
   suite,
-  // The servers read no export, so only the manifest tells them the size of the table.
-  oprf: { minTableSize: 2 * records },
+  oprf: { allowances: Array(256).fill(2 * records) },
   random: new Random(1),
 });
 const directory = mkdtempSync(join(tmpdir(), 'concordat-oprf-'));
@@ -60,16 +57,23 @@ async function openHost(send, onEvent) {
     threads,
     onEvent,
   };
-  const node = { manifest, suite, directory, oprf, bank: ids[index], secrets: secrets[index] };
-  const host = new OprfHost(
-    { ...node, clock: nodeClock, transport: { send } },
-    { next: { epoch: 0 }, hasAmnesia: false },
-    (failure) => {
+  const host = { receive: null, node: null };
+  const transport = {
+    start(receive) {
+      host.receive = receive;
+    },
+    // The other banks never start an epoch, so only the OPRF is on the links.
+    send: (to, frame) => decodeFrame(frame).channel === 'oprf' && send(to, frame),
+    stop() {},
+  };
+  host.node = await Node.open({
+    manifest, suite, directory, oprf, transport, bank: ids[index], secrets: secrets[index], log: 'init',
+    onFailure(failure) {
       console.error(failure);
       process.exit(1);
     },
-  );
-  await host.open();
+  });
+  await host.node.start();
   return host;
 }
 
@@ -108,7 +112,9 @@ async function measure() {
     bytes += message.length;
     servers[to - 1].send(message);
   };
-  const onEvent = ({ type, done, total }) => {
+  let onComplete = null;
+  const onEvent = ({ type, done, total, obtained }) => {
+    if (type === 'complete') onComplete(obtained);
     if (type !== 'progress' || performance.now() < nextProgressAt) return;
     nextProgressAt = performance.now() + 10_000;
     console.error(`OPRF outputs: ${done} of ${total}`);
@@ -116,11 +122,13 @@ async function measure() {
   const measureRow = async (name) => {
     const before = await snapshot();
     host ??= await openHost(send, onEvent);
-    // A node makes the same calls: for the start barrier, and when the epoch begins.
-    const claims = claimsOf(memoryBases({ schema, oprf: {} }).empty, dataset);
-    const { obtained } = await host.evaluate(claims);
-    await host.prepare(claims);
-    await host.withOutputs(claims);
+    const participant = host.node.machine.parts.oprf;
+    const obtained = await new Promise((resolve) => {
+      onComplete = resolve;
+      if (participant.withOutputs(dataset)) resolve(0);
+      host.node.add({ type: 'decide' });
+    });
+    if (obtained > 0) participant.withOutputs(dataset);
     const [client, served, wall, sent] = (await snapshot()).map((now, i) => now - before[i]);
     const cells = [client, served / 3, wall, (client + served) / wall].map((each) => each.toFixed(2));
     console.log(`| ${[records, name, obtained, ...cells, sent].join(' | ')} |`);

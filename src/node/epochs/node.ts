@@ -47,7 +47,7 @@ export const coreFactory = facility((options: BankCoreOptions) => new Bank(optio
 export const now = (): Instant => ({ elapsed: monotonicTime(), wall: wallTime() });
 
 /** The most OPRF messages that wait for each bank: half a megabyte, four times what an honest one has in flight. */
-const MAX_QUEUED_OPRF_MESSAGES = 32;
+export const MAX_QUEUED_OPRF_MESSAGES = 32;
 
 type TranscriptOutput = Extract<OprfOutput, { type: 'transcript' }>;
 

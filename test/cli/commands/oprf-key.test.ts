@@ -112,10 +112,10 @@ describe('the setup in the guide', () => {
   it.each([
     ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
     [
-      'manifest --schema schema.json --profile shared --oprf-max-daily-gain 5 *.pub.json',
-      'require --profile private',
+      'manifest --schema schema.json --profile shared --oprf-allowances bank-a=5 *.pub.json',
+      'requires --profile private',
     ],
-    ['manifest --oprf-max-daily-gain 5 manifest.proposal.json', 'fixed in the proposal'],
+    ['manifest --oprf-allowances bank-a=5 manifest.proposal.json', 'fixed in the proposal'],
     [SETUP[2], 'signed already'],
   ])('refuses %s', async (line, reason) => expect(refusal(await run(line), 2)).toContain(reason));
 

@@ -1,22 +1,16 @@
-// What disks, operators and peers do to a node's OPRF host. Tests run these, and so do the mutation tests.
+// What disks, operators and peers do to a node's OPRF client and server. Tests run these, and so do the mutation tests.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
-import { decodeScalar } from '../../../src/crypto/oprf/ristretto.js';
-import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
-import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
-import { Dataset } from '../../../src/data/records/dataset.js';
-import { Node } from '../../../src/node/epochs/node.js';
-import { OPRF_INBOX_LIMITS } from '../../../src/node/oprf/context.js';
-import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
-import { OprfHost } from '../../../src/node/oprf/host.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
+import { encodeFrame } from '../../../src/host/transport/channels.js';
+import { MAX_QUEUED_OPRF_MESSAGES, Node } from '../../../src/node/epochs/node.js';
+import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
+import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
-import { batchId, openOprfMessage, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
-import { datasetOf, FOUNDED, found, OprfHarness, PERIOD, suite, wholeClaims } from './harness.js';
+import { datasetOf, FOUNDED, found, OprfHarness, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -33,30 +27,35 @@ const endOf = (promise: Promise<unknown>): Promise<string> =>
 const [COUNTS, ELEMENTS] = ['oprf/counts', 'oprf/witnesses'];
 const ALL = [0, 1, 2, 3];
 
-function openNodes(harness: OprfHarness): Promise<Node[]> {
-  return Promise.all(
-    ALL.map(async (bank) => {
-      const node = await Node.open({ ...harness.machine(bank), log: 'init' });
-      harness.working.push(node);
-      return node;
-    }),
-  );
+async function openElements({ disks, consortium: { manifest } }: OprfHarness): Promise<OprfElementFile> {
+  const file = new OprfElementFile({ fs: disks[0]!, directory: 'oprf', name: 'a', manifest }, () => {});
+  await file.open();
+  return file;
+}
+
+/** Stores a stand-in for each element that a dataset lacks, and returns their number. */
+async function fill(file: OprfElementFile, dataset: Dataset): Promise<number> {
+  const { cache } = file;
+  const { size } = cache;
+  for (const digest of split32(cache.missing(dataset).digests)) cache.add(digest, digest, digest);
+  await file.record({ type: 'elements', rows: cache.toBytes(size) });
+  return cache.size - size;
 }
 
 export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = {
   async 'a power cut refills nothing, and a full disk lets no answer out'(harness) {
     await harness.openAll();
-    same(await harness.evaluate(datasetOf(3)), { end: 'done', obtained: 6 }, 'service: no outputs');
+    same(await harness.evaluate(datasetOf(3)), 6, 'service: no outputs');
     await harness.open(1, { share: null });
     await harness.open(1);
-    same(await harness.left(), 14, 'budget: a restart refilled it');
+    same(harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
     harness.passes = (from) => Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };
     same(
-      (await harness.evaluate(datasetOf(3, 1n)))?.obtained,
+      await harness.evaluate(datasetOf(3, 1n)),
       3,
       'service: more than the changes were requested',
     );
@@ -67,112 +66,28 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     );
   },
 
-  async 'lost counts grant nothing for two periods, and restart empty'(harness) {
+  async 'a server goes on at once after its counts are lost or damaged'(harness) {
     await harness.openAll();
-    const old = harness.disks[1]!.content(COUNTS);
-    const losses = {
-      missing: () => harness.remove(1, COUNTS),
-      damaged: () => harness.damage(1, COUNTS),
-      old: () => harness.disks[1]!.put(COUNTS, old),
-    };
-    let epoch = 0;
-    for (const [reason, lose] of Object.entries(losses)) {
+    for (const lose of [() => harness.remove(1, COUNTS), () => harness.damage(1, COUNTS)]) {
+      await harness.evaluate(datasetOf(2, BigInt(harness.now)));
       await lose();
-      const left: number[] = [];
-      for (let i = 0; i < 3; i++) {
-        await harness.open(1);
-        left.push(await harness.left());
-        await harness.enter(++epoch);
-        await harness.pass(PERIOD);
-      }
-      same(left, [0, 0, 10], `budget: it grants from counts that are ${reason}`);
+      await harness.open(1);
+      same(harness.left(), 20, 'service: it does not start with full buckets');
     }
-    same(
-      harness.eventsOf(1, 'counts-lost').map(({ reason }) => reason),
-      Object.keys(losses),
-      'silence: a loss was not told',
-    );
-  },
-
-  async 'seals renew no budget, and the clock renews it without a seal'(harness) {
-    await harness.openAll();
-    await harness.evaluate(datasetOf(7));
-    for (const epoch of [1, 2, 3]) await harness.enter(epoch);
-    await harness.evaluate(datasetOf(7, 1n), 100);
-    same(await harness.left(), 0, 'budget: a seal renewed it');
-    await harness.pass(PERIOD + 5000);
-    same((await harness.hosts[0]!.status()).cached, 21, 'termination: the clock renewed nothing');
-  },
-
-  async 'a digest counts as need once, through other exports, compaction and restarts'(harness) {
-    const needAfter = async (dataset: Dataset) => {
-      await harness.open(0);
-      await harness.evaluate(dataset, 100);
-      return (await harness.hosts[0]!.status()).figures.need;
-    };
-    same(
-      [await needAfter(datasetOf(3)), await needAfter(datasetOf(3)), await needAfter(datasetOf(3, 1n))],
-      [7, 7, 11],
-      'budget: an export counted twice',
-    );
-    // Damage to the last record, a batch, makes the next start rewrite the file.
-    harness.damage(0, ELEMENTS);
-    await harness.openAll();
-    same(await needAfter(datasetOf(3)), 11, 'budget: an earlier export counted again');
-    same(await needAfter(datasetOf(4)), 14, 'budget: evaluated records counted again');
-  },
-
-  async 'lost announcements are repeated, and a brief shortage alarms nobody'(harness) {
-    await harness.openAll();
-    const first = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(12)));
-    same(await harness.within(first, 1000), null, 'budget: one bank alone set the table size');
-    same(harness.eventsOf(0, 'waiting'), [], 'silence: the first bank to read its export is alarmed');
-    harness.passes = (from) => from !== 1;
-    await harness.within(harness.hosts[1]!.evaluate(wholeClaims(datasetOf(12))), 100);
-    harness.passes = () => true;
-    same((await harness.within(first))?.obtained, 24, 'termination: a lost announcement stops a bank');
-  },
-
-  async 'busy servers get time for a full batch before it is sent again'(harness) {
-    await harness.open(0, { share: null, patienceMs: 30_000 });
-    let sent = 0;
-    harness.passes = () => Boolean(++sent);
-    await harness.evaluate(datasetOf(256), 9000);
-    same(sent, 3, 'waste: a batch was repeated while servers may be evaluating it');
-    await harness.pass(2000);
-    same(sent, 6, 'termination: a batch was not repeated');
-  },
-
-  async 'a bank with amnesia takes its counts for lost'(harness) {
-    await harness.openAll();
-    harness.banks[1]!.hasAmnesia = true;
-    await harness.enter(0);
-    same(await harness.left(), 0, 'budget: it trusts the counts beside an old log');
-    await harness.pass(2 * PERIOD);
-    await harness.enter(0);
-    same(await harness.left(), 10, 'service: it never serves again');
-    await harness.open(1);
-    same(await harness.left(), 0, 'budget: it starts from the counts beside a lost log');
+    same(harness.eventsOf(1, 'counts-lost').length, 1, 'silence: damage was not told');
   },
 
   async 'a reconfiguration keeps counts and outputs, and a new key neither'(harness) {
     await harness.openAll();
     await harness.evaluate(datasetOf(7));
-    await harness.enter(1);
-    await harness.pass(PERIOD);
     [harness.consortium, harness.store] = [found(FOUNDED), 'second'];
-    const twin = new OprfHost(harness.machine(1), harness.banks[1]!, () => {});
-    same(await endOf(twin.open()), 'LOG_LOCKED', 'budget: two servers grant it side by side');
-    await harness.remove(2, COUNTS);
-    same(await endOf(harness.open(2)), 'OPRF_MISCONFIGURED', 'budget: it guesses whether it has had counts');
-    await harness.open(2, { isFirstShare: false });
+    same(await endOf(Node.open(harness.machine(1))), 'LOG_LOCKED', 'budget: two servers grant it side by side');
     await harness.openAll();
     same(
-      [await harness.left(), (await harness.evaluate(datasetOf(7)))?.obtained],
-      [16, 0],
+      [harness.left(), await harness.evaluate(datasetOf(7))],
+      [5, 0],
       'budget: a refresh refilled it',
     );
-    same(harness.eventsOf(2, 'counts-lost').length, 1, 'budget: a successor without counts began anew');
     [harness.consortium, harness.store] = [found(harness.consortium, true), 'third'];
     await harness.openAll();
     same(
@@ -180,28 +95,25 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       'other-key',
       'oprf: a new key is not told from damage',
     );
-    same(
-      [(await harness.evaluate(datasetOf(7)))?.obtained, (await harness.hosts[2]!.status()).countsLost],
-      [14, false],
-      'oprf: not voided',
-    );
+    same(await harness.evaluate(datasetOf(7)), 14, 'oprf: not voided');
     [harness.consortium, harness.store] = [FOUNDED, 'fourth'];
     same(await endOf(harness.open(1)), 'OPRF_COUNTS_UNUSABLE', 'budget: an earlier key began anew');
   },
 
   async 'a kill during evaluation costs nothing, and damage only what is behind it'(harness) {
     await harness.openAll();
-    harness.passes = (_, to) => to !== 0;
+    let balances = 3;
+    harness.passes = (_, to) => to !== 0 || balances-- > 0;
     same(
-      [await harness.evaluate(datasetOf(3), 100), await harness.left()],
-      [null, 14],
+      [await harness.evaluate(datasetOf(3), 100), harness.left()],
+      [null, 13],
       'service: nothing was paid',
     );
     harness.passes = () => true;
     await harness.openAll();
     same(
-      [(await harness.evaluate(datasetOf(4)))?.obtained, await harness.left()],
-      [8, 11],
+      [await harness.evaluate(datasetOf(4)), harness.left()],
+      [8, 10],
       'waste: a batch was paid for twice',
     );
     harness.damage(0, ELEMENTS);
@@ -211,132 +123,69 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       [{ type: 'cache-dropped', reason: 'damaged', kept: 6 }],
       'silence: damage was not told',
     );
-    same((await harness.evaluate(datasetOf(4)))?.obtained, 2, 'waste: sound outputs were requested again');
-    const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
-    const other = defineSchema({ name: 'y', version: 1, absence: 'abstain', key: ['k'], fields });
-    same(
-      await endOf(harness.evaluate(Dataset.fromRecords(other, [[1n, 1n]]))),
-      'OPRF_MISCONFIGURED',
-      'waste: it requested for another schema',
-    );
+    same(await harness.evaluate(datasetOf(4)), 2, 'waste: sound outputs were requested again');
   },
 
-  async 'a dataset waits for a quorum, and says so where servers refuse'(harness) {
+  async 'a dataset waits for a quorum, and names the silent servers'(harness) {
     await harness.openAll();
     harness.passes = (_, to) => to < 2;
-    const waiting = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(1)));
-    same(await harness.within(waiting, 10_000), null, 'inclusion: it gave up while no quorum was there');
+    same(await harness.evaluate(datasetOf(1), 10_000), null, 'inclusion: it ends without a quorum');
     same(harness.eventsOf(0, 'waiting'), [], 'silence: it takes silence for a refusal');
     same(
       [...new Set(harness.eventsOf(0, 'silent').map(({ server }) => server))],
       [2, 3],
       'silence: nobody is suspected',
     );
-    await harness.remove(1, COUNTS);
-    await harness.open(1);
-    harness.passes = (_, to) => to < 3;
-    const second = harness.hosts[0]!.evaluate(wholeClaims(datasetOf(2)));
-    await harness.pass(20_000);
-    same(
-      harness.eventsOf(0, 'waiting'),
-      [{ type: 'waiting', lacking: 4, refusedBy: ['b'], renewsAt: 2 * PERIOD }],
-      'silence: one silent bank hides that it waits',
-    );
-    same((await waiting).end, 'superseded', 'termination: the first dataset still waits');
+    same(await harness.evaluate(datasetOf(2), 1), null, 'inclusion: it ends without a quorum');
     harness.passes = () => true;
-    same(await harness.within(second), { end: 'done', obtained: 4 }, 'termination: it has stopped asking');
-  },
-
-  async 'a Byzantine server that grants one more output each time buys no time'(harness) {
-    await harness.openAll();
-    await harness.remove(1, COUNTS);
-    await harness.open(1);
-    const { manifest, secrets, transport, oprf } = harness.machine(3);
-    let granted = 0;
-    transport.start((from, bytes) => {
-      const request = openOprfMessage(manifest, suite.identity, bytes);
-      if (request?.type !== 'request') return;
-      const part = request.blinded.subarray(0, 32 * ++granted);
-      const evaluation = blindEvaluate(nobleRistretto, decodeScalar(oprf.share!), part);
-      const answer = signOprfMessage(
-        { manifest, secrets, identity: suite.identity },
-        { ...request, ...evaluation, type: 'answer', batch: batchId(request.blinded), used: 0, left: 1 },
-      );
-      transport.send(from, answer);
-    });
-    await harness.evaluate(datasetOf(9), 12_000);
-    same(
-      harness.eventsOf(0, 'waiting').length > 0,
-      true,
-      'termination: a Byzantine bank delays it one output at a time',
-    );
-    same(
-      (await harness.hosts[0]!.status()).cached > 1,
-      true,
-      'waste: what the byzantine granted is not kept',
-    );
+    same(await harness.within(harness.completion()), 4, 'termination: it has stopped asking');
   },
 
   async 'a flood is bounded, and holds no other bank up'(harness) {
     await harness.open(0);
-    const flood = (from: number, length: number) => harness.hosts[0]!.receive(from, Buffer.alloc(length));
+    const flood = (from: number, length: number) => harness.deliver(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
     flood(3, 1 << 15);
-    for (let i = 0; i <= OPRF_INBOX_LIMITS.queuedMessages; i++) flood(3, 1);
+    for (let i = 0; i <= MAX_QUEUED_OPRF_MESSAGES; i++) flood(3, 1);
     flood(2, 1);
-    await harness.hosts[0]!.settled();
+    await harness.nodes[0]!.settled();
     const refused = harness.eventsOf(0, 'refused');
     same(
       refused.slice(0, 2).map(({ code }) => code),
-      ['OPRF_TOO_LONG', 'OPRF_INBOX_FULL'],
+      ['OPRF_TOO_LONG', 'NODE_INBOX_FULL'],
       'memory: a flood is kept',
     );
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
   },
 
   async 'the cache holds only claims, and a whole table is recalled from its archive'(harness) {
-    const { fileSystem: fs, oprf: options, manifest, secrets } = harness.machine(0);
-    const party = { manifest, secrets, bank: 0, identity: suite.identity };
-    const opened = async () => {
-      const file = new OprfElementFile({ fs, options, party, name: 'a', emit: () => {} });
-      return file.open().then(() => file);
-    };
+    const fs = harness.disks[0]!;
+    const opened = () => openElements(harness);
     const whole = wholeClaims(datasetOf(17_000));
     const file = await opened();
-    const digests = split32(file.cache.missing(whole.records).digests);
-    await file.add(digests.map((digest) => ({ digest, oprfElement: digest, output: digest })));
+    const elements = await fill(file, whole.records);
     const summary = { ...whole.base.summary, rows: whole.records.size };
-    await file.withOutputs({ ...wholeClaims(datasetOf(1)), base: { ...whole.base, summary } });
+    await file.prune({ ...wholeClaims(datasetOf(1)), base: { ...whole.base, summary } });
     const restarted = await opened();
-    same(restarted.cache.size < digests.length / 2, true, 'memory: the cache grows with the table');
+    same(restarted.cache.size < elements / 2, true, 'memory: the cache grows with the table');
     const lagging = { ...wholeClaims(datasetOf(50)), base: { ...whole.base, summary, find: () => null } };
     same(restarted.cache.missing(lagging.records).total > 0, true, 'memory: no old row has left the cache');
     await restarted.recall(lagging);
     same(restarted.cache.missing(lagging.records).total, 0, 'waste: a lagging bank pays again');
     await restarted.recall(whole);
-    await restarted.withOutputs(whole);
+    await restarted.prune(whole);
     same((await opened()).cache.missing(whole.records).total, 0, 'waste: a new manifest costs a whole table');
     same(await fs.exists(`${ELEMENTS}-0`), false, 'memory: the archive stays');
   },
 
   async 'the cache is bounded, and outlives an empty export'(harness) {
-    const { fileSystem: fs, oprf: options, manifest, secrets } = harness.machine(0);
-    const party = { manifest, secrets, bank: 0, identity: suite.identity };
-    const opened = async () => {
-      const file = new OprfElementFile({ fs, options, party, name: 'a', emit: () => {} });
-      return file.open().then(() => file);
-    };
+    const fs = harness.disks[0]!;
+    const opened = () => openElements(harness);
     for (let day = 0; day < 8; day++) {
       const [today, file] = [datasetOf(400, BigInt(day)), await opened()];
-      await file.add(
-        split32(file.cache.missing(today).digests).map((digest) => ({
-          digest,
-          oprfElement: digest,
-          output: digest,
-        })),
-      );
-      await file.withOutputs(wholeClaims(datasetOf(0)));
+      await fill(file, today);
+      await file.prune(wholeClaims(datasetOf(0)));
       same(file.cache.missing(today).total, 0, 'waste: an empty export cost the outputs of the dataset');
-      await file.withOutputs(wholeClaims(today));
+      await file.prune(wholeClaims(today));
     }
     const file = await opened();
     same(file.cache.size <= 3 * 400 + 1024, true, 'memory: old outputs stay for ever');
@@ -344,56 +193,26 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     same(fs.content(ELEMENTS).length < 1 << 20, true, 'memory: the file grows without an output');
   },
 
-  async 'a day on which all banks exceed the ceiling delays the epoch, and no more'(harness) {
+  async 'one short bank serves the others, follows their seal, and joins later'(harness) {
     const bare = { ...harness.machine(0), oprf: undefined };
     same(await endOf(Node.open(bare)), 'OPRF_MISCONFIGURED', 'service: it starts without OPRF options');
-    const nodes = await openNodes(harness);
-    await harness.within(
-      Promise.all(nodes.map((node) => node.oprf!.evaluate(wholeClaims(datasetOf(17, 1n))))),
-    );
-    const sealing = Promise.all(nodes.map((node) => node.reconcile(datasetOf(17))));
-    same(
-      await harness.within(sealing, 2 * PERIOD - harness.now - 1),
-      null,
-      'budget: an epoch began without all outputs',
-    );
-    same(
-      harness.eventsOf(0, 'waiting').filter(({ refusedBy }) => refusedBy.length === ALL.length),
-      [
-        { type: 'waiting', lacking: 16, refusedBy: [...'abcd'], renewsAt: PERIOD },
-        { type: 'waiting', lacking: 6, refusedBy: [...'abcd'], renewsAt: 2 * PERIOD },
-      ],
-      'termination: it does not come closer with each period',
-    );
-    same(
-      (await harness.within(sealing))?.map(({ inputs, outcome }) => [
-        inputs,
-        (outcome ? sortedRows(outcome) : undefined)?.length,
-      ]),
-      ALL.map(() => [ALL, 17]),
-      'termination: the chain has halted',
-    );
-    same((await nodes[1]!.oprf!.status()).usage[0]!.total, 35 + 18, 'waste: waiting cost evaluations');
-  },
-
-  async 'one short bank serves the others, follows their seal, and joins later'(harness) {
-    const nodes = await openNodes(harness);
+    await harness.openAll();
+    const { nodes } = harness;
     // Bank 3 serves nobody, so every output of the others takes the short bank's answer.
-    await nodes[3]!.close();
-    harness.cutPower(3);
-    nodes[3] = await Node.open(harness.machine(3, { share: null }));
-    harness.working.push(nodes[3]);
-    const late = nodes[0]!.reconcile(datasetOf(12));
+    await harness.open(3, { share: null });
+    void nodes[0]!.reconcile(datasetOf(12));
     const others = () => Promise.all(nodes.slice(1).map((node) => node.reconcile(datasetOf(3))));
     same(
       (await harness.within(others(), 600_000))?.[0]?.inputs,
       [1, 2, 3],
       'termination: one short bank stops all',
     );
-    nodes[0]!.catchUp();
-    await harness.pass(PERIOD - harness.now - 1);
+    nodes[0]!.node.add({ type: 'catch-up' });
+    await harness.pass(600_000);
     same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
-    const [joined] = (await harness.within(Promise.all([late, others()]), 600_000)) ?? [];
+    await harness.within(Promise.all(nodes.slice(0, 3).map(({ node }) => node.call({ type: 'top-up', client: 0, tokens: 25 }))));
+    await harness.pass(10_000);
+    const [joined] = (await harness.within(Promise.all([nodes[0]!.reconcile(datasetOf(12)), others()]), 600_000)) ?? [];
     same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
   },
 

@@ -6,9 +6,11 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { ProcessIdentity } from '../../../src/host/storage/processes.js';
-import { OprfHost } from '../../../src/node/oprf/host.js';
-import type { OprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
+import { CalledNode } from '../called-node.js';
+import type { NodeOprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { Disk } from '../../host/storage/disk.js';
@@ -19,16 +21,13 @@ const keys = ids.map((id) => drawKeys(suite.bls, new Random(id)));
 const fields = { k: { type: 'integer' }, v: { type: 'integer' } } as const;
 const schema = defineSchema({ name: 'x', version: 1, absence: 'abstain', key: ['k'], fields });
 
-/** The budget period, in milliseconds. */
-export const PERIOD = 3_600_000;
-
-/** A bucket holds 21 tokens while tables are small, and gains 10 a period. */
+/** A bucket holds 20 tokens. */
 export const found = (before?: Consortium, newKey = false): Consortium =>
   createConsortium({
     ...{ name: 'x', ids, faults: 1, schema, suite, keys, before, newKey },
     random: new Random(1),
     parameters: { statistics: 'none', delta: 1000 },
-    oprf: { minTableSize: 10, maxDailyGain: 10, period: PERIOD / 1000 },
+    oprf: { allowances: [5, 5, 5, 5] },
   });
 export const FOUNDED = found();
 
@@ -43,24 +42,27 @@ export const datasetOf = (size: number, value = 0n): Dataset =>
 export const wholeClaims = (dataset: Dataset): Claims =>
   claimsOf(memoryBases({ schema: dataset.schema, oprf: {} }).empty, dataset);
 
-/** The OPRF hosts of four banks, with disks and links in memory and a clock that jumps. The test is their chains. */
+type OprfEvent = NodeOprfEvent | Extract<Output, { type: 'refused' }>;
+
+/** The nodes of four banks, with disks and links in memory and a clock that jumps. */
 export class OprfHarness {
   consortium = FOUNDED;
   store = 'store';
   readonly disks = ids.map(() => new Disk());
-  readonly banks = ids.map(() => ({ next: { epoch: 0 }, hasAmnesia: false }));
   readonly events = ids.map((): OprfEvent[] => []);
   readonly failures: unknown[] = [];
-  readonly hosts: OprfHost[] = [];
+  readonly nodes: CalledNode[] = [];
   /** What has to be at rest before time passes. */
   readonly working: { settled(): Promise<void> }[] = [];
+  /** Returns whether an OPRF message arrives. */
   passes = (_from: number, _to: number): boolean => true;
   readonly #receivers: ((from: number, bytes: Uint8Array) => void)[] = [];
   readonly #lives = ids.map(() => 1);
   readonly #due = new Set<{ at: number; run: () => void }>();
+  #onComplete = (_obtained: number): void => {};
   #now = 0;
 
-  /** What a node or an OPRF host alone runs on, until the next power cut. */
+  /** What a node runs on, until the next power cut. */
   machine(bank: number, oprf: Partial<OprfOptions> = {}) {
     const { manifest, secrets, shares } = this.consortium;
     const pid = this.#lives[bank]!;
@@ -69,7 +71,10 @@ export class OprfHarness {
       this.#due.add(event);
       return () => void this.#due.delete(event);
     };
-    const onEvent = (event: OprfEvent) => void this.events[bank]!.push(event);
+    const onEvent = (event: OprfEvent) => {
+      this.events[bank]!.push(event);
+      if (bank === 0 && event.type === 'complete') this.#onComplete(event.obtained);
+    };
     return {
       ...{
         manifest,
@@ -79,6 +84,10 @@ export class OprfHarness {
         directory: this.store,
         clock: { after },
       },
+      now: () => ({ elapsed: this.#now, wall: this.#now }),
+      onOutput: (output: Output) => output.type === 'refused' && onEvent(output),
+      onFailure: (failure: unknown) => this.failures.push(failure),
+      log: 'init' as const,
       fileSystem: this.disks[bank]!,
       processes: {
         self: { host: 'here', pid, started: '' },
@@ -89,7 +98,6 @@ export class OprfHarness {
         directory: 'oprf',
         threads: 0,
         patienceMs: 6000,
-        now: () => this.#now,
         onEvent,
         ...oprf,
       },
@@ -98,7 +106,7 @@ export class OprfHarness {
           this.#receivers[bank] = receive;
         },
         send: (to: number, bytes: Uint8Array) =>
-          void (this.passes(bank, to) && after(10, () => this.#receivers[to]?.(bank, bytes))),
+          void ((decodeFrame(bytes).channel !== 'oprf' || this.passes(bank, to)) && after(10, () => this.#receivers[to]?.(bank, bytes))),
         stop: () => {},
       },
     };
@@ -113,24 +121,17 @@ export class OprfHarness {
   /** After a power cut. */
   async open(bank: number, oprf: Partial<OprfOptions> = {}): Promise<void> {
     this.cutPower(bank);
-    const machine = this.machine(bank, oprf);
-    const host = new OprfHost(machine, this.banks[bank]!, (failure) => this.failures.push(failure));
-    await host.open();
-    machine.transport.start((from, bytes) => host.receive(from, bytes));
-    this.hosts[bank] = host;
-    this.working.push(host);
+    this.nodes[bank] = await CalledNode.open(this.machine(bank, oprf));
+    this.working.push(this.nodes[bank]);
+  }
+
+  /** Delivers a frame at once. */
+  deliver(from: number, to: number, frame: Uint8Array): void {
+    this.#receivers[to]!(from, frame);
   }
 
   async openAll(): Promise<void> {
     for (const bank of ids.keys()) await this.open(bank);
-  }
-
-  async enter(epoch: number): Promise<void> {
-    for (const [bank, host] of this.hosts.entries()) {
-      this.banks[bank]!.next = { epoch };
-      await host.recordProgress();
-      await host.settled();
-    }
   }
 
   /** What a promise comes to within so much time; null if to nothing. */
@@ -160,14 +161,24 @@ export class OprfHarness {
     await this.within(new Promise(() => {}), milliseconds);
   }
 
-  /** Bank 0 requests evaluations. */
-  evaluate(dataset: Dataset, milliseconds?: number) {
-    return this.within(this.hosts[0]!.evaluate(wholeClaims(dataset)), milliseconds);
+  /** Lets bank 0 request evaluations, and returns how many new outputs it has once it has all, or null if it has not. */
+  async evaluate(dataset: Dataset, milliseconds?: number): Promise<number | null> {
+    const { node } = this.nodes[0]!;
+    if (!node.machine.parts.oprf!.request(dataset)) return 0;
+    node.add({ type: 'decide' });
+    return this.within(this.completion(), milliseconds);
+  }
+
+  /** Resolves with the number of new outputs, when bank 0 next has all that it has requested. */
+  completion(): Promise<number> {
+    return new Promise((resolve) => {
+      this.#onComplete = resolve;
+    });
   }
 
   /** What bank 1 would still grant bank 0. */
-  async left(): Promise<number> {
-    return (await this.hosts[1]!.status()).usage[0]!.left;
+  left(): number {
+    return this.nodes[1]!.node.machine.parts.oprf!.usage[0]!.left;
   }
 
   eventsOf<T extends OprfEvent['type']>(bank: number, type: T) {

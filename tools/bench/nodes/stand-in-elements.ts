@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
-import type { OprfHostContext } from '../../../src/node/oprf/context.js';
-import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
+import { split32 } from '../../../src/protocol/oprf/participant.js';
+import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
 import { loadManifest } from '../../../src/protocol/tasks/load-manifest.js';
 import type { Consortium } from './consortium.js';
 import type { Payment } from './payments.js';
@@ -22,22 +22,16 @@ export async function seedElements({ bankFolders, payments }: Consortium): Promi
   const files = bankFolders.map((folder) => {
     const directory = join(folder, 'state', 'oprf');
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    const context = {
-      fs: nodeFileSystem,
-      options: { directory },
-      party: { manifest },
-      name: basename(folder),
-    };
-    return new OprfElementFile(context as OprfHostContext);
+    return new OprfElementFile({ fs: nodeFileSystem, directory, manifest, name: basename(folder) }, () => {});
   });
   const add = async (rows: readonly Payment[]): Promise<void> => {
     const { digests } = files[0]!.cache.missing(Dataset.fromObjects(manifest.schema, rows));
-    const elements = split32(digests).map((digest) => ({
-      digest,
-      oprfElement: digest,
-      output: oprfOutputOf(digest, digest),
-    }));
-    await Promise.all(files.map((file) => file.add(elements)));
+    const elements = split32(digests).map((digest) => [digest, digest, oprfOutputOf(digest, digest)] as const);
+    for (const file of files) {
+      const { size } = file.cache;
+      for (const element of elements) file.cache.add(...element);
+      await file.record({ type: 'elements', rows: file.cache.toBytes(size) });
+    }
   };
   await Promise.all(files.map((file) => file.open()));
   const rows: Payment[] = [];

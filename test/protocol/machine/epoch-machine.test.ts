@@ -1,0 +1,148 @@
+import { describe, expect, it, vi } from 'vitest';
+import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { claimsOf } from '../../../src/data/base/claims.js';
+import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
+import { Schedule } from '../../../src/protocol/barrier/time.js';
+import type { HostFacts, MachineInput, MachineStep } from '../../../src/protocol/machine/effects.js';
+import { EpochMachine } from '../../../src/protocol/machine/epoch-machine.js';
+import type { Input, Output } from '../../../src/protocol/wire/effects.js';
+import { consortium, DELTA, sampleDataset } from '../fixtures/network.js';
+
+const { manifest, secrets, suite } = await consortium(4, 1, { parameters: { statistics: 'none' } });
+const ALL = [0, 1, 2, 3];
+const ZERO = { elapsed: 0, wall: 0 };
+
+const factsOf = (self: number): HostFacts => ({
+  linked: ALL.filter((bank) => bank !== self),
+  mayEnter: true,
+  isRequested: true,
+  successor: null,
+});
+
+function createMachine(
+  self: number,
+  facts: (epoch: number) => HostFacts | null = () => factsOf(self),
+  bank = new Bank({ manifest, index: self, secrets: secrets[self]!, suite, bases: memoryBases(manifest) }),
+): EpochMachine {
+  const core = new StartBarrier({
+    thresholds: manifest,
+    self,
+    firstEpoch: bank.next.epoch,
+    delta: DELTA,
+    provingTime: 0,
+    lingerMs: DELTA,
+    pollMs: DELTA,
+    follow: [],
+    schedule: new Schedule(() => Number.POSITIVE_INFINITY, 0),
+    served: 0,
+    verify: () => false,
+  });
+  return new EpochMachine({ manifest, bank, oprf: null, barrier: { core, pauseMs: 5, facts }, loadRun: () => null });
+}
+
+const stateOf = ({ state: { epoch, base, records, run } }: EpochMachine): string =>
+  `${epoch} ${base.name} ${records.name} ${run.name}`;
+
+/** Runs four machines until they have sealed epoch 0. Returns the states and the steps of bank 0. */
+function runEpoch() {
+  const machines = ALL.map((self) => createMachine(self, (epoch) => (epoch === 0 ? factsOf(self) : null)));
+  const queue = ALL.map((bank): [number, MachineInput] => [bank, { type: 'decide' }]);
+  const states = new Set([stateOf(machines[0]!)]);
+  const own: MachineStep[] = [];
+  for (const [bank, input] of queue) {
+    const steps = machines[bank]!.step(input, ZERO);
+    if (bank === 0) own.push(...steps);
+    states.add(stateOf(machines[0]!));
+    for (const { channel, send, timers, output } of steps) {
+      for (const { to, bytes } of send) queue.push([to, { type: 'message', channel, from: bank, bytes }]);
+      if (timers.some(({ after }) => after === 5)) queue.push([bank, { type: 'decide' }]);
+      for (const each of output) {
+        if (each.type === 'reconcile')
+          queue.push([bank, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(each.request) }]);
+        if (each.type !== 'read') continue;
+        const snapshot = { claims: claimsOf(each.base, sampleDataset()), expiresAt: null, isCurrent: () => true };
+        queue.push([bank, { type: 'records', epoch: each.epoch, run: each.run, snapshot }]);
+      }
+    }
+  }
+  return { states: [...states], steps: own };
+}
+
+describe('the machine of an epoch', () => {
+  it('goes through the states that the architecture page draws', () => {
+    expect(runEpoch().states).toEqual([
+      '0 fetching none none',
+      '0 held none none',
+      '0 held reading none',
+      '0 held ready none',
+      '0 held none running',
+      '1 held none none',
+    ]);
+  });
+
+  it('stores the claims with the barrier’s promise, before the bank signs anything about them', () => {
+    const { steps } = runEpoch();
+    const storing = steps.findIndex(({ output }) => output.some(({ type }) => type === 'store'));
+    expect(steps[storing]!.persist).toHaveLength(1);
+    expect(steps.findIndex(({ channel, persist }) => channel === 'epochs' && persist.length > 0)).toBeGreaterThan(storing);
+  });
+
+  it('does not let a stream of messages postpone a decision', () => {
+    const machine = createMachine(0);
+    const noise = { type: 'message', channel: 'start-barrier', from: 3, bytes: new Uint8Array() } as const;
+    const timers = ALL.flatMap(() => machine.step(noise, ZERO).flatMap((step) => step.timers));
+    expect(timers).toEqual([{ id: 'decide', after: 5 }]);
+  });
+
+  it('announces nothing until the host has facts about the epoch', () => {
+    let facts: HostFacts | null = null;
+    const machine = createMachine(0, () => facts);
+    const sent = () => machine.step({ type: 'decide' }, ZERO).flatMap(({ send }) => send);
+    expect(sent()).toEqual([]);
+    facts = factsOf(0);
+    expect(sent()).toHaveLength(3);
+  });
+
+  it('without a base reports the remedy and the stall, and tells the bank to go on serving', () => {
+    const inputs: Input[] = [];
+    const outputs: Output[] = [];
+    const step = (input: Input) => {
+      inputs.push(input);
+      return { persist: [], send: [], timers: [], output: outputs.splice(0) };
+    };
+    const machine = createMachine(0, undefined, { next: { epoch: 1 }, base: null, mayAbandon: true, step } as never);
+    const alert = vi.fn();
+    const reporter = new EpochReporter(
+      { manifest, chain: genesisChain(manifest), earlierEpochs: [] } as never,
+      { config: { bank: 'bank-0', directory: 'state' }, log: { alert }, monitor: { output() {} } } as never,
+      machine,
+      machine.parts.barrier!.core,
+    );
+    const report = (input: MachineInput, elapsed = 0): void => {
+      for (const each of machine.step(input, { elapsed, wall: elapsed })) {
+        if (each.channel === 'epochs') for (const output of each.output) reporter.onOutput(output);
+        if (each.channel === 'start-barrier') for (const output of each.output) reporter.onStart(output);
+      }
+    };
+    const failToFetch = (lacking: number[]): void => {
+      outputs.push({ type: 'base-unavailable', base: memoryBases(manifest).empty.summary, lacking });
+      report({ type: 'catch-up' });
+    };
+    report({ type: 'decide' });
+    expect(reporter.ownProblem).toMatch(/^it is fetching/);
+    failToFetch([1, 2]);
+    expect(reporter.ownProblem).toMatch(/bring back bank-3 or/);
+    alert.mockClear();
+    failToFetch([1, 2, 3]);
+    report({ type: 'decide' }, 600_000);
+    expect(alert.mock.calls).toMatchObject([
+      ['error', 'sealed table unavailable', { reason: expect.stringMatching(/^no bank has the .* --empty-start/) }],
+      ['warn', 'epoch not begun', { reason: expect.stringContaining('bank-0 (wish none, stage unavailable)') }],
+    ]);
+    expect(inputs.at(-1)).toMatchObject({ type: 'stalled', epoch: 1 });
+  });
+});
