@@ -148,15 +148,15 @@ async function measure() {
   );
   console.log('|--:|---|--:|--:|--:|--:|--:|--:|');
   await measureRow('the first time');
-  const { backend, threads: used } = await host.status();
+  const { backend, threads: used } = host.node.oprf.pool;
   const { size } = statSync(join(directory, 'oprf/witnesses'));
   changeOnePercent();
   await measureRow('1 % changed');
-  await host.close(new Error('restart'));
+  await host.node.close();
   host = null;
   changeOnePercent();
   await measureRow('1 % changed, after a restart');
-  await host.close(new Error('end'));
+  await host.node.close();
   for (const server of servers) server.disconnect();
   console.log(
     `\n${backend}, ${used} threads at the client, ${availableParallelism()} cores, load ${load} before; the client's file has ${size} bytes.`,

@@ -119,7 +119,7 @@ it('after a new schema, the changes are the real ones if it is compatible, and o
   const note = { type: 'string', optional: true } as const;
   const sealUnder = async (epoch: number, fields: object, csv: string) => {
     const schema = defineSchema({ name: 'x', version: epoch, absence: 'vote', key: ['k'], fields } as never);
-    await cluster.change(BANKS, {}, epoch, { schema });
+    await cluster.change(BANKS, {}, { schema });
     for (const bank of BANKS) cluster.node(bank).write('data.csv', csv);
     // The previous result must also be found on the disk.
     await cluster.start('a');

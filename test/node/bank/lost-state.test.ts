@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Node } from '../../../src/node/epochs/node.js';
+import { ConcordatError } from '../../../src/crypto/encoding/error.js';
+import { Bank } from '../../../src/protocol/bank.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
 import { findEntry, setEntry } from '../../../src/testing/disk.js';
 import { BANKS, BASES, SIZE, TableCluster } from './table-cluster.js';
@@ -73,16 +74,14 @@ describe('banks that all lose the table', () => {
       const cluster = await afterFirstEpoch();
       await killAfterVotes(cluster, 'prepare');
       const restore = await loseBases(cluster);
-      const { signReconfiguration } = Node.prototype;
+      const { step } = Bank.prototype;
       const signed = new Set<string>();
-      const signing = vi.spyOn(Node.prototype, 'signReconfiguration').mockImplementation(function (
-        this: Node,
-        ...request
-      ) {
-        const bank = BANKS[Reflect.get(this, 'core').index]!;
-        if (!signers.includes(bank)) return Promise.reject(new Error('the bank is about to crash'));
+      const signing = vi.spyOn(Bank.prototype, 'step').mockImplementation(function (this: Bank, input) {
+        const bank = BANKS[this.index]!;
+        if (input.type !== 'reconfigure') return step.call(this, input);
+        if (!signers.includes(bank)) throw new ConcordatError({ code: 'TEST' }, 'the bank is about to crash');
         signed.add(bank);
-        return signReconfiguration.apply(this, request);
+        return step.call(this, input);
       });
       cluster.propose(BANKS, {}, { emptyStart: true });
       await cluster.until(signers, (bank) => signed.has(bank));

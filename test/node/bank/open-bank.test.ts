@@ -365,7 +365,7 @@ describe('the results', () => {
     await world.seal(0);
     const bank = world.bank('a');
     const failure = new Error('a bug');
-    vi.spyOn(Session.prototype, 'grantClearance').mockRejectedValue(failure);
+    vi.spyOn(Session.prototype, 'tick').mockRejectedValue(failure);
     await expect(bank.closed).rejects.toBe(failure);
     const results = bank.results();
     expect((await results.next()).value).toMatchObject({ epoch: 0 });

@@ -8,6 +8,7 @@ import { MAX_QUEUED_OPRF_MESSAGES, Node } from '../../../src/node/epochs/node.js
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
 import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
+import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
 import { datasetOf, FOUNDED, found, OprfHarness, wholeClaims } from './harness.js';
@@ -50,7 +51,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.open(1);
     same(harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
-    harness.passes = (from) => Boolean(senders.add(from));
+    harness.passes = (from, _, message) => oprfBodyOf(message)?.type === 'balance' || Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };

@@ -55,7 +55,7 @@ export class OprfHarness {
   /** What has to be at rest before time passes. */
   readonly working: { settled(): Promise<void> }[] = [];
   /** Returns whether an OPRF message arrives. */
-  passes = (_from: number, _to: number): boolean => true;
+  passes = (_from: number, _to: number, _message: Uint8Array): boolean => true;
   readonly #receivers: ((from: number, bytes: Uint8Array) => void)[] = [];
   readonly #lives = ids.map(() => 1);
   readonly #due = new Set<{ at: number; run: () => void }>();
@@ -106,7 +106,7 @@ export class OprfHarness {
           this.#receivers[bank] = receive;
         },
         send: (to: number, bytes: Uint8Array) =>
-          void ((decodeFrame(bytes).channel !== 'oprf' || this.passes(bank, to)) && after(10, () => this.#receivers[to]?.(bank, bytes))),
+          void ((decodeFrame(bytes).channel !== 'oprf' || this.passes(bank, to, decodeFrame(bytes).message)) && after(10, () => this.#receivers[to]?.(bank, bytes))),
         stop: () => {},
       },
     };

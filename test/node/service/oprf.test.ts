@@ -1,24 +1,18 @@
-import { readdirSync, statSync, utimesSync } from 'node:fs';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { readdirSync, statSync } from 'node:fs';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
-import { memoryBases } from '../../../src/data/base/base-store.js';
+import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
+import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { StateFile } from '../../../src/host/storage/state-file.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
-import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
-import { OprfHost } from '../../../src/node/oprf/host.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
-import type { NodeOprf } from '../../../src/node/oprf/types.js';
 import { faultsOf } from '../../../src/node/reconciliation/epochs-panel.js';
 import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.js';
-import { Session } from '../../../src/node/reconciliation/session.js';
-import type { ConnectedBank, SessionDependencies } from '../../../src/node/reconciliation/types.js';
-import { TICK_MS } from '../../../src/node/service/schedule.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
-import { type BarrierStage, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { type BarrierStage } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -26,7 +20,6 @@ import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
 import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { concordat } from '../../cli/built.js';
-import { statusOf } from '../../protocol/barrier/driver.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -68,8 +61,7 @@ const tracker = (oprfPrefetch?: 'always') =>
     config: { bank: 'a', directory: world.path, results: world.path, epochs: { oprfPrefetch } },
     log: { write() {}, throttled() {}, alert() {} },
     wake() {},
-    fail() {},
-  });
+  } as never);
 
 describe('nodes under the private profile', () => {
   it('prefetch OPRF outputs, wait for a bank that is evaluating, and change the key without stopping', async () => {
@@ -97,10 +89,11 @@ describe('nodes under the private profile', () => {
     const decided = until(() => new Set(waits.contexts).size >= 3).then(() =>
       waits.results.some(({ value }) => value),
     );
-    const { evaluate } = OprfHost.prototype;
-    vi.spyOn(OprfHost.prototype, 'evaluate').mockImplementation(async function (this: OprfHost, claims) {
-      await (claims.records.size > 1 ? decided : known);
-      return evaluate.call(this, claims);
+    const released = new Set<Promise<unknown>>();
+    for (const gate of [known, decided]) void gate.then(() => released.add(gate));
+    const { withOutputs } = OprfParticipant.prototype;
+    vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockImplementation(function (this: OprfParticipant, records) {
+      return released.has(records.size > 1 ? decided : known) ? withOutputs.call(this, records) : null;
     });
     world.request(BANKS);
     expect(await decided).toBe(false);
@@ -108,7 +101,7 @@ describe('nodes under the private profile', () => {
     const lines = world.lines.filter(
       ({ bank, msg }) => bank === 'a' && /^(OPRF outputs complete|epoch begun)$/.test(`${msg}`),
     );
-    expect(lines.slice(0, 3)).toMatchObject([{ end: 'done' }, { end: 'done' }, { records: 2 }]);
+    expect(lines.slice(0, 3)).toMatchObject([{ obtained: 2 }, { obtained: 3 }, { records: 2 }]);
 
     await world.said(BANKS, 'OPRF cache cleared');
     const { service } = world.nodes.get('b')!;
@@ -166,16 +159,16 @@ describe('nodes under the private profile', () => {
   });
 
   it('spend nothing on later exports ahead of an epoch, unless configured to', async () => {
-    const evaluate = vi.fn(() => new Promise(() => {}));
-    const oprf = { evaluate, status: async () => ({ isFirst: false, usage: [] }) } as unknown as NodeOprf;
+    const provide = vi.fn();
+    const node = { provide, machine: { state: { epoch: 1 } }, oprf: { elements: { largest: 1 } } };
     const read = async () => ({
       claims: wholeClaims(Dataset.fromRecords(manifest.schema, [])),
+      expiresAt: null,
       isCurrent: () => true,
     });
     for (const [times, each] of [tracker(), tracker('always')].entries()) {
-      await each.poll(oprf);
-      await each.prefetch(oprf, 1, read);
-      expect(evaluate).toHaveBeenCalledTimes(times);
+      await each.prefetch(node as never, read);
+      expect(provide).toHaveBeenCalledTimes(times);
     }
   });
 
@@ -197,7 +190,7 @@ describe('nodes under the private profile', () => {
       server: 3,
       evidence: encode(oprfEvidenceCodec, { blinded, answer }),
     });
-    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], oprf: tracker() }, []);
+    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], oprf: tracker() as never }, []);
     const verify = (under: typeof manifest) =>
       concordat(
         world.path,
@@ -212,112 +205,36 @@ describe('nodes under the private profile', () => {
   });
 });
 
-describe('entering an epoch under the private profile', () => {
-  /** Bank a, on a clock that the test sets. Banks b and c are ready, and d claims to be evaluating. */
-  function approach() {
-    const at = { now: 0, due: 1, granted: 0 };
-    vi.spyOn(performance, 'now').mockImplementation(() => at.now);
-    const data = { source: world.write('data.csv', 'k,v\n1,x\n') };
-    const session = new Session(
-      genesisConfiguration(manifest),
-      {
-        config: {
-          bank: 'a',
-          keys: {},
-          data,
-          directory: world.path,
-          results: world.path,
-          successors: world.path,
-          epochs: { follow: [] },
-        },
-        log: { write() {}, throttled() {}, alert() {} },
-        monitor: { phase() {}, output() {}, notice() {} },
-        results: { state: new StateFile(world.path), progress: { served: 0 } },
-        schedule: { due: () => at.due },
-        isRequested: () => false,
-        wake() {},
-      } as unknown as SessionDependencies,
-      suite,
-    );
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    onTestFinished(async () => {
-      await session.close();
-      vi.useRealTimers();
+describe('a bank’s OPRF client and server', () => {
+  const createParticipant = (share: Uint8Array | null = first.shares![0]!) =>
+    new OprfParticipant({
+      manifest,
+      bank: 0,
+      secrets: first.secrets[0]!,
+      identity: suite.identity,
+      now: { elapsed: 0, wall: 0 },
+      share,
+      counts: null,
+      cache: new OprfElementCache(manifest.oprf!.commitments[0]!),
+      begun: () => [],
     });
-    const reads = vi.spyOn(session.reader, 'read').mock.results;
-    const evaluate = vi.fn(async () => ({ end: 'done' }));
-    const status = async () => ({
-      ...at,
-      usage: [0, 1e6, 0, at.granted].map((total) => ({ total })),
-    });
-    const connected = {
-      node: {
-        oprf: { evaluate, status },
-        next: session,
-        base: memoryBases(manifest).empty,
-        neededRuns: () => [],
-      },
-      linked: () => [1, 2, 3],
-      announce() {},
-      async stopForwarding() {},
-    };
-    const stageAt = async (now: number) => {
-      at.now = now;
-      for (const [i, stage] of (['ready', 'ready', 'evaluating'] as const).entries()) {
-        const status = statusOf({ epoch: session.epoch, stage, run: at.due });
-        session.step({ type: 'message', from: i + 1, bytes: encodeBarrierStatus(status, now) });
-      }
-      for (let turn = 0; turn < 3; turn++) {
-        await session.grantClearance(connected as unknown as ConnectedBank, true);
-        vi.advanceTimersByTime(TICK_MS);
-        await new Promise(setImmediate);
-        await reads.at(-1)?.value;
-      }
-      return session.barrier.status.stage;
-    };
-    return { at, session, evaluate, stageAt };
-  }
 
-  it('waits for what a bank was granted since the last seal, and not for what it says', async () => {
-    const { at, session, stageAt } = approach();
-    const waits = async (granted: number, milliseconds: number) => {
-      const from = at.now;
-      await stageAt(from);
-      at.granted += granted;
-      expect([await stageAt(from + milliseconds - 1), await stageAt(from + milliseconds)]).toEqual([
-        'ready',
-        'go',
-      ]);
-      session.onOutput({
-        type: 'skipped',
-        since: 0,
-        chain: { ...session.consortium.chain, epoch: session.epoch + 1 },
-      } as never);
-    };
-    await waits(2500, 2000 + 60_240);
-    await waits(0, 2000 + 10_240);
-    await waits(200_000, 2000 + 900_000);
+  it('wait for what a bank was granted since the last seal, and not for what it says', () => {
+    const participant = createParticipant();
+    const totals = [0, 1e6, 0, 2500];
+    vi.spyOn(participant, 'usage', 'get').mockImplementation(() => totals.map((total) => ({ total })) as never);
+    expect(participant.allowedWaitMs([3])).toBe(60_240);
+    participant.onEpochSealed();
+    expect([participant.allowedWaitMs([3]), participant.allowedWaitMs([])]).toEqual([10_240, 0]);
+    expect(createParticipant(null).allowedWaitMs([3])).toBe(Number.POSITIVE_INFINITY);
   });
 
-  it('restarts evaluation for changed records, but never for the schedule', async () => {
-    const { at, evaluate, stageAt } = approach();
-    let end = (): void => {};
-    evaluate.mockImplementation(
-      () =>
-        new Promise((resolve) => {
-          end = () => resolve({ end: 'done' });
-        }),
-    );
-    /** Changes the records without any sign, as a database does. */
-    const change = (value: string) => utimesSync(world.write('data.csv', `k,v\n1,${value}\n`), 1, 1);
-    const later = async () => [await stageAt(++at.due), evaluate.mock.calls.length];
-    change('x');
-    await later();
-    change('y');
-    expect(await later()).toEqual(['evaluating', 1]);
-    end();
-    expect([await stageAt(at.now), evaluate.mock.calls.length]).toEqual(['evaluating', 2]);
-    end();
-    expect(await later()).toEqual(['ready', 2]);
+  it('restart the evaluation for changed records, but not for the same ones read again', () => {
+    const participant = createParticipant();
+    const restartsFor = (value: string): boolean => {
+      expect(participant.withOutputs(Dataset.fromRecords(manifest.schema, [[1n, value]]))).toBeNull();
+      return participant.take().output.some(({ type }) => type === 'progress');
+    };
+    expect(['x', 'x', 'y'].map(restartsFor)).toEqual([true, false, true]);
   });
 });
