@@ -18,7 +18,7 @@ export const BASE_SERVE_TIMER = 'base-serve';
 export const BASE_RENEW_TIMER = 'base-renew';
 
 /** A peer's allowance in an epoch, as a multiple of the bytes of the base's leaves. Hashes are charged to it too. */
-export const TABLES_PER_EPOCH = 3;
+const TABLES_PER_EPOCH = 3;
 /** The first wait for a renewal in Δ, for each of the f + 1 views that an epoch may need. */
 const RENEWAL_DELTAS = 32;
 /** The wait for a renewal doubles at most this often. */
