@@ -309,7 +309,7 @@ const CHANGES: Area = {
     RECONFIGURATION_OTHER_PREDECESSOR:
       'Start from the first manifest, and get every `*.succession.json` file from a member, so that none is missing.',
     RECONFIGURATION_WRONG_EPOCH:
-      'Apply the change after the seal of the epoch before it. If its epoch was sealed under the old manifest, repeat the change with a later `--epoch`.',
+      'Apply a reconfiguration after the seal of the epoch before it. Nodes choose that epoch themselves.',
     RECONFIGURATION_BASE_MISSING:
       'A node signs once it has fetched the table. If no bank has it, delete the successor from `successors`, and make one with `--empty-start`.',
     RECONFIGURATION_DRY_RUN:

@@ -4,7 +4,8 @@
  */
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
-import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
+import type { BarrierStatus, Decision, StatusBoard } from '../../../src/protocol/barrier/status.js';
+import type { Votes } from '../../../src/protocol/barrier/stop-agreement.js';
 import { DAY, Driver, NOON, successorId } from '../../protocol/barrier/driver.js';
 
 export type Event =
@@ -52,7 +53,7 @@ const IGNORED = new Set([
   'invalid',
   'options',
   'saved',
-  'acceptedAt',
+  'persisted',
 ]);
 
 /** Returns a text that is the same for two hosts exactly if they are in the same state. */
@@ -87,16 +88,33 @@ function checkpoint(root: object): () => void {
   };
 }
 
+/**
+ * Stands in for the agreement on whether to stop, which `stop-agreement.ts` explores alone. Its outcome is fixed, and a
+ * bank learns it by proposing it, or from an honest peer.
+ */
+class IdealAgreement {
+  constructor(
+    private readonly outcome: Decision,
+    private readonly board: StatusBoard,
+    public status: Votes,
+  ) {}
+
+  advance(proposal: Decision | null): void {
+    const isKnown = [1, 2].some((bank) => this.board.statuses.get(bank)?.decision);
+    if (isKnown || proposal === this.outcome) this.status = { rounds: [], decision: this.outcome };
+  }
+}
+
 class Host extends Driver {
+  outcome: Decision = 'run';
   placed = 0;
   offered = 0;
 
   apply(event: Event): void {
     this.outputs = [];
     this.barrier.board.statuses.clear();
-    // Every bank is bank 0 to itself here, so none waits for a coordinator. `stop-agreement.test.ts` covers that.
-    const agreement = Reflect.get(this.barrier, 'agreement');
-    agreement.options = { ...agreement.options, delta: 0 };
+    const { status } = Reflect.get(this.barrier, 'agreement');
+    Reflect.set(this.barrier, 'agreement', new IdealAgreement(this.outcome, this.barrier.board, status));
     if (event.type === 'hear') {
       const linked = [1, 2, 3].filter((bank) => event.statuses[bank - 1]);
       for (const bank of linked) this.barrier.board.statuses.set(bank, event.statuses[bank - 1]!);
@@ -122,8 +140,9 @@ export class BankMachine {
   readonly #restores: (() => void)[] = [];
   readonly #host: Host;
 
-  constructor(options: Partial<BarrierOptions>, earlyMs: number) {
+  constructor(options: Partial<BarrierOptions>, earlyMs: number, outcome: Decision) {
     this.#host = new Host({ gatherMs: 0, ...options }, earlyMs);
+    this.#host.outcome = outcome;
     this.initial = this.#intern();
   }
 
@@ -142,7 +161,7 @@ export class BankMachine {
 
   #intern(): BankState {
     const host = this.#host;
-    const key = describe(host);
+    const key = describe({ ...host, barrier: { ...host.barrier, agreement: host.status.decision } });
     let state = this.#states.get(key);
     if (!state) {
       const { status, placed, offered, stored, time } = host;

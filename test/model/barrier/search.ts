@@ -7,8 +7,7 @@
  */
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
-import type { BarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
+import type { BarrierStatus, Decision } from '../../../src/protocol/barrier/status.js';
 import { requestedRun } from '../../../src/protocol/barrier/time.js';
 import { DAY, EPOCH, NOON, signatureOf, statusOf, successorId } from '../../protocol/barrier/driver.js';
 import { BankMachine, type BankState, type Event, type Transition } from './bank-machine.js';
@@ -27,6 +26,8 @@ export interface BarrierBounds {
   readonly inventsRun: boolean;
   /** The time by which the schedule precedes noon. Only a time within a minute is changed by rounding. */
   readonly earlyMs: number;
+  /** The value at which the agreement on whether to stop arrives, once a bank has proposed it. */
+  readonly outcome: Decision;
 }
 
 const CALM: BarrierBounds = {
@@ -37,9 +38,16 @@ const CALM: BarrierBounds = {
   crashes: 0,
   inventsRun: false,
   earlyMs: 0,
+  outcome: 'run',
 };
 export const ONE_RUN: BarrierBounds = { ...CALM, crashes: 1, inventsRun: true };
-export const HANDSHAKE: BarrierBounds = { ...CALM, days: [-1, -1, -1], successors: 2, placements: 3 };
+export const HANDSHAKE: BarrierBounds = {
+  ...CALM,
+  days: [-1, -1, -1],
+  successors: 2,
+  placements: 3,
+  outcome: 'stop',
+};
 
 /** The worlds of `npm run model -- barrier`. */
 export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
@@ -49,7 +57,8 @@ export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
   'one clock jumps a day': { ...CALM, jumps: 1 },
   'wishes are rounded to the minute': { ...CALM, days: [-1, 0, 0], crashes: 1, earlyMs: 30_000 },
   'two successors, a crash': { ...HANDSHAKE, placements: 4, crashes: 1 },
-  'a successor races the epoch': { ...CALM, successors: 1, placements: 3, inventsRun: true },
+  'a successor loses the race with the epoch': { ...CALM, successors: 1, placements: 2 },
+  'a successor wins that race': { ...CALM, successors: 1, placements: 2, outcome: 'stop' },
 };
 
 /** Weaker barriers, each with a world and the violation that the search must find in it. */
@@ -64,12 +73,7 @@ export const WEAKENINGS: readonly (readonly [string, BarrierBounds, Partial<Barr
     /^(consent|signatures):/,
   ],
   ['signatures are not verified', HANDSHAKE, { verify: () => true }, /^signatures:/],
-  [
-    'a restart loses the promises',
-    { ...CALM, successors: 1, placements: 2, crashes: 1 },
-    { saved: undefined },
-    /^exclusion:/,
-  ],
+  ['a restart loses the promises', { ...CALM, jumps: 1, crashes: 1 }, { saved: undefined }, /^commitment:/],
 ];
 
 /** A bank with its past. */
@@ -100,22 +104,19 @@ const verify: BarrierOptions['verify'] = (_, epoch, successor, signature) =>
 
 const textOf = (status: BarrierStatus | null): string => {
   if (!status) return '';
-  const { epoch, wish, stage, run, pending, rounds, decision, consent } = status;
+  const { epoch, wish, stage, run, pending, decision, consent } = status;
   return [
     epoch,
     wish,
     stage,
     run,
     pending?.[0],
-    rounds.join('.'),
     decision,
     consent?.successor[0],
     consent?.signature?.[1],
     consent?.done,
   ].join();
 };
-
-const STOP = ESTIMATE.stop | VOTE.stop;
 
 /** Returns the statuses that a Byzantine bank tries on a bank that sees these. */
 function lies(
@@ -135,11 +136,9 @@ function lies(
     null,
     statusOf({ epoch: EPOCH + 1, served: NOON }),
     ...[...runs].flatMap((run) =>
-      (['ready', 'go', 'withdrawn'] as const).map((stage) =>
-        statusOf({ run, stage, rounds: stage === 'go' ? [ESTIMATE.run | VOTE.run] : [] }),
-      ),
+      (['ready', 'go', 'withdrawn'] as const).map((stage) => statusOf({ run, stage })),
     ),
-    ...consents.map((consent) => statusOf({ consent, pending: consent.successor, rounds: [STOP, STOP] })),
+    ...consents.map((consent) => statusOf({ consent, pending: consent.successor })),
   ];
 }
 
@@ -156,7 +155,7 @@ class Search {
     private readonly bounds: BarrierBounds,
     options: Partial<BarrierOptions>,
   ) {
-    this.machine = new BankMachine({ verify, ...options }, bounds.earlyMs);
+    this.machine = new BankMachine({ verify, ...options }, bounds.earlyMs, bounds.outcome);
   }
 
   get initial(): World {
@@ -188,7 +187,7 @@ class Search {
       for (const [transition, used] of moves) {
         const banks = [this.#after(bank, transition), ...peers];
         for (const output of transition.outputs) {
-          const violation = violationOf(output, bank, banks);
+          const violation = violationOf(output, bank, banks, this.bounds.outcome);
           if (violation) return violation;
         }
         const isTick = ticks.includes(transition);
@@ -203,8 +202,8 @@ class Search {
 
   /**
    * Checks that the honest banks get on by themselves once the network is timely and the next scheduled time has
-   * come. If none has said `go` or signed another successor, operators who all place the first one get it. If none
-   * has proposed to stop, operators who all remove theirs get an epoch with that day's records.
+   * come. If they are to stop, and none has signed another successor, operators who all place the first one get it.
+   * Otherwise they get an epoch with that day's records.
    */
   livenessViolation({ banks }: World): string | null {
     const has = (prefix: string) =>
@@ -214,9 +213,10 @@ class Search {
     const runs = this.bounds.earlyMs > 0 ? [run, requestedRun(run)] : [run];
     const isFresh = ({ offered, stored }: BankState, first: BankState) =>
       runs.includes(offered) && offered === first.offered && stored?.day === LAST_DAY;
-    const mayStop = states.some(({ status }) => (status.rounds[0] ?? 0) & ESTIMATE.stop);
-    if (!mayStop && !this.#settles(states, 0, isFresh)) return 'termination: the banks begin no common run';
-    const isOpen = this.bounds.successors > 0 && !has('go/') && !has('signed/2');
+    const { outcome } = this.bounds;
+    if (outcome === 'run' && !this.#settles(states, 0, isFresh))
+      return 'termination: the banks begin no common run';
+    const isOpen = outcome === 'stop' && !has('signed/2');
     if (isOpen && !this.#settles(states, 1, ({ status }) => status.consent?.done === true))
       return 'termination: a unanimous reconfiguration is not completed';
     return null;
@@ -233,7 +233,7 @@ class Search {
       .map((state) => this.#apply(state, { type: 'place', successor }).next)
       .map((state) => this.#apply(state, { type: 'day', day: LAST_DAY }).next);
     const areDone = () => states.every((state) => isDone(state, states[0]!));
-    for (let round = 0; round < 12 && !areDone(); round++) {
+    for (let round = 0; round < 8 && !areDone(); round++) {
       const before = states;
       states = before.map((state, i) => {
         const statuses = [before[(i + 1) % 3]!.status, before[(i + 2) % 3]!.status, null];
@@ -293,7 +293,6 @@ class Search {
           promises.set(`go/${status.run}`, statusOf({ stage: 'go', run: status.run, decision: null }));
         if (status.consent) promises.set(`consent/${status.consent.successor[0]}`, status);
         if (status.stage === 'ready' || status.stage === 'go') facts.add(`ready/${status.run}`);
-        if (status.decision) facts.add(`decided/${status.decision}`);
         for (const promise of promises.keys()) facts.add(promise);
         for (const output of outputs) {
           if (output.type === 'sign') facts.add(`signed/${output.successor[0]}`);
@@ -331,7 +330,12 @@ function memoized<K, V>(cache: Map<K, V>, key: K, compute: () => V): V {
  * Checks one output of a bank against the past of all honest banks.
  * @param banks the banks after the step, the acting one first
  */
-function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]): string | null {
+function violationOf(
+  output: BarrierOutput,
+  before: Bank,
+  banks: readonly Bank[],
+  outcome: Decision,
+): string | null {
   const { state, facts } = banks[0]!;
   const count = (fact: string): number => banks.filter((bank) => bank.facts.has(fact)).length;
   const own = (prefix: string): number => [...facts].filter((fact) => fact.startsWith(prefix)).length;
@@ -345,7 +349,7 @@ function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]
     case 'store':
       return count(`ready/${output.run}`) >= 2 ? null : 'haste: a bank says go before a quorum is ready';
     case 'begin':
-      if (count('decided/stop') > 0) return 'exclusion: a bank begins an epoch before which one has stopped';
+      if (outcome === 'stop') return 'exclusion: a bank begins an epoch before which the banks stop';
       if (state.stored?.run !== output.run) return 'freshness: a run begins with the records of another';
       if (state.stored.day !== state.day) return "freshness: a run begins with an earlier day's records";
       if ((before.begun?.run ?? 0) > output.run) return 'commitment: a bank returns to an earlier run';
@@ -355,8 +359,7 @@ function violationOf(output: BarrierOutput, before: Bank, banks: readonly Bank[]
     case 'sign':
       if (state.placed !== output.successor[0]) return "consent: a bank signs without its operator's consent";
       if (own('signed/') > 1) return 'succession: a bank signs two successors';
-      if (count('decided/run') > 0)
-        return 'exclusion: a bank signs although one has decided to run the epoch';
+      if (outcome === 'run') return 'exclusion: a bank signs although the banks run the epoch';
       return count(`consent/${output.successor[0]}`) >= 2
         ? null
         : 'consent: a bank signs before a quorum consents';

@@ -110,6 +110,15 @@ const HANDSHAKE: Attacks = {
     return violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs in an epoch that runs');
   },
 
+  'one bank claims that a quorum consents, and that the banks have stopped'() {
+    const lie = statusOf({ pending: SUCCESSOR, rounds: [0xff, 0xff], decision: 'stop' });
+    const bank = new Driver().consentTo(SUCCESSOR).hear([idle, idle, lie]);
+    return violation(
+      bank.status.rounds.length > 0 || bank.barrier.isStopped,
+      'validity: one bank stops the chain',
+    );
+  },
+
   'a quorum says go before the banks have decided to run the epoch'() {
     const undecided = statusOf({ run: NOON, stage: 'go', decision: null });
     const bank = new Driver().at(NOON).hear([undecided, undecided, undecided]).stop();

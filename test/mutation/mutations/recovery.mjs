@@ -58,6 +58,16 @@ export const recovery = [
     alarm: /^exclusion:/,
   },
   {
+    name: 'stop-on-one-claim',
+    fault: 'stops because f banks say that they have',
+    file: 'protocol/barrier/stop-agreement.ts',
+    find: 'this.#countDecided(value) > faults',
+    replace: 'this.#countDecided(value) >= faults',
+    campaign: 'barrier',
+    attack: 'one bank claims that a quorum',
+    alarm: /^validity:/,
+  },
+  {
     name: 'handshake-consent-revocable',
     fault: 'lets its operator change the consent after it has signed',
     file: 'protocol/barrier/start-barrier.ts',

@@ -8,6 +8,7 @@ import { readToken, TICKET_MS } from '../../../src/node/operator/access.js';
 import { MAX_LABELS, MAX_NOTICES, Monitor } from '../../../src/node/operator/monitor.js';
 import { type HttpRoute, json } from '../../../src/node/operator/panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
+import { describePendingChange } from '../../../src/node/service/pending-change.js';
 import { replicationRoutes } from '../../../src/replication/node/replication-api.js';
 import { HOSTILE, served, TOKEN } from './served.js';
 
@@ -152,6 +153,15 @@ describe('a node over HTTP', () => {
     bank.node.status = { failure: 'disk full' };
     expect(await bank.ask('/health')).toMatchObject({ status: 503, body: '{"ok":false}\n' });
     expect((await bank.ask('/ready', bearer)).body).toContain('disk full');
+  });
+
+  it('stays ready during a change of manifest, and shows who has consented only with the token', async () => {
+    const consents = new Map([1, 3].map((index) => [index, new Uint8Array(32).fill(0xab)]));
+    bank.node.status = { pendingChange: describePendingChange(bank.monitor.status().manifest, consents) };
+    const text = 'manifest abababababababab has the consent of bank-1, bank-3 (3 are needed)';
+    const body = '{"ok":true,"pendingChange":"A change of manifest is pending"}\n';
+    expect(await bank.ask('/ready')).toMatchObject({ status: 200, body });
+    for (const path of ['/ready', '/view']) expect((await bank.ask(path, bearer)).body).toContain(text);
   });
 
   it('counts in base units, and lets no label end its line', async () => {
