@@ -105,20 +105,6 @@ const HANDSHAKE: Attacks = {
     return violation(!bank.status.consent?.signature, 'termination: the bank withholds its signature');
   },
 
-  'an operator consents after the banks have decided to run the epoch'() {
-    const bank = consent(begun().restart()).hear([consents(), consents(), consents()]);
-    return violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs in an epoch that runs');
-  },
-
-  'one bank claims that a quorum consents, and that the banks have stopped'() {
-    const lie = statusOf({ pending: SUCCESSOR, rounds: [0xff, 0xff], decision: 'stop' });
-    const bank = new Driver().consentTo(SUCCESSOR).hear([idle, idle, lie]);
-    return violation(
-      bank.status.rounds.length > 0 || bank.barrier.isStopped,
-      'validity: one bank stops the chain',
-    );
-  },
-
   'a quorum says go before the banks have decided to run the epoch'() {
     const undecided = statusOf({ run: NOON, stage: 'go', decision: null });
     const bank = new Driver().at(NOON).hear([undecided, undecided, undecided]).stop();
@@ -129,7 +115,7 @@ const HANDSHAKE: Attacks = {
   },
 
   'the base is lost after a bank has begun, and its operator consents to an empty start'() {
-    const bank = consent(begun()).hear([consents(), consents(), idle]);
+    const bank = consent(begun().restart()).hear([consents(), consents(), idle]);
     const early = bank.emitted('sign').length;
     bank.consentTo(SUCCESSOR, { mayAbandon: true, isBaseLost: true }).tick();
     bank.consentTo(OTHER, { mayAbandon: true, isBaseLost: true });
@@ -219,13 +205,13 @@ const BARRIER: Attacks = {
       return violation(bank.status.wish !== NOON + 25_000, 'freshness: the bank gives up its scheduled time');
     }),
 
-  'one bank asks for a run, or claims a later epoch'() {
+  'one bank asks for a run, or claims a later epoch or a stop'() {
     const bank = new Driver();
-    for (const lie of [waiting(), go(), statusOf({ epoch: 9, wish: NOON, served: NOON })])
+    for (const lie of [consents(), waiting(), go(), statusOf({ epoch: 9, wish: NOON, served: NOON })])
       bank.hear([idle, idle, lie]);
     return violation(
-      bank.status.wish > 0 || bank.emitted('read').length > 0,
-      'validity: one bank starts an epoch',
+      bank.status.wish > 0 || bank.emitted('read').length > 0 || bank.barrier.isStopped,
+      'validity: one bank starts an epoch, or stops the chain',
     );
   },
 

@@ -64,7 +64,7 @@ export const recovery = [
     find: 'this.#countDecided(value) > faults',
     replace: 'this.#countDecided(value) >= faults',
     campaign: 'barrier',
-    attack: 'one bank claims that a quorum',
+    attack: 'one bank asks for a run',
     alarm: /^validity:/,
   },
   {

@@ -365,6 +365,7 @@ describe('entering an epoch under the private profile', () => {
         next: session,
         base: memoryBases(manifest).empty,
         neededRuns: () => [],
+        reportStall() {},
       },
       linked: () => [1, 2, 3],
       announce() {},
