@@ -59,7 +59,8 @@ export async function evaluateLocally(
 export function localTranscript(consortium: Consortium, suite: Suite, digest: Uint8Array): Uint8Array {
   let transcript!: Uint8Array;
   const { world } = createWorld(consortium, suite, {
-    request: (participant, bank) => bank === 0 && participant.handle({ type: 'transcript-request', id: 0, digest }),
+    request: (participant, bank) =>
+      bank === 0 && participant.handle({ type: 'transcript-request', id: 0, digest }),
     onOutput(output) {
       if (output.type === 'transcript') transcript = output.result as Uint8Array;
     },

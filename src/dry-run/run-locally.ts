@@ -32,11 +32,11 @@ import { Random } from '../protocol/local/random.js';
 import { reconcileFunctionOf } from '../protocol/local/result-rules.js';
 import { messageCodec, messageTypeOf } from '../protocol/wire/message-codec.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
-import { evaluateLocally } from './local-oprf.js';
 import { BankProcess } from '../virtual/bank-process.js';
 import { gather } from '../virtual/gather.js';
 import { synchronousNetwork } from '../virtual/network.js';
 import { World } from '../virtual/world.js';
+import { evaluateLocally } from './local-oprf.js';
 
 /** The virtual links between local banks. They are the simulator's default, so that one seed gives the same seal in both. */
 export const LOCAL_NETWORK = synchronousNetwork(50);

@@ -43,6 +43,7 @@ export type {
   Timeline,
 } from '../report/model/report.js';
 export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
+export type { Instability, NetworkModel, Partition } from '../virtual/network.js';
 export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,
@@ -53,7 +54,6 @@ export {
 } from './adversaries/adversary.js';
 export type { ProtocolMessage, ProtocolMessageType } from './adversaries/protocol-message.js';
 export type { PaymentsSchema } from './datasets/generate.js';
-export type { Instability, NetworkModel, Partition } from '../virtual/network.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
 export { type GenerateDatasetsOptions, generateDatasets } from './simulate/generate-datasets.js';
 export type { DataOptions, GeneratedOptions } from './simulate/generated-plan.js';

@@ -7,12 +7,7 @@ import type { Bank, BankCoreOptions } from '../protocol/bank.js';
 import { StartBarrier } from '../protocol/barrier/start-barrier.js';
 import { Schedule } from '../protocol/barrier/time.js';
 import type { Reconcile } from '../protocol/local/result-rules.js';
-import type {
-  MachineChannel,
-  MachineInput,
-  MachineParts,
-  StartOutput,
-} from '../protocol/machine/effects.js';
+import type { MachineChannel, MachineInput, MachineParts, StartOutput } from '../protocol/machine/effects.js';
 import { EpochMachine } from '../protocol/machine/epoch-machine.js';
 import { lingerMs } from '../protocol/sync/epoch-sync.js';
 import type { Effects, Input, Output } from '../protocol/wire/effects.js';

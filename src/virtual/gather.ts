@@ -32,7 +32,8 @@ export function gather(
   let delays = 0;
   const until = (): boolean => {
     if (waiting.every((bank) => !processes[bank]!.hasPassedBarrier)) return waiting.length === 0;
-    for (const bank of waiting) if (processes[bank]!.hasPassedBarrier) delays = Math.max(delays, world.depthOf(bank));
+    for (const bank of waiting)
+      if (processes[bank]!.hasPassedBarrier) delays = Math.max(delays, world.depthOf(bank));
     waiting = waiting.filter((bank) => !processes[bank]!.hasPassedBarrier);
     return waiting.length === 0;
   };

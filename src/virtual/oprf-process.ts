@@ -69,14 +69,24 @@ export class OprfProcess extends HostedProcess<OprfProcessInput, OprfStep> {
     else if (input.type === 'timer') this.participant.expire(input.id);
     else {
       const now = { wall: party.now, elapsed: 0 };
-      this.participant = new OprfParticipant({ ...this.options, ...party, ...storage, now, begun: () => this.#begun });
+      this.participant = new OprfParticipant({
+        ...this.options,
+        ...party,
+        ...storage,
+        now,
+        begun: () => this.#begun,
+      });
       request(this.participant);
     }
     const steps = [this.participant.take()];
     for (const { output } of steps)
       for (const each of output) {
         if (each.type !== 'job') continue;
-        this.participant.handle({ type: 'job-done', id: each.id, result: runOprfJob(this.options.group, each.job) });
+        this.participant.handle({
+          type: 'job-done',
+          id: each.id,
+          result: runOprfJob(this.options.group, each.job),
+        });
         steps.push(this.participant.take());
       }
     return {
@@ -90,7 +100,8 @@ export class OprfProcess extends HostedProcess<OprfProcessInput, OprfStep> {
   /** Delivers the messages between the bank's own client and server, and returns those for the network. */
   protected route(sends: readonly OutgoingMessage[]): OutgoingMessage[] {
     const { bank } = this.options.party;
-    for (const { to, bytes } of sends) if (to === bank) this.later(0, () => this.host.add(messageInput(to, bytes)));
+    for (const { to, bytes } of sends)
+      if (to === bank) this.later(0, () => this.host.add(messageInput(to, bytes)));
     return sends.filter(({ to }) => to !== bank);
   }
 

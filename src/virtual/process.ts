@@ -9,8 +9,8 @@
 import { DeterministicEnvironment } from '../host/deterministic-environment.js';
 import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../host/host.js';
 import type { Receiver } from '../host/inbox.js';
-import type { NodeEffects, SimNode } from './world.js';
 import { DurableLog } from './durable-log.js';
+import type { NodeEffects, SimNode } from './world.js';
 
 /** A crash of a host while it carries out the effects of one step. */
 export interface Crash {

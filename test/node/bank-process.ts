@@ -1,5 +1,5 @@
-import { CalledNode } from './called-node.js';
 import { consortium, sampleDataset } from '../protocol/fixtures/network.js';
+import { CalledNode } from './called-node.js';
 
 /** What the process of a bank says to the one that started it. */
 export type Said =

@@ -9,7 +9,9 @@ import type { StartOutput } from '../../src/protocol/machine/effects.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 
 /** Ends a call if this output answers it. */
-type Listener = (output: Output | StartOutput | { readonly type: 'stopped'; readonly error: unknown }) => void;
+type Listener = (
+  output: Output | StartOutput | { readonly type: 'stopped'; readonly error: unknown },
+) => void;
 
 /** A node without a start barrier, whose epochs a test begins and awaits. */
 export class CalledNode {
@@ -75,25 +77,40 @@ export class CalledNode {
 
   /** Takes part in a run of the first unsealed epoch with plain records, and waits for the epoch's seal. */
   reconcile(records: Dataset | Claims, { run = 0, epoch = this.next.epoch } = {}): Promise<SealedOutput> {
-    return this.#await('start', (output) => (output.type === 'sealed' && output.epoch >= epoch ? output : null), () => {
-      const snapshot = { claims: asClaims(records, this.node.bases), expiresAt: null, isCurrent: () => true };
-      this.node.provide({ type: 'records', epoch, run, snapshot });
-    });
+    return this.#await(
+      'start',
+      (output) => (output.type === 'sealed' && output.epoch >= epoch ? output : null),
+      () => {
+        const snapshot = {
+          claims: asClaims(records, this.node.bases),
+          expiresAt: null,
+          isCurrent: () => true,
+        };
+        this.node.provide({ type: 'records', epoch, run, snapshot });
+      },
+    );
   }
 
   /** Signs that `successor` replaces the manifest from `epoch` on. */
   signReconfiguration(successor: Manifest, epoch: number): Promise<ReconfigurationSignature> {
-    return this.#await('reconfigure', (output) => (output.type === 'reconfiguration-signed' ? output.signed : null), () =>
-      this.node.add({ type: 'reconfigure', successor, epoch }),
+    return this.#await(
+      'reconfigure',
+      (output) => (output.type === 'reconfiguration-signed' ? output.signed : null),
+      () => this.node.add({ type: 'reconfigure', successor, epoch }),
     );
   }
 
-  #await<T>(task: 'start' | 'reconfigure', answerIn: (output: Output) => T | null, ask: () => void): Promise<T> {
+  #await<T>(
+    task: 'start' | 'reconfigure',
+    answerIn: (output: Output) => T | null,
+    ask: () => void,
+  ): Promise<T> {
     if (this.failure) return Promise.reject(this.failure);
     let listener!: Listener;
     return new Promise<T>((resolve, reject) => {
       listener = (output) => {
-        if (output.type === 'stopped' || (output.type === 'declined' && output.task === task)) reject(output.error);
+        if (output.type === 'stopped' || (output.type === 'declined' && output.task === task))
+          reject(output.error);
         const answer = answerIn(output as Output);
         if (answer) resolve(answer);
       };

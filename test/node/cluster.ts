@@ -5,11 +5,11 @@ import type { ProcessIdentity } from '../../src/host/storage/processes.js';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import type { Transport } from '../../src/host/transport/transport.js';
 import type { NodeOptions } from '../../src/node/epochs/node.js';
-import { CalledNode } from './called-node.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 import { messageCodec } from '../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../src/protocol/wire/messages.js';
 import type { Fixture, Packet } from '../protocol/fixtures/network.js';
+import { CalledNode } from './called-node.js';
 
 /** What a message takes. */
 const LATENCY = 50;

@@ -8,12 +8,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
-import { CalledNode } from './called-node.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { Random } from '../../src/protocol/local/random.js';
 import type { Fixture } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
 import { booksOf, founded, type Said, type Told } from './bank-process.js';
+import { CalledNode } from './called-node.js';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 /** Epochs, and kills in each; more by `KILLED_EPOCHS=50`. */

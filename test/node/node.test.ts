@@ -7,7 +7,6 @@ import { REPEATABLE } from '../../src/consortium/signing/statement.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
-import { CalledNode } from './called-node.js';
 import { BankStore } from '../../src/node/storage/store.js';
 import { statementDetector } from '../../src/protocol/evidence/evidence.js';
 import { ConfigurationHistory } from '../../src/protocol/seal/configuration-history.js';
@@ -16,6 +15,7 @@ import { type LogEntry, logEntryCodec } from '../../src/protocol/wire/write-ahea
 import { Disk, systemError } from '../host/storage/disk.js';
 import { consortium, type Fixture, type Packet, sampleDataset } from '../protocol/fixtures/network.js';
 import { signedIn } from '../protocol/fixtures/signed.js';
+import { CalledNode } from './called-node.js';
 import { Cluster } from './cluster.js';
 
 let fixture: Fixture;

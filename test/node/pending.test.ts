@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
-import { CalledNode } from './called-node.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { Disk } from '../host/storage/disk.js';
 import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
+import { CalledNode } from './called-node.js';
 
 it('a node begins no epoch that its host did not ask for', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });

@@ -1,12 +1,12 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isConcordatError } from '../../src/crypto/encoding/error.js';
 import { memoryBases } from '../../src/data/base/base-store.js';
-import type { EpochRun } from '../../src/protocol/machine/effects.js';
 import { type Claims, claimsOf } from '../../src/data/base/claims.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { StateFile } from '../../src/host/storage/state-file.js';
 import { RunStore } from '../../src/node/storage/run-store.js';
+import type { EpochRun } from '../../src/protocol/machine/effects.js';
 import { checkSeal } from '../../src/protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../src/protocol/seal/documents.js';
 import type { SealedOutput } from '../../src/protocol/wire/effects.js';
@@ -54,7 +54,8 @@ async function opened() {
     fileSystem: disks[bank]!,
     runs: stores[bank]!,
   })).openAll();
-  const startAt = (bank: number, run: number) => endOf(cluster.nodes[bank]!.reconcile(exportOf(run), { run }));
+  const startAt = (bank: number, run: number) =>
+    endOf(cluster.nodes[bank]!.reconcile(exportOf(run), { run }));
   const start = (run: number, banks = ALL) => Promise.all(banks.map((bank) => startAt(bank, run)));
   const untilSealed = () => cluster.run(() => ALL.every((bank) => cluster.output(bank, 'sealed').length > 0));
   /** Locks a value of run 1, and kills all banks before any has decided it. */

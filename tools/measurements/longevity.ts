@@ -10,12 +10,12 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
-import { CalledNode } from '../../test/node/called-node.js';
 import { verifyStore } from '../../src/node/storage/verify-store.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { calm } from '../../test/campaign/epochs/calm-scenario.js';
 import { datasetsOf } from '../../test/campaign/epochs/inputs.js';
+import { CalledNode } from '../../test/node/called-node.js';
 import { memoryAfterGc } from './memory.js';
 
 const [epochs = 1000, keepEpochs = 20] = process.argv.slice(2).map(Number);

@@ -67,7 +67,14 @@ async function openHost(send, onEvent) {
     stop() {},
   };
   host.node = await Node.open({
-    manifest, suite, directory, oprf, transport, bank: ids[index], secrets: secrets[index], log: 'init',
+    manifest,
+    suite,
+    directory,
+    oprf,
+    transport,
+    bank: ids[index],
+    secrets: secrets[index],
+    log: 'init',
     onFailure(failure) {
       console.error(failure);
       process.exit(1);

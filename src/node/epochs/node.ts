@@ -73,7 +73,10 @@ export class Node {
   readonly #receivers: Partial<Record<Channel, Receiver>>;
   readonly #proofs: ProofRunner;
   /** The callers of {@link Node.transcript} that wait, by the id of their request. */
-  readonly #transcripts = new Map<number, { resolve(output: TranscriptOutput): void; reject(error: unknown): void }>();
+  readonly #transcripts = new Map<
+    number,
+    { resolve(output: TranscriptOutput): void; reject(error: unknown): void }
+  >();
   #nextTranscript = 0;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
@@ -105,7 +108,11 @@ export class Node {
       realEnvironment((to, frame) => this.#send(to, frame), options.clock),
     );
     const connect = (channel: MachineStep['channel'], maxQueued?: number): Receiver =>
-      this.#host.connect(manifest.size, (from, bytes) => ({ type: 'message', channel, from, bytes }), maxQueued);
+      this.#host.connect(
+        manifest.size,
+        (from, bytes) => ({ type: 'message', channel, from, bytes }),
+        maxQueued,
+      );
     this.#receivers = {
       epochs: connect('epochs'),
       ...(oprf && { oprf: connect('oprf', MAX_QUEUED_OPRF_MESSAGES) }),
@@ -264,7 +271,9 @@ export class Node {
     const entries: Uint8Array[] = [];
     let chain: ChainState = store.chain;
     const writeLog = (): Promise<void> =>
-      chain.epoch > store.chain.epoch ? store.advance(chain, entries.splice(0)) : store.append(entries.splice(0));
+      chain.epoch > store.chain.epoch
+        ? store.advance(chain, entries.splice(0))
+        : store.append(entries.splice(0));
     for (const step of steps) {
       if (step.channel === 'oprf') await oprf!.write(step);
       else if (step.channel === 'epochs') {
@@ -309,7 +318,8 @@ export class Node {
       const { id, client, job } = output;
       this.#host.track(this.oprf!.pool.run(client, job).then((result) => ({ type: 'job-done', id, result })));
     } else if (output.type === 'transcript') this.#transcripts.get(output.id)?.resolve(output);
-    else if (output.type !== 'begun' && output.type !== 'elements' && output.type !== 'refused') this.options.oprf!.onEvent?.(output);
+    else if (output.type !== 'begun' && output.type !== 'elements' && output.type !== 'refused')
+      this.options.oprf!.onEvent?.(output);
   }
 
   async #reconcile(epoch: number, request: ReconcileRequest): Promise<MachineInput> {

@@ -9,9 +9,9 @@ import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
-import type { NodeOprfEvent, OprfLocation } from './types.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
+import type { NodeOprfEvent, OprfLocation } from './types.js';
 
 const codec = union<{
   elements: { readonly rows: Uint8Array };
@@ -169,7 +169,9 @@ export class OprfElementFile {
   async prune({ base, records }: Claims): Promise<void> {
     const tableSize = Math.max(records.size, base.summary.rows);
     if (tableSize > this.largest) await this.record({ type: 'largest', records: tableSize });
-    await this.#queue.run(() => (base.summary.rows > 0 ? this.#pruneClaims(records) : this.#pruneTable(records)));
+    await this.#queue.run(() =>
+      base.summary.rows > 0 ? this.#pruneClaims(records) : this.#pruneTable(records),
+    );
   }
 
   close(): Promise<void> {
@@ -213,12 +215,17 @@ export class OprfElementFile {
   /** Adds the wanted elements of one archive, and keeps the fingerprints of all. */
   async #readArchive(number: number, wanted: KeyIndex): Promise<void> {
     const fingerprints: number[] = [];
-    const found = await openOptionalFile(this.location.fs, this.#archive(number), this.#identity, (record) => {
-      const entry = decode(codec, record);
-      if (entry.type !== 'elements') return;
-      this.cache.load(entry.rows, wanted);
-      for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
-    });
+    const found = await openOptionalFile(
+      this.location.fs,
+      this.#archive(number),
+      this.#identity,
+      (record) => {
+        const entry = decode(codec, record);
+        if (entry.type !== 'elements') return;
+        this.cache.load(entry.rows, wanted);
+        for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
+      },
+    );
     if (found instanceof LogFile) await found.close();
     this.#fingerprints.set(number, Float64Array.from(fingerprints).sort());
   }

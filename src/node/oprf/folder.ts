@@ -106,7 +106,11 @@ export class OprfFolder {
     for (const each of output)
       if (each.type === 'begun' || each.type === 'elements') await this.elements.record(each);
     if (persist.length === 0) return;
-    const file = await LogFile.overwrite(this.#location.fs, ...countsFileOf(this.#location), persist.slice(-1));
+    const file = await LogFile.overwrite(
+      this.#location.fs,
+      ...countsFileOf(this.#location),
+      persist.slice(-1),
+    );
     await file.close();
   }
 

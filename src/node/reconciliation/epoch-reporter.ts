@@ -1,7 +1,6 @@
 /** Tells the operator what a node's `EpochMachine` does: in the log, on the page, and in the answer of `/ready`. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { describePendingChange } from '../service/pending-change.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Stall } from '../../protocol/barrier/effects.js';
 import type { StartBarrier } from '../../protocol/barrier/start-barrier.js';
@@ -14,6 +13,7 @@ import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
+import { describePendingChange } from '../service/pending-change.js';
 import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
@@ -47,7 +47,8 @@ export class EpochReporter {
     const { epoch, base } = this.machine.state;
     const { isCatchingUp } = this.barrier;
     if (bank.hasAmnesia || bank.abstains) return 'it has lost its log, and follows without signing';
-    if (base.name === 'fetching' && !isCatchingUp) return 'it is fetching the sealed table from the other banks';
+    if (base.name === 'fetching' && !isCatchingUp)
+      return 'it is fetching the sealed table from the other banks';
     if (base.name === 'unavailable' && !isCatchingUp) return this.#describeLostBase(base.lacking);
     if (this.#unreadable?.epoch === epoch) return `its records cannot be read (${this.#unreadable.code})`;
     if (oprf?.wait) return describeWait(oprf.wait, this.service.config.bank);
@@ -71,7 +72,8 @@ export class EpochReporter {
     const own = successor && machine.obstacleTo(successor);
     let obstacle: string | null = own && OBSTACLES[own];
     if (successor && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
-    else if (barrier.isStopped) obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
+    else if (barrier.isStopped)
+      obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs`;
     return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 
@@ -98,7 +100,10 @@ export class EpochReporter {
       case 'base-unavailable': {
         const { epoch, base } = this.machine.state;
         if (base.name !== 'unavailable') return;
-        log.alert('error', 'sealed table unavailable', { epoch, reason: this.#describeLostBase(base.lacking) });
+        log.alert('error', 'sealed table unavailable', {
+          epoch,
+          reason: this.#describeLostBase(base.lacking),
+        });
         return;
       }
       case 'base-fetched':
@@ -108,7 +113,10 @@ export class EpochReporter {
         const { since } = event;
         const next = event.chain.epoch;
         log.write('warn', 'epochs skipped', { since, next });
-        monitor.notice('warn', `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`);
+        monitor.notice(
+          'warn',
+          `the others have pruned epochs ${since} to ${next - 1}: this bank has no seals of them`,
+        );
         return;
       }
       case 'view':

@@ -1,19 +1,19 @@
 import { dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import type { ExportSnapshot } from '../../protocol/machine/effects.js';
+import type { OprfWait } from '../../protocol/oprf/participant.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
-import type { ExportSnapshot } from '../../protocol/machine/effects.js';
-import type { OprfWait } from '../../protocol/oprf/participant.js';
 import type { Node } from '../epochs/node.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
+import { takeTopUp } from '../oprf/top-ups.js';
 import type { NodeOprfEvent } from '../oprf/types.js';
 import type { ServiceCalls } from '../service/job.js';
-import { takeTopUp } from '../oprf/top-ups.js';
 import { errorFields } from '../service/logger.js';
 import { nextAttemptAt } from '../service/schedule.js';
 
@@ -119,7 +119,10 @@ export class OprfStatusTracker {
         log.throttled('info', 'OPRF progress', { done: event.done, total: event.total });
         break;
       case 'complete':
-        log.write('info', 'OPRF outputs complete', { obtained: event.obtained, durationMs: event.durationMs });
+        log.write('info', 'OPRF outputs complete', {
+          obtained: event.obtained,
+          durationMs: event.durationMs,
+        });
         break;
       case 'funded':
         if (event.isLow)

@@ -272,7 +272,8 @@ export class Session {
         this.#onBegun(output);
         return;
       case 'run-lost':
-        return results.state.throwDamaged();
+        results.state.throwDamaged();
+        return;
       case 'served':
         this.#onServed(output);
         return;

@@ -21,13 +21,7 @@ import type { Instant } from '../barrier/time.js';
 import { OPRF_TIMER_PREFIX } from '../oprf/participant.js';
 import { HistoryRequestQueue } from '../sync/history-requests.js';
 import type { Input, Output } from '../wire/effects.js';
-import type {
-  ExportSnapshot,
-  MachineInput,
-  MachineParts,
-  MachineStep,
-  StartOutput,
-} from './effects.js';
+import type { ExportSnapshot, MachineInput, MachineParts, MachineStep, StartOutput } from './effects.js';
 
 /** The timer of the barrier's next decision. */
 const DECIDE_TIMER = 'decide';
@@ -47,7 +41,12 @@ export type RecordsState =
   | { readonly name: 'reading'; readonly run: number; readonly since: number }
   | { readonly name: 'evaluating'; readonly run: number; readonly snapshot: ExportSnapshot }
   /** `claims` are those of the snapshot, with their OPRF outputs under the `private` profile. */
-  | { readonly name: 'ready'; readonly run: number; readonly snapshot: ExportSnapshot; readonly claims: Claims };
+  | {
+      readonly name: 'ready';
+      readonly run: number;
+      readonly snapshot: ExportSnapshot;
+      readonly claims: Claims;
+    };
 
 /** The state of the bank's part in the epoch. */
 export type RunState =
@@ -75,7 +74,8 @@ const initialState = (epoch: number): EpochState => ({
 });
 
 /** Claims against a base without rows are the bank's whole table, which the bank can compare with any base. */
-const recordsOf = (claims: Claims) => (claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims });
+const recordsOf = (claims: Claims) =>
+  claims.base.summary.rows === 0 ? { dataset: claims.records } : { claims };
 
 /** One bank's start barrier, OPRF client and server, and `Bank`, as one deterministic state machine. */
 export class EpochMachine {
@@ -237,8 +237,14 @@ export class EpochMachine {
 
   #passStoredRecords(epoch: number, run: number): void {
     const claims = this.#claimsOf(run);
-    if (!claims) this.#outbox.output({ type: 'refused', from: this.parts.bank.index, code: 'NODE_RECORDS_LOST' });
-    this.#stepBank({ type: 'stored-records', epoch, run, ...(claims ? recordsOf(claims) : { dataset: null }) });
+    if (!claims)
+      this.#outbox.output({ type: 'refused', from: this.parts.bank.index, code: 'NODE_RECORDS_LOST' });
+    this.#stepBank({
+      type: 'stored-records',
+      epoch,
+      run,
+      ...(claims ? recordsOf(claims) : { dataset: null }),
+    });
   }
 
   #claimsOf(run: number): Claims | null {
@@ -372,7 +378,12 @@ export class EpochMachine {
     if (elapsed < MIN_READ_INTERVAL_MS) return;
     const isLate = elapsed > this.parts.manifest.parameters.delta;
     state.records = { name: 'none' };
-    this.#outbox.output({ type: 'read-cancelled', epoch: state.epoch, reason: 'its run is superseded', isLate });
+    this.#outbox.output({
+      type: 'read-cancelled',
+      epoch: state.epoch,
+      reason: 'its run is superseded',
+      isLate,
+    });
     this.#tellBarrier({ type: 'read-abandoned' });
   }
 
@@ -421,13 +432,15 @@ export class EpochMachine {
   /** Signs or assembles a reconfiguration. A bank whose operator has withdrawn after it signed gets it from the others. */
   #reconfigure(task: Extract<BarrierOutput, { type: 'sign' | 'assemble' }>): void {
     const { epoch } = task;
-    const successor = this.#successor && equalBytes(this.#successor.consortiumId, task.successor) && this.#successor;
+    const successor =
+      this.#successor && equalBytes(this.#successor.consortiumId, task.successor) && this.#successor;
     if (task.type === 'assemble') {
       if (successor) this.#outbox.output({ ...task, successor });
       return;
     }
     const hasSigned =
-      successor && this.#tryBank({ type: 'reconfigure', epoch, successor, abandons: this.#startsEmpty(successor) });
+      successor &&
+      this.#tryBank({ type: 'reconfigure', epoch, successor, abandons: this.#startsEmpty(successor) });
     if (!hasSigned) this.#tellBarrier({ type: 'signed', epoch, signature: null });
   }
 

@@ -183,7 +183,8 @@ export class OprfParticipant {
   /** Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null. */
   withOutputs(records: Dataset): Dataset | null {
     const task = this.#task;
-    if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records)) task.records = records;
+    if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records))
+      task.records = records;
     else if (!this.request(records)) return this.options.cache.withOprfOutputs(records);
     return null;
   }
@@ -209,7 +210,8 @@ export class OprfParticipant {
       return;
     }
     const effects = this.#client.receive(from, bytes);
-    if (effects[0]?.type !== 'dropped' && this.#awaited.delete(from)) this.#outbox.timer(silenceTimer(from), null);
+    if (effects[0]?.type !== 'dropped' && this.#awaited.delete(from))
+      this.#outbox.timer(silenceTimer(from), null);
     this.#applyClient(effects);
   }
 
@@ -219,7 +221,8 @@ export class OprfParticipant {
       this.#transcripts.set(input.id, input.digest);
       this.#outbox.timer(transcriptTimer(input.id), this.#patienceMs);
       this.#applyClient([]);
-    } else if (input.id.role === 'server') this.#apply('server', this.#server!.finish(input.id.number, input.result));
+    } else if (input.id.role === 'server')
+      this.#apply('server', this.#server!.finish(input.id.number, input.result));
     else {
       this.#jobs--;
       this.#applyClient(this.#client.finish(input.id.number, input.result));
@@ -260,9 +263,19 @@ export class OprfParticipant {
     const { digests, total } = cache.missing(records);
     if (total === 0 && this.#task?.type !== 'records') return false;
     this.cancel();
-    this.#task = { type: 'records', records, isPrefetch, total, obtained: 0, since: this.#elapsed, wait: null };
+    this.#task = {
+      type: 'records',
+      records,
+      isPrefetch,
+      total,
+      obtained: 0,
+      since: this.#elapsed,
+      wait: null,
+    };
     this.#outbox.output({ type: 'progress', done: 0, total });
-    const effects = planRequests(digests, this.options).flatMap((inputs) => this.#client.request(inputs, isPrefetch));
+    const effects = planRequests(digests, this.options).flatMap((inputs) =>
+      this.#client.request(inputs, isPrefetch),
+    );
     this.#retry.start(total);
     this.#applyClient(effects);
     return total > 0;
@@ -273,7 +286,8 @@ export class OprfParticipant {
     this.#apply('client', effects);
     const task = this.#task;
     if (task?.type === 'records') this.#review(task);
-    else if (task && this.#client.status.state === 'exhausted') this.#answer(task.id, 'the budget is used up');
+    else if (task && this.#client.status.state === 'exhausted')
+      this.#answer(task.id, 'the budget is used up');
     const [next] = this.#transcripts;
     if (this.#task || !next) return;
     const [id, digest] = next;
@@ -287,7 +301,11 @@ export class OprfParticipant {
     const { state, short, shortfall, lacking } = this.#client.status;
     if (state === 'asking' && this.#retry.refusedMs < this.#patienceMs) return;
     if (state === 'done')
-      this.#outbox.output({ type: 'complete', obtained: task.obtained, durationMs: this.#elapsed - task.since });
+      this.#outbox.output({
+        type: 'complete',
+        obtained: task.obtained,
+        durationMs: this.#elapsed - task.since,
+      });
     if (state === 'done' || task.isPrefetch) {
       this.cancel();
       return;
@@ -330,7 +348,11 @@ export class OprfParticipant {
       const elements = split32(effect.elements);
       const outputs = split32(effect.outputs);
       task.obtained += this.learn(
-        split32(effect.inputs).map((digest, i) => ({ digest, oprfElement: elements[i]!, output: outputs[i]! })),
+        split32(effect.inputs).map((digest, i) => ({
+          digest,
+          oprfElement: elements[i]!,
+          output: outputs[i]!,
+        })),
       );
       this.#retry.onProgress();
       this.#outbox.output({ type: 'progress', ...this.progress! });

@@ -49,7 +49,8 @@ export class CheckedOprfProcess extends OprfProcess {
     const received = input.type === 'message' ? oprfBodyOf(input.bytes) : null;
     if (input.type === 'message') {
       checker.onDeliver(input.from, bank, input.bytes);
-      if (received && isFromClient(received) && !input.isSpoofed) checker.onRequest(input.from, bank, received);
+      if (received && isFromClient(received) && !input.isSpoofed)
+        checker.onRequest(input.from, bank, received);
     }
     const step = this.stepParticipant(input);
     if (step.output.some(({ type }) => type === 'elements')) this.#idle = { ms: 0, retries: 0 };

@@ -9,11 +9,11 @@ import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
 import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Output } from '../../protocol/wire/effects.js';
+import type { NetworkModel } from '../../virtual/network.js';
+import type { CrashPoint } from '../../virtual/process.js';
+import type { TraceEvent } from '../../virtual/trace.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { ProcessorMeter } from '../metrics/processor-meter.js';
-import type { NetworkModel } from '../../virtual/network.js';
-import type { TraceEvent } from '../../virtual/trace.js';
-import type { CrashPoint } from '../../virtual/process.js';
 
 /** A period of whole epochs during which an honest bank is down. It then restarts from its stored state. */
 export interface Outage {

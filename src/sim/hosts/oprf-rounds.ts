@@ -13,15 +13,15 @@ import type { OprfFault } from '../../protocol/oprf/evidence.js';
 import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
 import { type OprfParty, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { split32 } from '../../protocol/oprf/participant.js';
+import { healedAtMs, type NetworkModel } from '../../virtual/network.js';
+import type { OprfProcessOptions, OprfStorage } from '../../virtual/oprf-process.js';
+import type { TraceEvent } from '../../virtual/trace.js';
+import { type NodeEffects, observeNode, SILENT_NODE, World } from '../../virtual/world.js';
 import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
 import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
-import { healedAtMs, type NetworkModel } from '../../virtual/network.js';
-import type { TraceEvent } from '../../virtual/trace.js';
-import { type NodeEffects, observeNode, SILENT_NODE, World } from '../../virtual/world.js';
-import type { SimulatedOprfOptions } from './consortium-options.js';
 import { CheckedOprfProcess, type OprfScenario } from './checked-oprf-process.js';
-import type { OprfProcessOptions, OprfStorage } from '../../virtual/oprf-process.js';
+import type { SimulatedOprfOptions } from './consortium-options.js';
 
 /** The options of {@link OprfRounds}. */
 export interface OprfRoundsOptions {
@@ -142,7 +142,11 @@ export class OprfRounds {
       const honest = [...nodes.keys()].filter((bank) => nodes[bank] && !adversaries.has(bank));
       for (const bank of honest) {
         crashes += nodes[bank]!.crashes;
-        this.#checker.checkBank(bank, got[bank]!, nodes[bank]!.participant.usage.map(({ total }) => total));
+        this.#checker.checkBank(
+          bank,
+          got[bank]!,
+          nodes[bank]!.participant.usage.map(({ total }) => total),
+        );
       }
       this.#checker.checkGuessBound();
       wanted = left;
@@ -239,7 +243,10 @@ export class OprfRounds {
         group: this.#group,
         batchSize: this.#batchSize,
         // Of several crashes at the same step, the first one applies.
-        crashes: crashes.filter((crash) => crash.bank === bank).map((crash) => ({ ...crash, during: 'send' as const })).reverse(),
+        crashes: crashes
+          .filter((crash) => crash.bank === bank)
+          .map((crash) => ({ ...crash, during: 'send' as const }))
+          .reverse(),
         request: (participant) => digests.length > 0 && participant.request(dataset),
         onOutput: (output) => {
           if (output.type !== 'evidence' || this.options.adversaries.has(bank)) return;

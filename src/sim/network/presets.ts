@@ -128,4 +128,3 @@ function partition(latencyMs: number, banks: number): NetworkModel {
   };
   return { ...model, name: 'partition', partitions: [split] };
 }
-

@@ -1,7 +1,6 @@
 // Runs a whole consortium in the simulator and reports on it. The report is that of a local dry run, plus what only the
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
-import { describeNetwork } from '../../virtual/network.js';
 import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
 import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
@@ -19,6 +18,8 @@ import {
 } from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
+import type { NetworkModel } from '../../virtual/network.js';
+import { describeNetwork } from '../../virtual/network.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
@@ -27,13 +28,7 @@ import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
 import { ProcessorMeter } from '../metrics/processor-meter.js';
 import { TimelineRecorder } from '../metrics/timeline.js';
-import type { NetworkModel } from '../../virtual/network.js';
-import {
-  MAX_LATENCY_MS,
-  NETWORK_PRESETS,
-  type NetworkPreset,
-  networkPreset,
-} from '../network/presets.js';
+import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset, networkPreset } from '../network/presets.js';
 
 /**
  * The options of a simulation that choose its network, and how naive broadcast is measured on it.

@@ -7,11 +7,11 @@ import type { Traffic } from '../../protocol/local/traffic.js';
 import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
 import { stepCounts } from '../../report/model/epoch-report.js';
 import type { SimulationReport } from '../../report/model/report.js';
+import { describeNetwork } from '../../virtual/network.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
 import { accuracyOf } from '../metrics/measure.js';
-import { describeNetwork } from '../../virtual/network.js';
 import type { SimulationPlan } from './measured-consortium.js';
 
 /**

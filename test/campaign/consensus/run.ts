@@ -5,15 +5,15 @@ import { Random } from '../../../src/protocol/local/random.js';
 import type { Effects } from '../../../src/protocol/wire/effects.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { healedAtMs, type NetworkModel } from '../../../src/virtual/network.js';
 import {
   type CrashPoint,
   HostedProcess,
   type InputBatch,
   type SimulatedStep,
 } from '../../../src/virtual/process.js';
-import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
-import { createMessageReader } from '../../../src/sim/network/message-reader.js';
-import { healedAtMs, type NetworkModel } from '../../../src/virtual/network.js';
 import {
   NO_EFFECTS,
   type NodeEffects,

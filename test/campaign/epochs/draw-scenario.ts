@@ -2,8 +2,8 @@ import { PROFILES, STATISTICS_MODES } from '../../../src/consortium/manifest/par
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
-import type { NetworkModel, Partition } from '../../../src/virtual/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { NetworkModel, Partition } from '../../../src/virtual/network.js';
 import type { Trigger } from '../../sim/adversaries/combine.js';
 import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';

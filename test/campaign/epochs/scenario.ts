@@ -2,8 +2,8 @@ import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
 import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Outage, SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
-import type { CrashPoint } from '../../../src/virtual/process.js';
 import type { Instability, Partition } from '../../../src/virtual/network.js';
+import type { CrashPoint } from '../../../src/virtual/process.js';
 import type { Trigger } from '../../sim/adversaries/combine.js';
 
 /** A Byzantine bank of a scenario: what it does, and when its attacks act. */

@@ -7,9 +7,9 @@ import type {
   ReplicaCluster,
 } from '../../../src/replication/sim/log/adversary.js';
 import type { CheckedEngine } from '../../../src/replication/sim/log/engine-checker.js';
-import type { CrashPoint } from '../../../src/virtual/process.js';
-import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { Instability, NetworkModel, Partition } from '../../../src/virtual/network.js';
+import type { CrashPoint } from '../../../src/virtual/process.js';
 import { drawInstability } from '../instability.js';
 
 /** The loss of an honest replica's store, with its state and its write-ahead log. */

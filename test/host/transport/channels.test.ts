@@ -1,8 +1,8 @@
 import { beforeAll, expect, it, vi } from 'vitest';
 import { CHANNELS, decodeFrame, encodeFrame, shareTransport } from '../../../src/host/transport/channels.js';
 import type { Transport } from '../../../src/host/transport/transport.js';
-import { CalledNode } from '../../node/called-node.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
+import { CalledNode } from '../../node/called-node.js';
 import { consortium, type Fixture } from '../../protocol/fixtures/network.js';
 import { Disk } from '../storage/disk.js';
 

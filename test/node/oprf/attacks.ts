@@ -6,8 +6,8 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { encodeFrame } from '../../../src/host/transport/channels.js';
 import { MAX_QUEUED_OPRF_MESSAGES, Node } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
-import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
+import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
@@ -51,15 +51,12 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.open(1);
     same(harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
-    harness.passes = (from, _, message) => oprfBodyOf(message)?.type === 'balance' || Boolean(senders.add(from));
+    harness.passes = (from, _, message) =>
+      oprfBodyOf(message)?.type === 'balance' || Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };
-    same(
-      await harness.evaluate(datasetOf(3, 1n)),
-      3,
-      'service: more than the changes were requested',
-    );
+    same(await harness.evaluate(datasetOf(3, 1n)), 3, 'service: more than the changes were requested');
     same(
       [senders.has(1), harness.failures.length],
       [false, 1],
@@ -82,13 +79,13 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.openAll();
     await harness.evaluate(datasetOf(7));
     [harness.consortium, harness.store] = [found(FOUNDED), 'second'];
-    same(await endOf(Node.open(harness.machine(1))), 'LOG_LOCKED', 'budget: two servers grant it side by side');
-    await harness.openAll();
     same(
-      [harness.left(), await harness.evaluate(datasetOf(7))],
-      [5, 0],
-      'budget: a refresh refilled it',
+      await endOf(Node.open(harness.machine(1))),
+      'LOG_LOCKED',
+      'budget: two servers grant it side by side',
     );
+    await harness.openAll();
+    same([harness.left(), await harness.evaluate(datasetOf(7))], [5, 0], 'budget: a refresh refilled it');
     [harness.consortium, harness.store] = [found(harness.consortium, true), 'third'];
     await harness.openAll();
     same(
@@ -144,7 +141,8 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
 
   async 'a flood is bounded, and holds no other bank up'(harness) {
     await harness.open(0);
-    const flood = (from: number, length: number) => harness.deliver(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
+    const flood = (from: number, length: number) =>
+      harness.deliver(from, 0, encodeFrame('oprf', Buffer.alloc(length)));
     flood(3, 1 << 15);
     for (let i = 0; i <= MAX_QUEUED_OPRF_MESSAGES; i++) flood(3, 1);
     flood(2, 1);
@@ -211,9 +209,12 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     nodes[0]!.node.add({ type: 'catch-up' });
     await harness.pass(600_000);
     same(nodes[0]!.next.epoch, 1, 'service: it does not follow seals');
-    await harness.within(Promise.all(nodes.slice(0, 3).map(({ node }) => node.call({ type: 'top-up', client: 0, tokens: 25 }))));
+    await harness.within(
+      Promise.all(nodes.slice(0, 3).map(({ node }) => node.call({ type: 'top-up', client: 0, tokens: 25 }))),
+    );
     await harness.pass(10_000);
-    const [joined] = (await harness.within(Promise.all([nodes[0]!.reconcile(datasetOf(12)), others()]), 600_000)) ?? [];
+    const [joined] =
+      (await harness.within(Promise.all([nodes[0]!.reconcile(datasetOf(12)), others()]), 600_000)) ?? [];
     same([joined?.epoch, joined?.inputs], [1, ALL], 'inclusion: it does not join');
   },
 

@@ -6,14 +6,14 @@ import { memoryBases } from '../../../src/data/base/base-store.js';
 import { type Claims, claimsOf } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { ProcessIdentity } from '../../../src/host/storage/processes.js';
-import type { Output } from '../../../src/protocol/wire/effects.js';
-import { CalledNode } from '../called-node.js';
+import { decodeFrame } from '../../../src/host/transport/channels.js';
 import type { NodeOprfEvent, OprfOptions } from '../../../src/node/oprf/types.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import type { Output } from '../../../src/protocol/wire/effects.js';
 import { Disk } from '../../host/storage/disk.js';
+import { CalledNode } from '../called-node.js';
 
 export const suite = defaultSuite(await loadBls(), await loadRistretto());
 const ids = ['a', 'b', 'c', 'd'];
@@ -106,7 +106,10 @@ export class OprfHarness {
           this.#receivers[bank] = receive;
         },
         send: (to: number, bytes: Uint8Array) =>
-          void ((decodeFrame(bytes).channel !== 'oprf' || this.passes(bank, to, decodeFrame(bytes).message)) && after(10, () => this.#receivers[to]?.(bank, bytes))),
+          void (
+            (decodeFrame(bytes).channel !== 'oprf' || this.passes(bank, to, decodeFrame(bytes).message)) &&
+            after(10, () => this.#receivers[to]?.(bank, bytes))
+          ),
         stop: () => {},
       },
     };

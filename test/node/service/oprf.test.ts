@@ -3,7 +3,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
-import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
@@ -12,12 +11,13 @@ import { writeShare } from '../../../src/node/oprf/share-file.js';
 import { faultsOf } from '../../../src/node/reconciliation/epochs-panel.js';
 import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
-import { type BarrierStage } from '../../../src/protocol/barrier/status.js';
+import type { BarrierStage } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
 import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
+import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { concordat } from '../../cli/built.js';
 import { wholeClaims } from '../oprf/harness.js';
@@ -92,7 +92,10 @@ describe('nodes under the private profile', () => {
     const released = new Set<Promise<unknown>>();
     for (const gate of [known, decided]) void gate.then(() => released.add(gate));
     const { withOutputs } = OprfParticipant.prototype;
-    vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockImplementation(function (this: OprfParticipant, records) {
+    vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockImplementation(function (
+      this: OprfParticipant,
+      records,
+    ) {
       return released.has(records.size > 1 ? decided : known) ? withOutputs.call(this, records) : null;
     });
     world.request(BANKS);
@@ -222,7 +225,9 @@ describe('a bank’s OPRF client and server', () => {
   it('wait for what a bank was granted since the last seal, and not for what it says', () => {
     const participant = createParticipant();
     const totals = [0, 1e6, 0, 2500];
-    vi.spyOn(participant, 'usage', 'get').mockImplementation(() => totals.map((total) => ({ total })) as never);
+    vi.spyOn(participant, 'usage', 'get').mockImplementation(
+      () => totals.map((total) => ({ total })) as never,
+    );
     expect(participant.allowedWaitMs([3])).toBe(60_240);
     participant.onEpochSealed();
     expect([participant.allowedWaitMs([3]), participant.allowedWaitMs([])]).toEqual([10_240, 0]);

@@ -3,11 +3,11 @@ import { type ChainState, genesisChain } from '../../../src/consortium/manifest/
 import { MAX_QUEUED_BYTES, MESSAGE_COST } from '../../../src/host/inbox.js';
 import type { FileSystem } from '../../../src/host/storage/file-system.js';
 import { decodeFrame, encodeFrame } from '../../../src/host/transport/channels.js';
-import { CalledNode } from '../called-node.js';
 import { BankStore } from '../../../src/node/storage/store.js';
 import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import { Disk } from '../../host/storage/disk.js';
 import { consortium, type Fixture, Net, type Packet } from '../../protocol/fixtures/network.js';
+import { CalledNode } from '../called-node.js';
 
 let fixture: Fixture;
 let sealed: SealedOutput;

@@ -41,7 +41,13 @@ function createMachine(
     served: 0,
     verify: () => false,
   });
-  return new EpochMachine({ manifest, bank, oprf: null, barrier: { core, pauseMs: 5, facts }, loadRun: () => null });
+  return new EpochMachine({
+    manifest,
+    bank,
+    oprf: null,
+    barrier: { core, pauseMs: 5, facts },
+    loadRun: () => null,
+  });
 }
 
 const stateOf = ({ state: { epoch, base, records, run } }: EpochMachine): string =>
@@ -64,7 +70,11 @@ function runEpoch() {
         if (each.type === 'reconcile')
           queue.push([bank, { type: 'reconciled', epoch: 0, outcome: reconcileOutcome(each.request) }]);
         if (each.type !== 'read') continue;
-        const snapshot = { claims: claimsOf(each.base, sampleDataset()), expiresAt: null, isCurrent: () => true };
+        const snapshot = {
+          claims: claimsOf(each.base, sampleDataset()),
+          expiresAt: null,
+          isCurrent: () => true,
+        };
         queue.push([bank, { type: 'records', epoch: each.epoch, run: each.run, snapshot }]);
       }
     }
@@ -88,7 +98,9 @@ describe('the machine of an epoch', () => {
     const { steps } = runEpoch();
     const storing = steps.findIndex(({ output }) => output.some(({ type }) => type === 'store'));
     expect(steps[storing]!.persist).toHaveLength(1);
-    expect(steps.findIndex(({ channel, persist }) => channel === 'epochs' && persist.length > 0)).toBeGreaterThan(storing);
+    expect(
+      steps.findIndex(({ channel, persist }) => channel === 'epochs' && persist.length > 0),
+    ).toBeGreaterThan(storing);
   });
 
   it('does not let a stream of messages postpone a decision', () => {
@@ -114,7 +126,12 @@ describe('the machine of an epoch', () => {
       inputs.push(input);
       return { persist: [], send: [], timers: [], output: outputs.splice(0) };
     };
-    const machine = createMachine(0, undefined, { next: { epoch: 1 }, base: null, mayAbandon: true, step } as never);
+    const machine = createMachine(0, undefined, {
+      next: { epoch: 1 },
+      base: null,
+      mayAbandon: true,
+      step,
+    } as never);
     const alert = vi.fn();
     const reporter = new EpochReporter(
       { manifest, chain: genesisChain(manifest), earlierEpochs: [] } as never,
@@ -140,8 +157,16 @@ describe('the machine of an epoch', () => {
     failToFetch([1, 2, 3]);
     report({ type: 'decide' }, 600_000);
     expect(alert.mock.calls).toMatchObject([
-      ['error', 'sealed table unavailable', { reason: expect.stringMatching(/^no bank has the .* --empty-start/) }],
-      ['warn', 'epoch not begun', { reason: expect.stringContaining('bank-0 (wish none, stage unavailable)') }],
+      [
+        'error',
+        'sealed table unavailable',
+        { reason: expect.stringMatching(/^no bank has the .* --empty-start/) },
+      ],
+      [
+        'warn',
+        'epoch not begun',
+        { reason: expect.stringContaining('bank-0 (wish none, stage unavailable)') },
+      ],
     ]);
     expect(inputs.at(-1)).toMatchObject({ type: 'stalled', epoch: 1 });
   });

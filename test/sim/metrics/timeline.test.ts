@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Timeline } from '../../../src/report/model/report.js';
 import { TimelineRecorder } from '../../../src/sim/metrics/timeline.js';
-import type { TraceEvent } from '../../../src/virtual/trace.js';
 import { simulate } from '../../../src/sim/simulate/simulate.js';
+import type { TraceEvent } from '../../../src/virtual/trace.js';
 
 const deliver = (changes: Partial<Extract<TraceEvent, { kind: 'deliver' }>> = {}): TraceEvent => ({
   at: 40,

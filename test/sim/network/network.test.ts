@@ -2,15 +2,15 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { maxFaults, quorum } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
 import {
+  describeNetwork,
   healedAtMs,
   isTimely,
   Network,
   type NetworkModel,
   propagationBoundMs,
 } from '../../../src/virtual/network.js';
-import { describeNetwork } from '../../../src/virtual/network.js';
-import { NETWORK_PRESETS, networkPreset } from '../../../src/sim/network/presets.js';
 
 const QUIET: NetworkModel = {
   name: 'test',

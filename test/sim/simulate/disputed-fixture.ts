@@ -10,8 +10,8 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
-import type { NetworkModel } from '../../../src/virtual/network.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import type { NetworkModel } from '../../../src/virtual/network.js';
 import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 export const suite = defaultSuite(await loadRememberingBls(), await loadRistretto());

@@ -256,7 +256,9 @@ describe('naive broadcast', () => {
       slots: 0,
       certificateBytes: 0,
     });
-    expect(Object.keys(naive)).toEqual(Object.keys(beside).filter((key) => key !== 'barrier' && key !== 'processorTime'));
+    expect(Object.keys(naive)).toEqual(
+      Object.keys(beside).filter((key) => key !== 'barrier' && key !== 'processorTime'),
+    );
     expect(naive.naive).toEqual({
       messages: naive.messages.total,
       bytes: naive.bytes.total,

@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
-import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
+import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { loadManifest } from '../../../src/protocol/tasks/load-manifest.js';
 import type { Consortium } from './consortium.js';
 import type { Payment } from './payments.js';
@@ -26,7 +26,9 @@ export async function seedElements({ bankFolders, payments }: Consortium): Promi
   });
   const add = async (rows: readonly Payment[]): Promise<void> => {
     const { digests } = files[0]!.cache.missing(Dataset.fromObjects(manifest.schema, rows));
-    const elements = split32(digests).map((digest) => [digest, digest, oprfOutputOf(digest, digest)] as const);
+    const elements = split32(digests).map(
+      (digest) => [digest, digest, oprfOutputOf(digest, digest)] as const,
+    );
     for (const file of files) {
       const { size } = file.cache;
       for (const element of elements) file.cache.add(...element);

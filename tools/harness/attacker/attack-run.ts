@@ -9,6 +9,7 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import { nodeClock, Timers } from '../../../src/host/clock.js';
@@ -35,10 +36,9 @@ import type { CheckpointOffer, Message } from '../../../src/protocol/wire/messag
 import { INCARNATION_LENGTH } from '../../../src/protocol/wire/statements.js';
 import { type Adversary, createAttackTools } from '../../../src/sim/adversaries/adversary.js';
 import { ByzantineProcess } from '../../../src/sim/hosts/byzantine-process.js';
-import type { BankProcessOptions } from '../../../src/virtual/bank-process.js';
-import { memoryBases } from '../../../src/data/base/base-store.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import type { BankProcessOptions } from '../../../src/virtual/bank-process.js';
 import type { NodeEffects } from '../../../src/virtual/world.js';
 
 /** The settings of an attack. */
