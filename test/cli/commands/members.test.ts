@@ -109,7 +109,7 @@ describe('the guide to adding and removing banks, under the private profile', ()
 
     variables.FINGERPRINT = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
     const adding = FOUNDERS.map((bank) => start(addLine, bank));
-    await said(adding, 'waiting for the node to switch');
+    await said(adding, 'for the node to switch');
     const nodes = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 1', bank));
     await expectDone([...adding, joining]);
     expect(joining.output).toContain(folder.json('north/successors/after-0.manifest.json').consortiumId);
@@ -129,11 +129,11 @@ describe('the guide to adding and removing banks, under the private profile', ()
   }, async () => {
     const staying = ['central', 'east', 'north', 'south'];
     const first = staying.map((bank) => start(removeLine, bank));
-    await said(first, 'waiting for the node to switch');
+    await said(first, 'for the node to switch');
     for (const { child } of first) child.kill();
     await Promise.all(first.map(({ ended }) => ended));
     const second = staying.map((bank) => start(removeLine, bank));
-    await said(second, 'waiting for the node to switch');
+    await said(second, 'for the node to switch');
     for (const bank of staying) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
     expect(await seal(staying, 2)).toEqual(staying);
     await expectDone(second);

@@ -222,7 +222,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
     const fingerprint = /fingerprint of central: (\w+)/.exec(joining.output)![1]!;
     const add = `node add-bank central --config $BANK/node.json --address ${spareAddress} --fingerprint ${fingerprint}`;
     const adding = FOUNDERS.map((bank) => start(add, bank));
-    for (const run of adding) await said(run, 'waiting for the node to switch');
+    for (const run of adding) await said(run, 'for the node to switch');
     const sealing = FOUNDERS.map((bank) => start('node --config $BANK/node.json --until 3', bank));
     await expectDone([...adding, joining]);
     await expectDone([...sealing, start('node --config central/node.json --until 3')]);
@@ -232,7 +232,7 @@ describe.skipIf(!hasSoftHsm)('a private consortium in which north has a token', 
   it('removes a bank', async () => {
     const staying = ['north', 'central', 'south', 'east'];
     const removing = staying.map((bank) => start('node remove-bank west --config $BANK/node.json', bank));
-    for (const run of removing) await said(run, 'waiting for the node to switch');
+    for (const run of removing) await said(run, 'for the node to switch');
     await seal(staying, 4);
     await expectDone(removing);
   });
