@@ -93,7 +93,8 @@ describe('banks that all lose the table', () => {
       await cluster.start(running);
       await cluster.switched(running, 1);
       await cluster.seal(1, running);
-      expect(cluster.about('a', 1)).toMatchObject(REBUILT);
+      // The changes start from epoch 0 only if this bank fetched the old table before it switched.
+      expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', claims: SIZE });
     },
   );
 
