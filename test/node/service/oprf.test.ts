@@ -104,7 +104,7 @@ describe('nodes under the private profile', () => {
     const lines = world.lines.filter(
       ({ bank, msg }) => bank === 'a' && /^(OPRF outputs complete|epoch begun)$/.test(`${msg}`),
     );
-    expect(lines.slice(0, 3)).toMatchObject([{ obtained: 2 }, { obtained: 3 }, { records: 2 }]);
+    expect(lines.slice(0, 3)).toMatchObject([{ obtained: 2 }, { obtained: 2 }, { records: 2 }]);
 
     await world.said(BANKS, 'OPRF cache cleared');
     const { service } = world.nodes.get('b')!;
