@@ -146,7 +146,7 @@ describe('OPRF allowances', () => {
 
   it('above twice the median must be agreed', async () => {
     await concordat(folder.path, 'keygen', '--id', 'e', '--kdf-cost', '10', '--rows', '2001');
-    expect(refusal(await manifest('e.pub.json', ...KEYS), 2)).toMatch(/e proposes .* 2001, more than twice/);
+    expect(refusal(await manifest('e.pub.json', ...KEYS), 1)).toMatch(/e proposes .* 2001, more than twice/);
     expect(await manifest('--oprf-allowances', 'e=2001', 'e.pub.json', ...KEYS)).toMatchObject({ code: 0 });
     expect(privacyNotice(proposal())[1]).toContain('e 2,001 (MORE THAN TWICE THE MEDIAN)');
   });

@@ -141,7 +141,8 @@ function run(
     network: networkPreset('synchronous', { banks: BANKS }),
     suite,
     seed: 1,
-    oprf: profile === 'private' ? {} : undefined,
+    // One evaluation a day for each account, as setup proposes for tables of 1,000 rows or more.
+    oprf: profile === 'private' ? { allowances: Array(7).fill(60) } : undefined,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
   });
   const epochs: Epoch[] = [];

@@ -89,7 +89,7 @@ afterAll(() => {
 
 describe('the setup in the guide', () => {
   it('tells a bank how many guesses Byzantine banks can test before it signs', () =>
-    expect(shown).toContain(/^With 1,000 records, .*/m.exec(guide)![0]));
+    expect(shown).toContain(/^1 Byzantine bank can test .*/m.exec(guide)![0]));
 
   it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
@@ -157,9 +157,7 @@ describe('the setup in the guide', () => {
     folder = copyOf(revealed);
     folder.write('schema.json', { ...schema, partition: { index: 0, count: 8, bounds: [...'1234567'] } });
     rmSync(folder.at('manifest.proposal.json'));
-    expect(await all(SETUP[1])).toContain(
-      'in each of 8 partitions, 1 Byzantine bank can save up for 25,800 guesses in one day',
-    );
+    expect(await all(SETUP[1])).toContain('1 Byzantine bank can test 408,000 guesses in 30 days');
   });
 
   it('ends at a bad dealing with evidence, and at a damaged one without', async () => {

@@ -133,8 +133,8 @@ describe('a shared key', () => {
       }
   });
 
-  it('gives as many OPRF elements as the shortest evaluation has', () => {
+  it('names a holder that evaluates only a part of the batch', () => {
     const short = { holder: 0, ...blindEvaluate(group, shareOf(0), blinded.subarray(0, 64)) };
-    expect(combined(five.with(0, short)).elements).toEqual(right.elements.slice(0, 64));
+    expect(combined(five.with(0, short)).culprits).toEqual([0]);
   });
 });

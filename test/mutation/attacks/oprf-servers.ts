@@ -37,8 +37,8 @@ export const attacksOnServers: Readonly<Record<string, NetworkAttack>> = {
       [0, 4, 4, 16],
       'left after downtime',
     );
-    leftAt(-365);
-    check(leftAt(-364, net.servers[1]!.counts()), 4, 'left a day after the clock was set back');
+    leftAt(-5);
+    check(leftAt(-4, net.servers[1]!.counts()), 4, 'left a day after the clock was set back');
   },
 
   'a top-up serves one bank, and a backup does not repeat it'({ network, check, refusal }) {

@@ -9,6 +9,7 @@ import { OPRF_INBOX_LIMITS } from '../../../src/node/oprf/context.js';
 import { OprfElementFile, split32 } from '../../../src/node/oprf/element-file.js';
 import { OprfHost } from '../../../src/node/oprf/host.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
+import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
 import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
@@ -46,7 +47,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.open(1);
     same(await harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
-    harness.passes = (from) => Boolean(senders.add(from));
+    harness.passes = (from, _, bytes) => oprfBodyOf(bytes)?.type !== 'answer' || Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };

@@ -50,7 +50,7 @@ export class OprfHarness {
   readonly hosts: OprfHost[] = [];
   /** What has to be at rest before time passes. */
   readonly working: { settled(): Promise<void> }[] = [];
-  passes = (_from: number, _to: number): boolean => true;
+  passes = (_from: number, _to: number, _bytes: Uint8Array): boolean => true;
   readonly #receivers: ((from: number, bytes: Uint8Array) => void)[] = [];
   readonly #lives = ids.map(() => 1);
   readonly #due = new Set<{ at: number; run: () => void }>();
@@ -94,7 +94,7 @@ export class OprfHarness {
           this.#receivers[bank] = receive;
         },
         send: (to: number, bytes: Uint8Array) =>
-          void (this.passes(bank, to) && after(10, () => this.#receivers[to]?.(bank, bytes))),
+          void (this.passes(bank, to, bytes) && after(10, () => this.#receivers[to]?.(bank, bytes))),
         stop: () => {},
       },
     };
