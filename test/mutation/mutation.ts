@@ -70,7 +70,6 @@ export interface ScriptedCampaign {
     | 'matching-nodes'
     | 'nodes'
     | 'oprf-epoch'
-    | 'oprf-node'
     | 'oprf-protocol'
     | 'pairs'
     | 'match-receipts'

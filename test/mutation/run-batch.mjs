@@ -36,7 +36,6 @@ const NODE_ATTACKS = {
   feeds: 'attacks/feeds.ts',
   'matching-nodes': '../matching/node/attacks.ts',
   nodes: '../campaign/nodes/regressions.ts',
-  'oprf-node': '../node/oprf/attacks.ts',
   restart: '../node/restart-attacks.ts',
 };
 

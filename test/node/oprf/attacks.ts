@@ -1,4 +1,4 @@
-// What disks, operators and peers do to a node's OPRF host. Tests run these, and so do the mutation tests.
+// What disks, operators and peers do to a node's OPRF host.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
