@@ -60,7 +60,7 @@ describe('a local run', () => {
     ['the view of one bank', { reportOf: 'bank-2' }],
     ['the private profile', { profile: 'private' }],
     [
-      'an OPRF budget that must be renewed',
+      'unequal banks under the private profile',
       { profile: 'private', datasets: datasetsOf(4, 4).with(0, datasetsOf(4, 12)[0]!) },
     ],
     ['proofs', { proofs: 'required', prover: 'stand-in' }],
