@@ -1,4 +1,4 @@
-// What disks, operators and peers do to a node's OPRF client and server. Tests run these, and so do the mutation tests.
+// What disks, operators and peers do to a node's OPRF client and server.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
@@ -51,8 +51,7 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
     await harness.open(1);
     same(harness.left(), 13, 'budget: a restart refilled it');
     const senders = new Set<number>();
-    harness.passes = (from, _, message) =>
-      oprfBodyOf(message)?.type === 'balance' || Boolean(senders.add(from));
+    harness.passes = (from, _, bytes) => oprfBodyOf(bytes)?.type !== 'answer' || Boolean(senders.add(from));
     harness.disks[1]!.fault = (operation) => {
       if (operation === 'fsync') throw systemError('ENOSPC');
     };
