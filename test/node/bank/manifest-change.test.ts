@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { IS_LONG } from '../../sweep.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
 const PERIOD_MS = 5000;
@@ -17,7 +18,9 @@ describe('a change of manifest', () => {
     await cluster.start();
     for (let change = 0; change < 20; change++) {
       const next = cluster.prepareSuccessor({ rotate: [BANKS[change % BANKS.length]!] });
-      const delays = [...BANKS].map(() => random.int(MINUTE));
+      // Each minute costs twelve epochs, so the short run spreads most consents over two periods only.
+      const spreadMs = IS_LONG || change < 2 ? MINUTE : 2 * PERIOD_MS;
+      const delays = [...BANKS].map(() => random.int(spreadMs));
       for (const [i, bank] of [...BANKS].entries())
         scheduler.after(delays[i]!, () => cluster.node(bank).consentTo(next));
       await scheduler.advance(delays.toSorted((a, b) => a - b)[2]!);
