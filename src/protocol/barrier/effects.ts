@@ -2,8 +2,7 @@
 
 import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
 import { type Codec, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
-import { type BarrierStatus, type Thresholds, voteCodecs } from './status.js';
-import type { Votes } from './stop-agreement.js';
+import { type BarrierStatus, type Thresholds, type Votes, voteCodecs } from './status.js';
 import type { Schedule } from './time.js';
 
 /** The arguments of the `StartBarrier` constructor. Durations are in milliseconds. */

@@ -94,6 +94,9 @@ export const consentCodec = nullable(
   }),
 );
 
+/** The members of a status that `stop-agreement.ts` reads and writes. They must be durable before they are sent. */
+export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
+
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 

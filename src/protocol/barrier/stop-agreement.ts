@@ -11,7 +11,14 @@
  */
 
 import type { BarrierOptions } from './effects.js';
-import { type BarrierStatus, DECISIONS, type Decision, MAX_ROUNDS, type StatusBoard } from './status.js';
+import {
+  type BarrierStatus,
+  DECISIONS,
+  type Decision,
+  MAX_ROUNDS,
+  type StatusBoard,
+  type Votes,
+} from './status.js';
 
 /** The bits of one round in a status: the estimates that the bank supports, and its one vote. */
 export const ESTIMATE = { run: 1, stop: 2 } as const;
@@ -19,9 +26,6 @@ export const VOTE = { run: 4, stop: 8 } as const;
 
 /** The time in Δ by which each round waits longer for its coordinator than the round before. */
 const WAIT_DELTAS = 4;
-
-/** The members of a status that the agreement reads and writes. They must be durable before they are sent. */
-export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 
 /** One bank's part in the agreement for one epoch. Honest banks never decide differently. */
 export class StopAgreement {

@@ -4,8 +4,7 @@
  */
 
 import type { BarrierOptions, BarrierOutput } from '../../../src/protocol/barrier/effects.js';
-import type { BarrierStatus, Decision, StatusBoard } from '../../../src/protocol/barrier/status.js';
-import type { Votes } from '../../../src/protocol/barrier/stop-agreement.js';
+import type { BarrierStatus, Decision, StatusBoard, Votes } from '../../../src/protocol/barrier/status.js';
 import { DAY, Driver, NOON, successorId } from '../../protocol/barrier/driver.js';
 
 export type Event =

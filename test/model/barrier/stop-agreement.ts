@@ -9,8 +9,9 @@ import {
   type Decision,
   StatusBoard,
   type Thresholds,
+  type Votes,
 } from '../../../src/protocol/barrier/status.js';
-import { ESTIMATE, StopAgreement, VOTE, type Votes } from '../../../src/protocol/barrier/stop-agreement.js';
+import { ESTIMATE, StopAgreement, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { EPOCH, statusOf } from '../../protocol/barrier/driver.js';
 
 export const FOUR: Thresholds = { size: 4, faults: 1, quorum: 3 };
