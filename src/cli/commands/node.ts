@@ -11,6 +11,7 @@ import { type ConfigProblem, formatProblem, readConfig } from '../../node/servic
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { MAX_TOP_UP } from '../../protocol/oprf/server.js';
+import { grouped } from '../../report/text/numbers.js';
 import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { openLogger } from '../node-logger.js';
@@ -18,6 +19,9 @@ import { defineSetupCommands } from '../node-setup.js';
 import { wholeNumber } from '../options.js';
 import { printJson, printLines, warn } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
+
+/** The largest top-up in days of a bank’s allowance, so that a mistyped number does not give the privacy away. */
+const MAX_TOP_UP_DAYS = 30;
 
 const HELP = `
 Without a subcommand it runs the node: concordat node --config node.json
@@ -75,6 +79,11 @@ async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: 
   if (!manifest.oprf) usageError('only the private profile has OPRF budgets');
   if (manifest.indexOf(bank) < 0) usageError(`${bank} is not a bank of the manifest in force`);
   if (flags.reason.trim() === '') usageError('--reason must say why the bank needs the tokens');
+  const most = MAX_TOP_UP_DAYS * manifest.oprf.allowances[manifest.indexOf(bank)]!;
+  if (tokens > most)
+    usageError(
+      `${grouped(tokens)} tokens are more than ${MAX_TOP_UP_DAYS} days of ${bank}’s allowance: order at most ${grouped(most)} at a time, or raise the allowance with \`concordat node change\``,
+    );
   const user = process.env.USER ?? process.env.USERNAME ?? 'unknown';
   const file = orderTopUp(config.directory, { bank, tokens, reason: flags.reason, user });
   const line = `Recorded in ${file}. The running node applies it within seconds, and logs "OPRF top-up".`;

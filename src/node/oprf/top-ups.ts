@@ -55,9 +55,11 @@ export function takeTopUp(stateFolder: string, manifest: Manifest): TopUp | null
   const names = existsSync(folder) ? readdirSync(folder).sort() : [];
   const pending = names.find((name) => name.endsWith(PENDING));
   if (!pending) return null;
-  const file = join(folder, pending.replace(PENDING, '.taken.json'));
+  const renamed = (ending: string): string => join(folder, pending.replace(PENDING, ending));
+  const file = renamed('.refused.json');
   renameSync(join(folder, pending), file);
   const { success, output } = v.safeParse(topUpShape, readJson(file));
   if (!success || manifest.indexOf(output.bank) < 0) inputError(file, 'it is no top-up for a member');
+  renameSync(file, renamed('.taken.json'));
   return output;
 }

@@ -27,9 +27,9 @@ export const topUpAdvice = (bank: string, tokens: number): string =>
   `check that the export is right; then wait for the refill, or ask the operators to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
 
 /** Describes for the operator of `bank` how many OPRF outputs are missing, who refuses them, and what to do. */
-export function describeWait({ lacking, refusedBy, shortfall }: OprfWait, bank: string): string {
-  const missing = `it lacks ${counted(lacking, 'OPRF output')}`;
-  if (shortfall === 0) return `${missing}, which too few banks grant; it keeps asking`;
+export function describeWait({ lacking, refusedBy, shortfall, isOver }: OprfWait, bank: string): string {
+  const missing = `${isOver ? 'in its last epoch it lacked' : 'it lacks'} ${counted(lacking, 'OPRF output')}`;
+  if (shortfall === 0) return `${missing}, which too few banks grant; it will ask again`;
   return `${missing}, and has too few tokens at ${refusedBy.join(', ')}: ${topUpAdvice(bank, shortfall)}`;
 }
 

@@ -48,6 +48,8 @@ export interface OprfWait {
   readonly refusedBy: readonly string[];
   /** The tokens that each of these servers would have to add. It is 0 if they refuse without reporting too few. */
   readonly shortfall: number;
+  /** Whether the epoch has been sealed without these records. The bank asks again for those of the next epoch. */
+  readonly isOver: boolean;
 }
 
 /** An event for the operator. Banks are named by index. */
@@ -97,6 +99,8 @@ interface RecordsTask {
   obtained: number;
   readonly since: number;
   wait: OprfWait | null;
+  /** Whether the epoch of these records has been sealed. */
+  isOver: boolean;
 }
 
 /** A bank's OPRF client and server. Each method adds to the effects that {@link OprfParticipant.take} returns. */
@@ -111,6 +115,8 @@ export class OprfParticipant {
   readonly #transcripts = new Map<number, Uint8Array>();
   /** The servers with an outstanding reply. Each has a timer. */
   readonly #awaited = new Set<number>();
+  /** The wait with which the last task was given up, until the next one begins. */
+  #lastWait: OprfWait | null = null;
   /** The number of the client's running jobs. */
   #jobs = 0;
   /** The evaluations that the server had granted each bank before this epoch. */
@@ -141,7 +147,7 @@ export class OprfParticipant {
 
   /** The wait of the bank's records for evaluations, or null. Other banks should not wait for this one meanwhile. */
   get wait(): OprfWait | null {
-    return this.#task?.type === 'records' ? this.#task.wait : null;
+    return (this.#task?.type === 'records' && this.#task.wait) || this.#lastWait;
   }
 
   /** The progress of the evaluations for the bank's records, or null if none are running. */
@@ -175,16 +181,22 @@ export class OprfParticipant {
     return evaluationMs * (OPRF_BATCH_SIZE + 1 + Math.max(...granted));
   }
 
-  /** Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. */
+  /**
+   * Notes the evaluations granted so far, so that they do not lengthen `allowedWaitMs` in the next epoch. A request goes on
+   * only while it is paid for. Otherwise a refill would be spent on an export that may have been corrected since.
+   */
   onEpochSealed(): void {
     this.#grantedBefore = this.usage.map(({ total }) => total);
+    if (this.#task?.type !== 'records') return;
+    this.#task.isOver = true;
+    if (this.#task.wait) this.#giveUp(this.#task.wait);
   }
 
   /** Returns plain records with their OPRF outputs. While some are missing, it requests them and returns null. */
   withOutputs(records: Dataset): Dataset | null {
     const task = this.#task;
     if (task?.type === 'records' && !task.isPrefetch && areEqual(task.records, records))
-      task.records = records;
+      this.#task = { ...task, records, isOver: false };
     else if (!this.request(records)) return this.options.cache.withOprfOutputs(records);
     return null;
   }
@@ -261,6 +273,7 @@ export class OprfParticipant {
   request(records: Dataset, isPrefetch = false): boolean {
     const { cache } = this.options;
     const { digests, total } = cache.missing(records);
+    if (!isPrefetch) this.#lastWait = null;
     if (total === 0 && this.#task?.type !== 'records') return false;
     this.cancel();
     this.#task = {
@@ -312,8 +325,14 @@ export class OprfParticipant {
     }
     const refusedBy = short.map((server) => this.options.manifest.banks[server]!.id);
     const isNews = task.wait?.refusedBy.join() !== refusedBy.join();
-    task.wait = { lacking, refusedBy, shortfall };
+    task.wait = { lacking, refusedBy, shortfall, isOver: task.isOver };
     if (isNews) this.#outbox.output({ type: 'waiting', ...task.wait });
+    if (task.isOver) this.#giveUp(task.wait);
+  }
+
+  #giveUp(wait: OprfWait): void {
+    this.#lastWait = { ...wait, isOver: true };
+    this.cancel();
   }
 
   #answer(id: number, result: Uint8Array | string): void {

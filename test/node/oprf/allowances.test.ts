@@ -63,6 +63,21 @@ describe('nodes with the proposed allowances', () => {
     expect(cluster.events).not.toContain('OPRF outputs missing');
   });
 
+  it('spend no top-up on a wrong export whose epoch is over', async () => {
+    const { cluster, write, seal } = clusterOf();
+    write(BANKS, 'x');
+    await cluster.start();
+    await seal();
+    write('a', 'wrong', 2 * ROWS);
+    expect(await seal()).toBe('bcd');
+    expect(cluster.problems('a')).toMatch(/in its last epoch it lacked 60 .* top-up a 22 /);
+    const order = { bank: 'a', tokens: 22, reason: 'a mistake', user: 'operator', time: '' };
+    for (const bank of BANKS) cluster.node(bank).write('state/oprf/top-ups/1.pending.json', order);
+    await cluster.scheduler.advance(30_000);
+    write(BANKS, 'yy');
+    expect(await seal()).toBe(BANKS);
+  });
+
   it('name the top-up that a short bank needs, and take it into the next epoch', async () => {
     const { cluster, write, seal } = clusterOf([2, ROWS, ROWS, ROWS]);
     write(BANKS, 'x');
@@ -73,9 +88,11 @@ describe('nodes with the proposed allowances', () => {
     const order = { bank: 'a', tokens, reason: 'a merger', user: 'operator', time: '' };
     for (const bank of 'abc') cluster.node(bank).write('state/oprf/top-ups/1.pending.json', order);
     cluster.node('d').write('state/oprf/top-ups/1.pending.json', { ...order, tokens: -1 });
-    await cluster.until('a', () => !cluster.problems('a').includes('too few tokens'));
+    await cluster.scheduler.advance(2000);
     expect(await seal()).toBe(BANKS);
+    expect(cluster.problems('a')).not.toContain('too few tokens');
     expect(cluster.json('b', 'state/oprf/top-ups/1.taken.json')).toEqual(order);
+    expect(cluster.json('d', 'state/oprf/top-ups/1.refused.json').tokens).toBe(-1);
     expect(cluster.events.filter((event) => event.startsWith('OPRF top-up')).sort()).toEqual([
       ...Array(3).fill('OPRF top-up'),
       'OPRF top-up failed',
