@@ -275,15 +275,14 @@ export class Node {
         ? store.advance(chain, entries.splice(0))
         : store.append(entries.splice(0));
     for (const step of steps) {
-      if (step.channel === 'oprf') await oprf!.write(step);
-      else if (step.channel === 'epochs') {
+      if (step.channel === 'epochs') {
         for (const event of step.output) {
           if (event.type === 'sealed') await store.appendSeal(event);
           if (event.type === 'skipped') await store.skip(event.chain.epoch);
         }
         entries.push(...step.persist);
         ({ chain } = step);
-      } else {
+      } else if (step.channel === 'start-barrier') {
         const records = step.output.find((output) => output.type === 'store');
         if (!records && step.persist.length === 0) continue;
         await writeLog();
@@ -292,6 +291,7 @@ export class Node {
       }
     }
     await writeLog();
+    await oprf?.write(steps.filter((step) => step.channel === 'oprf'));
   }
 
   #report(step: MachineStep): void {

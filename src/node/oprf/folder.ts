@@ -101,9 +101,13 @@ export class OprfFolder {
     });
   }
 
-  /** Makes a step durable. No request is evaluated before its charge is on the disk. */
-  async write({ persist, output }: Extract<MachineStep, { channel: 'oprf' }>): Promise<void> {
-    for (const each of output)
+  /**
+   * Makes steps durable. No request is evaluated before its charge is on the disk. The counts are written once for all
+   * steps, or a peer could put a write for each token in front of the bank's votes.
+   */
+  async write(steps: readonly Extract<MachineStep, { channel: 'oprf' }>[]): Promise<void> {
+    const persist = steps.flatMap((step) => step.persist);
+    for (const each of steps.flatMap((step) => step.output))
       if (each.type === 'begun' || each.type === 'elements') await this.elements.record(each);
     if (persist.length === 0) return;
     const file = await LogFile.overwrite(

@@ -7,11 +7,12 @@ import { encodeFrame } from '../../../src/host/transport/channels.js';
 import { MAX_QUEUED_OPRF_MESSAGES, Node } from '../../../src/node/epochs/node.js';
 import { OprfElementFile } from '../../../src/node/oprf/element-file.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
+import { signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { split32 } from '../../../src/protocol/oprf/participant.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { systemError } from '../../host/storage/disk.js';
 import { attackTitled } from '../../mutation/attacks/attack.js';
-import { datasetOf, FOUNDED, found, OprfHarness, wholeClaims } from './harness.js';
+import { datasetOf, FOUNDED, found, OprfHarness, suite, wholeClaims } from './harness.js';
 
 function same(actual: unknown, expected: unknown, alarm: string): void {
   if (!isDeepStrictEqual(actual, expected))
@@ -153,6 +154,22 @@ export const ATTACKS: Record<string, (harness: OprfHarness) => Promise<void>> = 
       'memory: a flood is kept',
     );
     same(refused[3]!.from, 2, 'service: a bank waits for the flood of another');
+  },
+
+  async 'a batch of charges costs one write of the counts'(harness) {
+    await harness.open(0);
+    const { manifest, secrets } = harness.consortium;
+    let writes = 0;
+    harness.disks[0]!.fault = (operation) => void (operation === 'rename' && writes++);
+    for (let sequence = 1; sequence <= 8; sequence++) {
+      const batch = new Uint8Array(32).fill(sequence);
+      const body = { type: 'progress', client: 3, server: 0, version: 1, sequence, batch, count: 1 } as const;
+      const message = signOprfMessage({ manifest, secrets: secrets[3]!, identity: suite.identity }, body);
+      harness.deliver(3, 0, encodeFrame('oprf', message));
+    }
+    await harness.nodes[0]!.settled();
+    const { total } = harness.nodes[0]!.node.machine.parts.oprf!.usage[3]!;
+    same([total, writes], [8, 1], 'service: each token puts a write in front of the votes');
   },
 
   async 'the cache holds only claims, and a whole table is recalled from its archive'(harness) {
