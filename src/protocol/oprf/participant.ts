@@ -284,6 +284,7 @@ export class OprfParticipant {
       obtained: 0,
       since: this.#elapsed,
       wait: null,
+      isOver: false,
     };
     this.#outbox.output({ type: 'progress', done: 0, total });
     const effects = planRequests(digests, this.options).flatMap((inputs) =>

@@ -70,6 +70,7 @@ describe('nodes with the proposed allowances', () => {
     await seal();
     write('a', 'wrong', 2 * ROWS);
     expect(await seal()).toBe('bcd');
+    await cluster.until('a', () => cluster.problems('a').includes('too few tokens'));
     expect(cluster.problems('a')).toMatch(/in its last epoch it lacked 60 .* top-up a 22 /);
     const order = { bank: 'a', tokens: 22, reason: 'a mistake', user: 'operator', time: '' };
     for (const bank of BANKS) cluster.node(bank).write('state/oprf/top-ups/1.pending.json', order);
