@@ -174,13 +174,10 @@ export class ReconciliationJob implements MainJob {
   }
 
   #prune(): void {
-    const node = this.#session!.node!;
-    const { base } = node.machine.state;
+    const { node, base } = this.#session!;
     this.#results.prune((epoch) => this.context.log.write('info', 'results pruned', { epoch }));
-    this.#results.pruneBases(
-      this.#tableEpochs,
-      base.name === 'held' ? base.base.summary.root : null,
-      (before) => node.add({ type: 'prune-bases', before }),
+    this.#results.pruneBases(this.#tableEpochs, base?.summary.root ?? null, (before) =>
+      node!.add({ type: 'prune-bases', before }),
     );
   }
 

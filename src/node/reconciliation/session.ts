@@ -11,6 +11,7 @@ import { statementDigest } from '../../consortium/signing/statement.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { HostFacts, StartOutput } from '../../protocol/machine/effects.js';
@@ -59,6 +60,8 @@ export class Session {
   /** The OPRF status under the private profile, else null. */
   readonly oprf: OprfStatusTracker | null;
   readonly reader: RecordReader;
+  /** The first epoch whose seal has not been reported. The machine is ahead of it while a seal is being written. */
+  epoch: number;
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
   readonly #runs: RunStore;
@@ -81,6 +84,7 @@ export class Session {
     const { manifest, chain } = options.consortium;
     const { config, schedule, results } = dependencies;
     this.consortium = options.consortium;
+    this.epoch = chain.epoch;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
     this.#runs = new RunStore(results.state, manifest);
@@ -115,14 +119,15 @@ export class Session {
     return this.#opened?.node ?? null;
   }
 
-  /** The first epoch not known to be sealed. */
-  get epoch(): number {
-    return this.barrier.epoch;
+  /** The base of that epoch, or null unless the bank holds it. */
+  get base(): Base | null {
+    const { epoch, base } = this.node!.machine.state;
+    return epoch === this.epoch && base.name === 'held' ? base.base : null;
   }
 
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
-    return this.#isBusy || this.barrier.isNeeded(now());
+    return this.#isBusy || this.barrier.epoch > this.epoch || this.barrier.isNeeded(now());
   }
 
   /** Whether some bank, linked or not, has yet to announce that it has the last seal. */
@@ -194,10 +199,10 @@ export class Session {
     this.#findings = { epoch, mayEnter, isRequested };
     if (last?.epoch !== epoch || last.mayEnter !== mayEnter || last.isRequested !== isRequested)
       await node.call({ type: 'decide' });
-    const { base } = node.machine.state;
-    if (oprf && mayEnter && node.machine.isIdle && base.name === 'held')
+    const { base } = this;
+    if (oprf && mayEnter && node.machine.isIdle && base)
       oprf
-        .prefetch(node, () => this.reader.readAhead(this.epoch, this.barrier.status.wish, base.base))
+        .prefetch(node, () => this.reader.readAhead(this.epoch, this.barrier.status.wish, base))
         .catch(this.dependencies.fail);
     await oprf?.tick(node);
     await collector.tick(this.epoch);
@@ -235,12 +240,16 @@ export class Session {
     }
     for (const output of this.barrier.step({ type: 'sealed', next, run }, now()).output)
       if (output.type === 'served') this.#onServed(output);
+    this.epoch = next;
     results.save();
   }
 
   #onOutput(event: Output): void {
     this.#opened?.reporter.onOutput(event);
-    if (event.type === 'sealed') this.#onSealed(event);
+    if (event.type === 'skipped') this.epoch = Math.max(this.epoch, event.chain.epoch);
+    if (event.type !== 'sealed') return;
+    this.epoch = Math.max(this.epoch, event.epoch + 1);
+    this.#onSealed(event);
   }
 
   #onStart(outputs: readonly StartOutput[]): void {

@@ -1,4 +1,4 @@
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
@@ -7,6 +7,7 @@ import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { EpochLedger } from '../../../src/node/ledger/epoch-ledger.js';
 import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
+import { Session } from '../../../src/node/reconciliation/session.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { verifyReceipt, verifySeal } from '../../../src/verify.js';
@@ -110,6 +111,21 @@ it('a private table is kept while its OPRF key is, and its store is deleted afte
   expect(cluster.node('a').read('results/000002/changes.csv')).toBe('change,k,v\nchanged,2,new\n');
   await cluster.seal(3);
   await cluster.until('a', (bank) => !cluster.has(bank, BASES));
+});
+
+it('a node enters no epoch before the result of the last one is queued', async () => {
+  const cluster = new TableCluster();
+  const { tick } = Session.prototype;
+  const early: number[] = [];
+  const ticks = vi.spyOn(Session.prototype, 'tick').mockImplementation(function (this: Session, mayEnter) {
+    const { progress, pending } = this.dependencies.results;
+    if (mayEnter && this.epoch > progress.published + pending.length) early.push(this.epoch);
+    return tick.call(this, mayEnter);
+  });
+  onTestFinished(() => ticks.mockRestore());
+  await cluster.start();
+  for (let epoch = 0; epoch < 4; epoch++) await cluster.seal(epoch);
+  expect(early).toEqual([]);
 });
 
 it('after a new schema, the changes are the real ones if it is compatible, and otherwise all rows', async () => {
