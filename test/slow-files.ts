@@ -66,7 +66,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/model/base.test.ts',
   'test/model/barrier.test.ts',
   'test/node/service/oprf.test.ts',
-  'test/node/oprf/busy-day.test.ts',
   'test/node/bank/open-bank.test.ts',
   'test/node/bank/incremental.test.ts',
   'test/node/bank/kept-table.test.ts',

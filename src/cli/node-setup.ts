@@ -581,6 +581,8 @@ interface ChangeFlags extends JsonFlag {
 /** Makes the successor manifest together with the other banks, hands it to the node, and waits until it is in force. */
 async function changeManifest(change: MembershipChange | TermsChange, flags: ChangeFlags): Promise<void> {
   if (change.type !== 'terms') expectName(change.bank, 'the bank');
+  else if (!['schema', ...Object.keys(SETTINGS)].some((name) => name in change.settings))
+    usageError('name what is to change, such as --schema or --delta');
   const fingerprint = flags.fingerprint?.replaceAll(/\s/g, '').toLowerCase();
   if (fingerprint !== undefined && !/^[\da-f]{64}$/.test(fingerprint))
     usageError('--fingerprint must be the 64 hexadecimal digits that `concordat node join` prints');

@@ -136,6 +136,7 @@ describe('OPRF allowances', () => {
     const topUp = (...args: string[]) => concordat(folder.at('c'), 'node', 'top-up', ...args);
     expect(refusal(await topUp('z', '5', '--reason', 'a merger'), 2)).toContain('z is not a bank');
     expect(refusal(await topUp('a', '5', '--reason', ' '), 2)).toContain('--reason must say why');
+    expect(refusal(await topUp('a', '36001', '--reason', 'a typo'), 2)).toContain('at most 36,000');
     expect(await topUp('a', '5', '--reason', 'a merger')).toMatchObject({ code: 0 });
     const take = () => takeTopUp(folder.at('c/state'), readManifestFile(folder.at('c/manifest.json'), suite));
     expect([take(), take()]).toEqual([
