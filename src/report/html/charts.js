@@ -1,12 +1,8 @@
 // Runs in a report page. Draws the charts with Chart.js from the page's JSON data, in the style sheet's colours.
-const data = JSON.parse(document.getElementById('figures').textContent);
-const root = document.documentElement;
-const { Chart } = window;
-
-Object.assign(Chart.defaults, { animation: false, maintainAspectRatio: false, normalized: true });
+// It follows chart-page.js, and uses its names.
+Chart.defaults.normalized = true;
 Object.assign(Chart.defaults.font, { family: 'system-ui, -apple-system, "Segoe UI", sans-serif', size: 12 });
 
-const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();
 /** Returns a colour of the style sheet with the given opacity. All colours have the form #rrggbb. */
 const faded = (name, opacity) =>
   colour(name) +
@@ -95,13 +91,8 @@ const rowMarks = (marks, row) => ({
   },
 });
 
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
-function powerOfTen(value) {
-  const power = Math.round(Math.log10(value));
-  if (Math.abs(value / 10 ** power - 1) > 1e-9) return null;
-  const unit = Math.min(UNITS.length - 1, Math.floor(power / 3));
-  return `${10 ** (power - 3 * unit)} ${UNITS[unit]}`;
-}
+/** Returns an axis with faint grid lines. */
+const faintAxis = (callback, ticks) => gridAxis(callback, ticks, faded('line', 0.8));
 
 /**
  * The width in pixels that a label such as `10 kB` needs on the axis, allowing for spacing and the row names.
@@ -109,31 +100,14 @@ function powerOfTen(value) {
 const SIZE_WIDTH = 80;
 
 function byteAxis(sizes) {
-  const positive = sizes.filter((size) => size > 0);
-  const low = Math.floor(Math.log10(Math.min(...positive)));
-  const high = Math.ceil(Math.log10(Math.max(...positive)));
+  // Every grid line is kept, so that each is ten times the previous one. Only crowded labels are skipped.
+  function label(value, i, { length }) {
+    const every = Math.ceil((length * SIZE_WIDTH) / this.chart.width);
+    return i % every === 0 ? byteText(value) : '';
+  }
   return {
-    type: 'logarithmic',
-    min: 10 ** low,
-    max: 10 ** Math.max(low + 1, high),
-    border: { display: false },
-    grid: { color: faded('line', 0.8), drawTicks: false },
-    afterBuildTicks: (axis) => {
-      axis.ticks = Array.from({ length: Math.max(1, high - low) + 1 }, (_, i) => ({
-        value: 10 ** (low + i),
-      }));
-    },
-    // Every grid line is kept, so that each is ten times the previous one. Only crowded labels are skipped.
-    ticks: {
-      color: colour('soft'),
-      padding: 8,
-      maxRotation: 0,
-      autoSkip: false,
-      callback(value, i, { length }) {
-        const every = Math.ceil((length * SIZE_WIDTH) / this.chart.width);
-        return i % every === 0 ? powerOfTen(value) : '';
-      },
-    },
+    ...faintAxis(label, { autoSkip: false }),
+    ...logarithmic(decades(sizes.filter((size) => size > 0))),
   };
 }
 
@@ -244,14 +218,12 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown)
           type: 'linear',
           min: 0,
           max: Math.max(1, Math.ceil((endMs / deltaMs) * 2 + 0.1) / 2),
-          border: { display: false },
-          grid: { color: faded('line', 0.8), drawTicks: false },
+          ...faintAxis((value) => decimal(value)),
           title: {
             display: true,
             text: `time since the epoch began, in Δ of ${decimal(deltaMs)} ms`,
             color: colour('soft'),
           },
-          ticks: { color: colour('soft'), padding: 8, maxRotation: 0, callback: (value) => decimal(value) },
         },
         y: rowAxis(names, row, marks),
       },
@@ -304,7 +276,6 @@ function keys({ bars, parts }) {
 
 /** Configures a chart of numbers of rows, with one stacked bar for each name. */
 function rows({ bars, series }) {
-  const axis = { stacked: true, border: { display: false } };
   return {
     height: 40 + 28 * bars.length,
     type: 'bar',
@@ -320,19 +291,10 @@ function rows({ bars, series }) {
     options: {
       indexAxis: 'y',
       scales: {
-        x: {
-          ...axis,
-          grid: { color: faded('line', 0.8), drawTicks: false },
-          ticks: {
-            color: colour('soft'),
-            precision: 0,
-            maxRotation: 0,
-            padding: 8,
-            callback: (n) => decimal(n),
-          },
-        },
+        x: { stacked: true, ...faintAxis((n) => decimal(n), { precision: 0 }) },
         y: {
-          ...axis,
+          stacked: true,
+          border: { display: false },
           grid: { display: false },
           ticks: {
             color: colour('soft'),
@@ -421,17 +383,9 @@ const shownPhases = () =>
       .filter((button) => button.getAttribute('aria-pressed') === 'true')
       .map((button) => button.dataset.phase),
   );
-let charts = [];
-
-function draw() {
-  for (const chart of charts) chart.destroy();
-  charts = [...document.querySelectorAll('canvas[data-figure]')].map((canvas) => {
-    const name = canvas.dataset.figure;
-    const { height, ...configuration } = FIGURES[name.split('-')[0]](data[name], shownPhases());
-    canvas.parentElement.style.height = `${height}px`;
-    return new Chart(canvas, configuration);
-  });
-}
+const draw = drawCharts((figure, { dataset }) =>
+  FIGURES[dataset.figure.split('-')[0]](figure, shownPhases()),
+);
 
 // The legend's buttons are hidden in the markup, because they do nothing without this script.
 for (const legend of document.querySelectorAll('.legend[hidden]')) legend.hidden = false;
@@ -440,14 +394,3 @@ for (const button of phaseButtons)
     button.setAttribute('aria-pressed', String(button.getAttribute('aria-pressed') !== 'true'));
     draw();
   });
-matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
-// Print always uses the light colours.
-addEventListener('beforeprint', () => {
-  root.dataset.print = '';
-  draw();
-});
-addEventListener('afterprint', () => {
-  delete root.dataset.print;
-  draw();
-});
-draw();

@@ -14,9 +14,10 @@ const CHART_LIBRARY = new URL('../../../dist/report/html/chart-library.js', impo
 
 /** Returns the scripts of a page in the order in which they run: Chart.js, the script that draws, and the one that sorts tables. */
 export function pageScripts(drawing: URL = new URL('./charts.js', import.meta.url)): readonly PageScript[] {
+  const shared = readFileSync(new URL('./chart-page.js', import.meta.url), 'utf8');
   return [
     inline('classic', readFileSync(CHART_LIBRARY, 'utf8')),
-    inline('module', readFileSync(drawing, 'utf8')),
+    inline('module', shared + readFileSync(drawing, 'utf8')),
     inline('module', readFileSync(new URL('./sortable-tables.js', import.meta.url), 'utf8')),
   ];
 }
