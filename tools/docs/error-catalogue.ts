@@ -672,7 +672,6 @@ const SIMULATION: Area = {
     ADVERSARY_UNKNOWN: 'Use a name from `concordat simulate --list-adversaries`.',
     ADVERSARY_INVALID:
       'Correct the strategy as `reason` says; see [Write an adversary](../guides/adversary.md).',
-    GENERATE_INVALID: 'Give the option a value that `reason` allows.',
     NETWORK_INVALID:
       'Give `parameter` a value that `reason` allows, or use a built-in network such as `wan`.',
     SIMULATION_STUCK: {

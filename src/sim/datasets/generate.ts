@@ -5,7 +5,6 @@
  */
 
 import { maxFaults } from '../../consortium/manifest/quorum.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import { defineSchema } from '../../data/definition/schema-json.js';
 import { Dataset, type DatasetChanges } from '../../data/records/dataset.js';
 import { DAY_MS, daysFromCivil } from '../../data/schema/date.js';
@@ -23,16 +22,6 @@ import {
   MAX_NOISE,
 } from './bank-errors.js';
 import { misstateField } from './falsify.js';
-
-/** The error that {@link generate} throws for an invalid option. */
-export type GenerateError = {
-  /** An option for generated data is invalid. */
-  readonly code: 'GENERATE_INVALID';
-  /** The name of the invalid option. */
-  readonly option: string;
-  /** A description of the problem. */
-  readonly reason: string;
-};
 
 /** The options of {@link generate}. */
 export interface GenerateOptions {
@@ -121,11 +110,9 @@ function paymentsWith(absence: Schema['absence'], authority?: readonly string[])
  * On a `divergence` fraction of the keys, one randomly chosen honest bank has an error. Of every four such
  * errors, two change one field outside the key, one drops the record, and one adds a record under a new key.
  * `disputed` and `noise` do not affect which of these errors are drawn.
- *
- * @throws {@link GenerateError}
+ * The caller must have checked the options, as `checkDataOptions` does.
  */
 export function generate(options: GenerateOptions): GeneratedDatasets {
-  checkOptions(options);
   return datasetsOf(drawTruth(options), options);
 }
 
@@ -149,14 +136,11 @@ export interface GenerateEpochsOptions extends GenerateOptions {
  * changed in one field outside the key. The banks have fixed their old errors and make the same number of new
  * ones, so one epoch predicts the number of differences in the next, but not their location. The first epoch
  * does not depend on `change`.
- *
- * @throws {@link GenerateError}
+ * The caller must have checked the options, as `checkDataOptions` does.
  */
 export function generateEpochs(options: GenerateEpochsOptions): GeneratedDatasets[] {
   const { epochs, change } = options;
-  checkOptions(options);
-  checkCount('epochs', epochs);
-  checkShare('change', change ?? 0);
+
   let last: Truth | undefined;
   return Array.from({ length: epochs }, (_, epoch) => {
     const own = { ...options, random: options.random.fork(`data/${epoch}`) };
@@ -310,33 +294,4 @@ function account(random: Random): string {
 function amount(random: Random): bigint {
   const magnitude = 10 ** (2 + random.int(7));
   return BigInt(magnitude + random.int(9 * magnitude));
-}
-
-function checkOptions(options: GenerateOptions): void {
-  const { banks, records, divergence, disputed = 0, noise = 0, honest } = options;
-  checkCount('banks', banks);
-  checkCount('records', records);
-  for (const [option, share] of Object.entries({ divergence, disputed, noise })) checkShare(option, share);
-  if (divergence + disputed > 1) generateError('disputed', 'and divergence add up to more than 1');
-  if (disputed > 0 && banks === 1) generateError('disputed', 'needs two banks that can differ');
-  if (honest.some((bank) => !Number.isInteger(bank) || bank < 0 || bank >= banks))
-    generateError('honest', `names a bank that is not among ${banks}`);
-  if (honest.length === 0 && divergence + disputed + noise > 0)
-    generateError('honest', 'is empty, so no bank can have errors');
-}
-
-function checkCount(option: string, count: number): void {
-  if (!Number.isSafeInteger(count) || count < 1)
-    generateError(option, `is ${count}, not a whole number of 1 or more`);
-}
-
-function checkShare(option: string, share: number): void {
-  if (!(share >= 0 && share <= 1)) generateError(option, `is ${share}, not from 0 to 1`);
-}
-
-function generateError(option: string, reason: string): never {
-  throw new ConcordatError<GenerateError>(
-    { code: 'GENERATE_INVALID', option, reason },
-    `generated data: ${option} ${reason}`,
-  );
 }

@@ -42,10 +42,4 @@ describe('the datasets of several epochs', () => {
       }
     },
   );
-
-  it('are refused for what is no share, or no number of epochs', () => {
-    for (const change of [-0.1, 1.1, NaN])
-      expect(() => generateEpochs({ ...options, change })).toThrow('change is');
-    expect(() => generateEpochs({ ...options, epochs: 0 })).toThrow('epochs is');
-  });
 });

@@ -194,34 +194,4 @@ describe('generate', () => {
       if (before && after) expect(after.values.with(3, null)).toEqual(before.values.with(3, null));
     }
   });
-
-  it('refuses options that are none', () => {
-    const bad: [string, Partial<GenerateOptions>][] = [
-      ['banks', { banks: 0 }],
-      ['banks', { banks: 1.5 }],
-      ['records', { records: 0 }],
-      ['records', { records: -1 }],
-      ['records', { records: Number.NaN }],
-      ['divergence', { divergence: -0.1 }],
-      ['divergence', { divergence: 1.1 }],
-      ['divergence', { divergence: Number.NaN }],
-      ['disputed', { disputed: -0.1 }],
-      ['disputed', { disputed: 1.1 }],
-      ['disputed', { disputed: Number.NaN }],
-      ['disputed', { disputed: 0.95 }],
-      ['disputed', { banks: 1, honest: [0], disputed: 0.1 }],
-      ['noise', { noise: -0.1 }],
-      ['noise', { noise: 1.1 }],
-      ['noise', { noise: Number.NaN }],
-      ['honest', { divergence: 0, noise: 0.1, honest: [] }],
-      ['honest', { honest: [4] }],
-      ['honest', { honest: [-1] }],
-      ['honest', { honest: [0.5] }],
-      ['honest', { honest: [] }],
-    ];
-    for (const [option, changes] of bad)
-      expect(() => make(changes), option).toThrow(
-        expect.objectContaining({ code: 'GENERATE_INVALID', detail: expect.objectContaining({ option }) }),
-      );
-  });
 });
