@@ -5,6 +5,7 @@
  */
 
 import { deserialize, serialize } from 'node:v8';
+import { getOrInsert } from '../data/maps.js';
 import type { Database, PreparedQuery, Sqlite } from '../host/storage/sqlite.js';
 import { DiskFile, findEntry, throwSystemError } from './disk.js';
 import type { DiskDevice } from './file-calls.js';
@@ -37,8 +38,7 @@ class JournalledDatabase {
   }
 
   query(sql: string): PreparedQuery {
-    if (!this.#queries.has(sql)) this.#queries.set(sql, this.#memory.prepare(sql));
-    return this.#queries.get(sql)!;
+    return getOrInsert(this.#queries, sql, () => this.#memory.prepare(sql));
   }
 
   run(sql: string, values: Values): unknown {
@@ -114,8 +114,7 @@ export function simulatedSqlite(real: Sqlite, device: DiskDevice): Sqlite & { cl
   function open(path: string): JournalledDatabase {
     const file = path === '' ? new DiskFile(0o600, 0, 0) : findEntry(device.root, path);
     if (!(file instanceof DiskFile)) return throwSystemError('ENOENT', path);
-    if (!databases.has(file)) databases.set(file, new JournalledDatabase(real, device, file, path));
-    return databases.get(file)!;
+    return getOrInsert(databases, file, () => new JournalledDatabase(real, device, file, path));
   }
 
   class Connection implements Database {

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { partlyHeldKeys } from '../../data/diagnostics/partly-held.js';
 import { findSimilarKeys, type SimilarKeys } from '../../data/diagnostics/similar-keys.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { TableReadResult } from '../../node/datasets/tables.js';
 import { kindOf } from '../../node/jobs/registry.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -18,7 +19,7 @@ import type { ReadTable } from '../../sources/table/table-loader.js';
 import type { BadRow } from '../../sources/table-error.js';
 import { formatPosition } from '../../system/errors.js';
 import { asOfOption, whereOption } from '../options.js';
-import { printJson, stdoutPaint } from '../output.js';
+import { type JsonFlag, printJson, stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
 
 /**
@@ -72,9 +73,8 @@ next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } }:
 
 The exit code is 2 if a file or a row cannot be read.`;
 
-interface CheckFlags extends RowSelection {
+interface CheckFlags extends RowSelection, JsonFlag {
   readonly schema: string;
-  readonly json?: boolean;
 }
 
 type Reading = TableReadResult<ReadTable | ExportedBook>;
@@ -206,8 +206,7 @@ function badLines(rows: readonly BadRow[]): string[] {
   const faultsOf = new Map<string | null, string[]>();
   for (const { file, line, more, ...first } of rows)
     for (const { column, reason } of [first, ...more]) {
-      const faults = faultsOf.get(column) ?? [];
-      if (faults.length === 0) faultsOf.set(column, faults);
+      const faults = getOrInsert(faultsOf, column, () => []);
       faults.push(printable(`${formatPosition(file, line, column)}: ${reason}`));
     }
   return [...faultsOf].flatMap(([column, faults]) => {

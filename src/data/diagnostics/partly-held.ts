@@ -1,3 +1,4 @@
+import { getOrInsert } from '../maps.js';
 import type { Dataset } from '../records/dataset.js';
 import { compareDigests } from '../records/key-order.js';
 import { DIGEST } from '../records/record-store.js';
@@ -38,8 +39,7 @@ export function partlyHeldKeys(
     if (least.length < cursors.length) {
       const holders = least.map(({ id }) => id);
       const name = holders.join('\n');
-      if (!sets.has(name)) sets.set(name, { holders, dataset: first.dataset });
-      setOf.push(sets.get(name)!);
+      setOf.push(getOrInsert(sets, name, () => ({ holders, dataset: first.dataset })));
       rowOf.push(first.dataset.rows[first.position]!);
     }
     for (const cursor of least) cursor.position++;

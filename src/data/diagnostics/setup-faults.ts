@@ -1,5 +1,6 @@
 /** Finds faults of a consortium's setup that no single break shows. The findings are never sealed. */
 
+import { getOrInsert } from '../maps.js';
 import type { Break } from '../outcome/breaks.js';
 import type { Schema } from '../schema/schema.js';
 
@@ -17,8 +18,7 @@ export function uncomparedGroups(unanimous: number, contested: readonly (readonl
   const patterns = new Map<string, { readonly holders: readonly string[]; keys: number }>();
   for (const holders of contested) {
     const name = JSON.stringify(holders);
-    if (!patterns.has(name)) patterns.set(name, { holders, keys: 0 });
-    patterns.get(name)!.keys++;
+    getOrInsert(patterns, name, () => ({ holders, keys: 0 })).keys++;
   }
   const banks = [...new Set([...patterns.values()].flatMap(({ holders }) => holders))].sort();
   const shared = banks.map(() => new Float64Array(banks.length).fill(unanimous));

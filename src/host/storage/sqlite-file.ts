@@ -9,6 +9,7 @@
  */
 
 import { crc32 } from 'node:zlib';
+import { getOrInsert } from '../../data/maps.js';
 import { inputError, outputError } from '../../system/errors.js';
 import { closeSync, existsSync, openSync, readSync } from '../../system/files.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
@@ -320,8 +321,7 @@ export class SqliteFile {
 
   #run<T>(sql: string, use: (query: PreparedQuery) => T): T {
     try {
-      if (!this.#queries.has(sql)) this.#queries.set(sql, this.#database.prepare(sql));
-      return use(this.#queries.get(sql)!);
+      return use(getOrInsert(this.#queries, sql, () => this.#database.prepare(sql)));
     } catch (error) {
       return this.#fail(error);
     }

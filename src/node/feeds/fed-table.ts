@@ -10,6 +10,7 @@ import {
   type RecordChange,
   rebase,
 } from '../../data/base/claims.js';
+import { getOrInsert } from '../../data/maps.js';
 import { rangeOf } from '../../data/schema/key-range.js';
 import { encodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -410,9 +411,7 @@ function splitAt(
       if (later.size > 0) later.delete(nameOf(change));
       continue;
     }
-    const name = nameOf(change);
-    if (later.has(name)) later.get(name)!.push(change);
-    else later.set(name, [change]);
+    getOrInsert(later, nameOf(change), () => []).push(change);
   }
   return { due, later: [...later.values()].flat() };
 }

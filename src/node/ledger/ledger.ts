@@ -11,6 +11,7 @@ import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import { compareKeyText } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -176,8 +177,7 @@ export abstract class Ledger {
   ): void {
     const observed = breaks.map((each) => {
       const { identity } = each.secret;
-      if (!this.#ids.has(identity)) this.#ids.set(identity, this.pseudonym(identity));
-      return [this.#ids.get(identity)!, each] as const;
+      return [getOrInsert(this.#ids, identity, () => this.pseudonym(identity)), each] as const;
     });
     // Breaks in the oldest folder count as unchanged since epoch 0. A resolution is valid only while its
     // break is unchanged, so it would otherwise lapse when older folders are removed.

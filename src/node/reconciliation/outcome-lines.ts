@@ -8,6 +8,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { compareBytes, equalOrAbsent, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
+import { getOrInsert } from '../../data/maps.js';
 import {
   type Break,
   contestedRows,
@@ -120,9 +121,7 @@ function groupByKey({ breaks, tolerated = [], decisions, list }: Outcome): Ident
 }
 
 function append<T>(groups: Map<string, T[]>, name: string, item: T): void {
-  const group = groups.get(name);
-  if (group) group.push(item);
-  else groups.set(name, [item]);
+  getOrInsert(groups, name, () => []).push(item);
 }
 
 /** An outcome as lines. */

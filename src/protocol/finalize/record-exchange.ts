@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { getOrInsert } from '../../data/maps.js';
 import { decodeWireRecord, encodeWireRecord, oprfElementBytes } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
@@ -121,8 +122,7 @@ export class RecordExchange {
       );
       if (holder === undefined) continue;
       asked.add(holder);
-      if (!byHolder.has(holder)) byHolder.set(holder, []);
-      byHolder.get(holder)!.push(row.id);
+      getOrInsert(byHolder, holder, () => []).push(row.id);
     }
     const isPushed = this.#attempt === 0 && this.read.draft.header.inputs.includes(self);
     if (!isPushed)

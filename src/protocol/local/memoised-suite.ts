@@ -8,6 +8,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { SharingCommitments } from '../../crypto/sharing/verifiable-sharing.js';
 import { headerCodec } from '../../crypto/slices/dispersal.js';
 import type { SharedWork } from '../../data/base/base-store.js';
+import { getOrInsert } from '../../data/maps.js';
 
 /**
  * Returns a suite that computes each verification once for all banks of a dry run. A verification depends
@@ -20,17 +21,12 @@ export function memoisedSuite(suite: Suite, shared: SharedWork = (_, work) => wo
   const known = new Map<string, unknown>();
   const once = <T>(operation: string, parts: readonly Uint8Array[], compute: () => T): T => {
     const key = operation + toHex(hash('simulation', ...parts));
-    return shared(key, () => {
-      if (!known.has(key)) known.set(key, compute());
-      return known.get(key) as T;
-    });
+    return shared(key, () => getOrInsert(known, key, compute) as T);
   };
   const { bls, vrf, identity, dispersal, ristretto } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
   const bytesOf = (key: ProvenKey): Uint8Array => {
-    const bytes = keyBytes.get(key) ?? key.bytes;
-    keyBytes.set(key, bytes);
-    return bytes;
+    return getOrInsert(keyBytes, key, () => key.bytes);
   };
   return {
     ristretto,
@@ -80,8 +76,7 @@ function memoisedDispersal(
   // Decoding is cached, so equal sharings are the same object and can be numbered by identity.
   const numbers = new Map<SharingCommitments, Uint8Array>();
   const numberOf = (sharing: SharingCommitments): Uint8Array => {
-    if (!numbers.has(sharing)) numbers.set(sharing, uint64(numbers.size));
-    return numbers.get(sharing)!;
+    return getOrInsert(numbers, sharing, () => uint64(numbers.size));
   };
   return {
     addCommitments: (commitments) =>

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Transport } from '../../host/transport/transport.js';
 import { defer } from '../../system/time.js';
 import type { LinkSource } from './membership.js';
@@ -27,8 +28,7 @@ export function localTransport(): LinkSource {
   return {
     links({ manifest, bank }) {
       const id = toHex(manifest.consortiumId);
-      const transports = byManifest.get(id) ?? localTransports(manifest.size);
-      byManifest.set(id, transports);
+      const transports = getOrInsert(byManifest, id, () => localTransports(manifest.size));
       return transports[manifest.indexOf(bank)]!;
     },
   };

@@ -1,7 +1,8 @@
 import type { UnfilledFields } from '../../data/diagnostics/setup-faults.js';
 import type { SimilarKeys } from '../../data/diagnostics/similar-keys.js';
+import { getOrInsert } from '../../data/maps.js';
 import { compareKeyText, shownKey } from './break-order.js';
-import type { Distance, NamedBreak, OutcomeDetails } from './outcome-details.js';
+import type { Distance, NamedBreak, NamedOutcome, OutcomeDetails } from './outcome-details.js';
 
 /** A number of keys attributed to a name, such as a bank's or a field's. */
 export interface Tally {
@@ -92,10 +93,7 @@ export function differencesOf({
   similarKeys = [],
   notCompared = [],
   unfilled = null,
-}: Pick<
-  OutcomeDetails,
-  'similarKeys' | 'notCompared' | 'unfilled' | 'breaks' | 'tolerated' | 'rowCounts' | 'unopened'
->): Differences {
+}: Omit<NamedOutcome, 'schema' | 'explanations'>): Differences {
   const keysIn = (...states: NamedBreak['state'][]): Set<string> =>
     new Set(breaks.filter(({ state }) => states.includes(state)).map(({ id }) => id));
   const open = keysIn('unresolved', 'unvouched');
@@ -154,9 +152,7 @@ function bankTotals(breaks: readonly NamedBreak[]): BankTotal[] {
   for (const each of breaks)
     for (const bank of each.dissenters) {
       all.add(bank, each.id);
-      const own = inWhat.get(bank) ?? new Tallies();
-      own.add(each.field ?? wholeOf(each, bank), each.id);
-      inWhat.set(bank, own);
+      getOrInsert(inWhat, bank, () => new Tallies()).add(each.field ?? wholeOf(each, bank), each.id);
     }
   return all.sorted().map(({ name, keys }) => ({ bank: name, keys, fields: inWhat.get(name)!.sorted() }));
 }
@@ -172,9 +168,7 @@ class Tallies {
   readonly #ids = new Map<string, Set<string>>();
 
   add(name: string, id: string): void {
-    const ids = this.#ids.get(name);
-    if (ids) ids.add(id);
-    else this.#ids.set(name, new Set([id]));
+    getOrInsert(this.#ids, name, () => new Set()).add(id);
   }
 
   /** Returns the counts, sorted by most keys and then by name. */

@@ -2,6 +2,7 @@ import { certificateCodec } from '../../consortium/consensus/certificate.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
@@ -108,8 +109,7 @@ function suspicionsOf(
   for (const { by, bank, reason } of suspicions) {
     if (!honest.includes(by)) continue;
     const name = `${bank}/${reason}`;
-    const known = byReason.get(name) ?? { bank, reason, by: new Set<number>() };
-    byReason.set(name, known);
+    const known = getOrInsert(byReason, name, () => ({ bank, reason, by: new Set<number>() }));
     known.by.add(by);
   }
   const id = (bank: number): string => banks[bank]?.id ?? `#${bank}`;
@@ -135,8 +135,7 @@ function tooDifferentOf(
     new Set(tooDifferent.filter((each) => each.by === by).map(({ bank }) => bank)).size;
   for (const { by, bank, keys, limit } of tooDifferent) {
     const [odd, other] = foundBy(by) > faults ? [by, bank] : [bank, by];
-    const known = found.get(odd) ?? { from: new Set<number>(), keys, limit };
-    found.set(odd, known);
+    const known = getOrInsert(found, odd, () => ({ from: new Set<number>(), keys, limit }));
     known.from.add(other);
     known.keys = Math.min(known.keys, keys);
   }

@@ -7,6 +7,7 @@ import {
   unfilledFields,
 } from '../../data/diagnostics/setup-faults.js';
 import { findSimilarKeys, type HeldKey, type SimilarKeys } from '../../data/diagnostics/similar-keys.js';
+import { getOrInsert } from '../../data/maps.js';
 import {
   contestedRows,
   type ExplainedDecision,
@@ -95,20 +96,7 @@ export function nameOutcome(
   schema: Schema,
   outcome: Outcome | ReportedOutcome,
   visible: Pick<Outcome, 'breaks' | 'tolerated' | 'explanations'> = outcome,
-): Pick<
-  OutcomeDetails,
-  | 'schema'
-  | 'rowCounts'
-  | 'breaks'
-  | 'unmaskedBreaks'
-  | 'patterns'
-  | 'similarKeys'
-  | 'notCompared'
-  | 'unfilled'
-  | 'tolerated'
-  | 'unopened'
-  | 'explanations'
-> {
+): NamedOutcome {
   const { unopened = [] } = outcome;
   const all = countRows(outcome);
   const partial = outcome.list.rows.filter(({ values }) => values.includes(undefined)).length;
@@ -117,13 +105,11 @@ export function nameOutcome(
   const rowOf = (keyDigest: Uint8Array) => byKey.get(toHex(keyDigest));
   const keys = new Map<Uint8Array, string>();
   // A custom reconcile function can return an explanation without its row. The digest then stands for the key.
-  const keyOf = (keyDigest: Uint8Array): string => {
-    if (!keys.has(keyDigest)) {
+  const keyOf = (keyDigest: Uint8Array): string =>
+    getOrInsert(keys, keyDigest, () => {
       const row = rowOf(keyDigest);
-      keys.set(keyDigest, row ? formatKey(schema, row.values as readonly Value[]) : toHex(keyDigest));
-    }
-    return keys.get(keyDigest)!;
-  };
+      return row ? formatKey(schema, row.values as readonly Value[]) : toHex(keyDigest);
+    });
   const held = contestedKeys(schema, visible, rowOf);
   const unknown = visible.breaks.filter(({ entry }) => !entry);
   const named = {
@@ -177,3 +163,6 @@ function contestedKeys(
     if (entry && !rowOf(entry.keyDigest)) keys.push({ values: entry.values, holders });
   return keys;
 }
+
+/** The details that follow from an outcome alone, without the run that produced it. */
+export type NamedOutcome = Omit<OutcomeDetails, 'reportOf' | 'parameters' | 'timeline'>;

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../data/maps.js';
 import { REDACTED, redactKey, redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -66,7 +67,6 @@ export class Redactor {
   }
 
   #number(of: string): string {
-    if (!this.#numbers.has(of)) this.#numbers.set(of, this.#numbers.size + 1);
-    return `#${this.#numbers.get(of)}`;
+    return `#${getOrInsert(this.#numbers, of, () => this.#numbers.size + 1)}`;
   }
 }

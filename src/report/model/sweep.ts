@@ -1,5 +1,7 @@
 // The result of a sweep, and the search for its break-even points.
+
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
+import { getOrInsert } from '../../data/maps.js';
 
 /**
  * The settings of one run of a sweep. They mean the same as the options of `simulate`.
@@ -204,8 +206,7 @@ export function seriesAlong(rows: readonly SweepRow[], axis: SweepAxis | 'epoch'
   const series = new Map<string, SweepRow[]>();
   for (const row of rows) {
     const name = JSON.stringify(SWEEP_AXES.map((other) => (other === axis ? null : row[other])));
-    if (!series.has(name)) series.set(name, []);
-    series.get(name)!.push(row);
+    getOrInsert(series, name, () => []).push(row);
   }
   return [...series.values()];
 }

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../data/maps.js';
 import {
   cumulative,
   hasLaterEpochs,
@@ -86,8 +87,7 @@ function tables(rows: readonly SweepRow[], paint: Paint): string[] {
   const groups = new Map<string, SweepRow[]>();
   for (const row of rows) {
     const heading = settingsInWords(row, inHeadings);
-    if (!groups.has(heading)) groups.set(heading, []);
-    groups.get(heading)!.push(row);
+    getOrInsert(groups, heading, () => []).push(row);
   }
   const settings = inColumns.map((axis): Column => [axis, (row) => settingValue(row, axis)]);
   return [...groups].flatMap(([heading, own]) => {

@@ -1,4 +1,5 @@
 import { nodeZlib } from '../../crypto/hashes/node-crypto.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { matchRecords } from '../datasets/share-records.js';
 import { brotli } from './naive-compressed.js';
@@ -31,7 +32,7 @@ export class BaselineCounter {
    * @param banks the number of all banks
    */
   count(datasets: readonly Dataset[], banks: number): BaselineBytes {
-    const sizes = datasets.map((dataset) => this.#sizeOf(dataset));
+    const sizes = datasets.map((dataset) => getOrInsert(this.#known, dataset, () => this.#sizeOf(dataset)));
     const plain = sizes.reduce((sum, size) => sum + size.plain, 0);
     const compressed = sizes.reduce((sum, size) => sum + size.compressed, 0);
     const digests = datasets.length * new NaiveMessages().digestMessage(1, new Uint8Array(32)).length;
@@ -43,14 +44,11 @@ export class BaselineCounter {
   }
 
   #sizeOf(dataset: Dataset): DatasetBytes {
-    const known = this.#known.get(dataset);
-    if (known) return known;
     const size = { plain: 0, compressed: 0 };
     for (const message of new NaiveMessages().recordMessages(dataset)) {
       size.plain += message.length;
       if (this.#zlib) size.compressed += brotli(this.#zlib, message).length;
     }
-    this.#known.set(dataset, size);
     return size;
   }
 }

@@ -8,6 +8,7 @@ import {
   u32,
   union,
 } from '../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 
@@ -58,11 +59,9 @@ export class NaiveMessages {
    * empty message.
    */
   recordMessages(dataset: Dataset): readonly Uint8Array[] {
-    const known = this.#chunks.get(dataset);
-    if (known) return known;
-    const encoded = this.listMessages(dataset.entries.map((entry) => entry.bytes));
-    this.#chunks.set(dataset, encoded);
-    return encoded;
+    return getOrInsert(this.#chunks, dataset, () =>
+      this.listMessages(dataset.entries.map((entry) => entry.bytes)),
+    );
   }
 
   /** Returns a list of records or key digests in messages of at most about 1 MiB. */

@@ -1,5 +1,6 @@
 import { compareBytes, equalBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 
 /** The union of some banks' records. */
@@ -28,11 +29,7 @@ export class NaiveUnion {
   /** @param inputs whether each bank's dataset is included. At least one must be. */
   of(inputs: readonly boolean[]): UnionResult {
     const name = inputs.map(Number).join('');
-    const known = this.#known.get(name);
-    if (known) return known;
-    const result = unite(this.datasets.filter((_, bank) => inputs[bank]));
-    this.#known.set(name, result);
-    return result;
+    return getOrInsert(this.#known, name, () => unite(this.datasets.filter((_, bank) => inputs[bank])));
   }
 }
 

@@ -1,4 +1,5 @@
 import { settledBound } from '../../data/conflict/key-class.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import type { Random } from '../../protocol/local/random.js';
@@ -21,9 +22,7 @@ export interface ErrorSource {
 
 /** Returns the mutable errors of one bank. */
 function errorsOf(errors: BankErrors, bank: number): Map<number, readonly Value[] | null> {
-  const own = errors.get(bank) ?? new Map<number, readonly Value[] | null>();
-  errors.set(bank, own);
-  return own;
+  return getOrInsert(errors, bank, () => new Map<number, readonly Value[] | null>());
 }
 
 /**

@@ -1,4 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { getOrInsert } from '../../data/maps.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { compareDigests } from '../../data/records/key-order.js';
 import { keyDigestAt } from '../../data/records/merge.js';
@@ -18,8 +19,7 @@ export function shareRecords(schema: Schema, datasets: readonly Dataset[]): Data
     const block = store.digestsAround(row);
     const at = DIGEST * (row - block.first);
     const digest = toHex(block.digests.subarray(at, at + DIGEST));
-    if (!added.has(digest)) added.set(digest, shared.add(store.bytes(row), keyDigestAt(store, row)));
-    return added.get(digest)!;
+    return getOrInsert(added, digest, () => shared.add(store.bytes(row), keyDigestAt(store, row)));
   };
   return datasets.map((dataset) => {
     const matches = matchRecords(dataset, first);

@@ -1,5 +1,6 @@
 import { slotKey } from '../../consortium/signing/slot.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/format.js';
@@ -53,8 +54,7 @@ export class ResponseRateChecker extends GuaranteeChecker {
     const now = clock.now();
     const what = `${message.type} of epoch ${epochOf(message)}`;
     const name = `${from}/${to}/${what}/${slotOfCopy(message)}`;
-    const given = this.#responses.get(name) ?? { since: now, count: 0, isReported: false };
-    this.#responses.set(name, given);
+    const given = getOrInsert(this.#responses, name, () => ({ since: now, count: 0, isReported: false }));
     given.count++;
     const turns = (now - given.since) / (FIRST_REFILL_DELTAS * clock.deltaMs);
     const limit = unasked + LIMITER_RESETS * (BURST + 1 + Math.floor(Math.log2(1 + turns)));
@@ -79,11 +79,8 @@ export class ResponseRateChecker extends GuaranteeChecker {
  * Returns the slot of a draft copy, since an epoch can have several drafts. Returns an empty string for other
  * messages.
  */
-function slotOfCopy(message: Message): string {
-  if (message.type !== 'draft-copy') return '';
-  const { view, index } = message.contents.draft.header.slot;
-  return `${view}.${index}`;
-}
+const slotOfCopy = (message: Message): string =>
+  message.type === 'draft-copy' ? slotKey(message.contents.draft.header.slot) : '';
 
 /** The maximum size of a sketch symbol. */
 const MAX_SYMBOL_BYTES = 33;
@@ -139,8 +136,6 @@ export class MessageSizeChecker {
         );
         break;
       case 'refusal':
-        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
-        break;
       case 'draft':
         for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
         break;

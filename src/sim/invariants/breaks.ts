@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Break, Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Value } from '../../data/schema/value.js';
@@ -42,8 +43,7 @@ export function checkBreaks(
   const byRow = new Map<string, Break[]>();
   for (const each of outcome.breaks) {
     const id = toHex(each.id);
-    if (!byRow.has(id)) byRow.set(id, []);
-    byRow.get(id)!.push(each);
+    getOrInsert(byRow, id, () => []).push(each);
   }
   const decided = decidedIn(outcome.rows);
   for (const row of request.table.rows) {

@@ -1,5 +1,6 @@
-import type { Slot } from '../../consortium/signing/slot.js';
+import { type Slot, slotKey } from '../../consortium/signing/slot.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { getOrInsert } from '../../data/maps.js';
 import { epochOf, type Message, type MessageOf } from '../../protocol/wire/messages.js';
 import { type CheckerFacts, GuaranteeChecker } from './facts.js';
 
@@ -63,25 +64,23 @@ export function signaturesIn(message: Message): SentSignature[] {
     case 'timeout':
       return [signed(message.epoch, message.type, `${message.view}`, message.signature)];
     case 'vote':
-      return [signed(message.epoch, message.phase, slotName(message.slot), message.signature)];
+      return [signed(message.epoch, message.phase, slotKey(message.slot), message.signature)];
     case 'result':
       return [signed(message.epoch, 'result', '', message.signature)];
     case 'slices':
-      return [signed(message.epoch, 'slices', slotName(message.slot), message.dispersal.signature)];
+      return [signed(message.epoch, 'slices', slotKey(message.slot), message.dispersal.signature)];
     case 'acknowledgement':
     case 'inclusion-request':
-      return [signed(message.epoch, message.type, slotName(message.slot), message.signature)];
+      return [signed(message.epoch, message.type, slotKey(message.slot), message.signature)];
     case 'draft':
-      return [signed(epochOf(message), 'proposal', slotName(message.draft.header.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', slotKey(message.draft.header.slot), message.signature)];
     case 'reproposal':
     case 'proposal':
-      return [signed(epochOf(message), 'proposal', slotName(message.slot), message.signature)];
+      return [signed(epochOf(message), 'proposal', slotKey(message.slot), message.signature)];
     default:
       return [];
   }
 }
-
-const slotName = ({ view, index }: Slot): string => `${view}.${index}`;
 
 /** The votes and timeouts of one bank in one epoch, which limit what it may still sign. */
 interface VotingHistory {
@@ -111,7 +110,7 @@ export class VoteOrderChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>
 
   #onVote(from: number, { phase, epoch, slot }: MessageOf<'vote'>): void {
     const history = this.#historyOf(from, epoch);
-    const place = `${phase} ${epoch}/${slotName(slot)}`;
+    const place = `${phase} ${epoch}/${slotKey(slot)}`;
     if (history.voted.has(place)) return;
     history.voted.add(place);
     const bank = `honest ${this.facts.ids[from]}`;
@@ -120,14 +119,12 @@ export class VoteOrderChecker extends GuaranteeChecker<Pick<CheckerFacts, 'ids'>
     const { highest } = history;
     const above = highest ? slot.view - highest.view || slot.index - highest.index : 1;
     if (above < 0 || (above === 0 && phase === 'prepare'))
-      this.alarm('agreement', `${bank} votes after ${slotName(highest!)}: ${place}`);
+      this.alarm('agreement', `${bank} votes after ${slotKey(highest!)}: ${place}`);
     if (above > 0) history.highest = slot;
   }
 
   #historyOf(bank: number, epoch: number): VotingHistory {
-    const key = `${bank}/${epoch}`;
-    const history = this.#histories.get(key) ?? { voted: new Set(), highest: null, timedOutView: -1 };
-    this.#histories.set(key, history);
-    return history;
+    const create = (): VotingHistory => ({ voted: new Set(), highest: null, timedOutView: -1 });
+    return getOrInsert(this.#histories, `${bank}/${epoch}`, create);
   }
 }

@@ -9,6 +9,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Dispersal } from '../../crypto/slices/dispersal.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -364,8 +365,7 @@ export class InvariantChecker {
 
   /** Records a decision unless one is known, and returns the first one (hex). */
   #noteDecided(epoch: number, what: 'value' | 'root', bytes: Uint8Array): string {
-    const known = this.#decided.get(epoch) ?? {};
-    this.#decided.set(epoch, known);
+    const known = getOrInsert(this.#decided, epoch, () => ({}));
     known[what] ??= toHex(bytes);
     return known[what];
   }

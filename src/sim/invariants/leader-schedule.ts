@@ -1,6 +1,7 @@
 import { compareBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { ell2 } from '../../crypto/hashes/vrf.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { GuaranteeChecker } from './facts.js';
 
@@ -21,8 +22,7 @@ export class ScheduleChecker extends GuaranteeChecker {
     if (expected && expected !== schedule.join())
       this.alarm('schedule', `${name} sealed epoch ${epoch} led in the order ${schedule}, not ${expected}`);
     const next = this.#orderAfter(header).join();
-    const known = this.#expected.get(epoch + 1) ?? next;
-    this.#expected.set(epoch + 1, known);
+    const known = getOrInsert(this.#expected, epoch + 1, () => next);
     if (known !== next)
       this.alarm(
         'schedule',

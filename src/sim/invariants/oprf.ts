@@ -7,6 +7,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { lagrange } from '../../crypto/oprf/interpolation.js';
 import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/voprf.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
 import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
@@ -310,22 +311,18 @@ export class OprfChecker {
 
   #trueElement(digest: Uint8Array): Uint8Array {
     const name = toHex(digest);
-    if (!this.#trueElements.has(name))
-      this.#trueElements.set(name, oprfElementOf(this.facts.group, this.#key, digest));
-    return this.#trueElements.get(name)!;
+    return getOrInsert(this.#trueElements, name, () => oprfElementOf(this.facts.group, this.#key, digest));
   }
 
   #between(server: number, client: number): EvaluationAccount {
     const name = `${this.#name(server)}\0${this.#name(client)}`;
     const full = bucketCapacity(this.#terms.allowances[client]!);
-    if (!this.#accounts.has(name))
-      this.#accounts.set(name, {
-        asked: new EvaluationCounter(),
-        granted: new EvaluationCounter(),
-        credit: full,
-        limit: full,
-      });
-    return this.#accounts.get(name)!;
+    return getOrInsert(this.#accounts, name, () => ({
+      asked: new EvaluationCounter(),
+      granted: new EvaluationCounter(),
+      credit: full,
+      limit: full,
+    }));
   }
 
   #name(bank: number): string {

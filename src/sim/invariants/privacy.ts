@@ -3,6 +3,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dispersal, Slice } from '../../crypto/slices/dispersal.js';
 import { checkSlice, open } from '../../crypto/slices/slices.js';
 import { rowOf } from '../../data/base/leaf.js';
+import { getOrInsert } from '../../data/maps.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
@@ -187,8 +188,7 @@ export class PrivacyChecker {
   #dispersal(epoch: number, dealer: number): DealerTraffic | undefined {
     const dispersals = this.#epochs.get(epoch)?.dispersals;
     if (!dispersals || !this.facts.honest.includes(dealer)) return undefined;
-    if (!dispersals.has(dealer)) dispersals.set(dealer, { roots: new Set(), slices: [] });
-    return dispersals.get(dealer);
+    return getOrInsert(dispersals, dealer, () => ({ roots: new Set(), slices: [] }));
   }
 
   #checkDealing(epoch: number, { roots, slices }: DealerTraffic, dealing: Dispersal): void {

@@ -1,4 +1,5 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -99,9 +100,7 @@ export class SketchChecker extends GuaranteeChecker {
 
   #between(leader: number, bank: number, view: number): SymbolExchange {
     const name = `${leader}/${bank}/${view}`;
-    const exchange = this.#exchanges.get(name) ?? { counts: [], first: 0, readings: [] };
-    this.#exchanges.set(name, exchange);
-    return exchange;
+    return getOrInsert(this.#exchanges, name, () => ({ counts: [], first: 0, readings: [] }));
   }
 }
 

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../data/maps.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import { type Dataset, type Entry, entryOf } from '../../data/records/dataset.js';
 import { statisticsFields } from '../../data/records/statistics.js';
@@ -28,9 +29,7 @@ export function checkStatistics(
 const figures = new WeakMap<Dataset, readonly bigint[]>();
 
 function figuresOf(schema: Schema, dataset: Dataset): readonly bigint[] {
-  const known = figures.get(dataset) ?? computeFigures(schema, dataset);
-  figures.set(dataset, known);
-  return known;
+  return getOrInsert(figures, dataset, () => computeFigures(schema, dataset));
 }
 
 /**

@@ -1,5 +1,6 @@
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import { type OprfMessageBody, oprfMessageCodec } from '../../protocol/oprf/messages.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -12,14 +13,7 @@ import type { Message } from '../../protocol/wire/messages.js';
 export function createMessageReader(banks: number): (bytes: Uint8Array) => Message | null {
   const codec = messageCodec(banks);
   const known = new WeakMap<Uint8Array, Message | null>();
-  return (bytes) => {
-    let message = known.get(bytes);
-    if (message === undefined) {
-      message = unlessRefused(() => decode(codec, bytes));
-      known.set(bytes, message);
-    }
-    return message;
-  };
+  return (bytes) => getOrInsert(known, bytes, () => unlessRefused(() => decode(codec, bytes)));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { copyBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
+import { getOrInsert } from '../../../data/maps.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
@@ -91,18 +92,14 @@ export class MemoryStore implements ReplicaStore {
   }
 
   log(name: string): DurableEntries {
-    const log = this.#logs.get(name) ?? new MemoryLog();
-    this.#logs.set(name, log);
-    return log;
+    return getOrInsert(this.#logs, name, () => new MemoryLog());
   }
 
   sync(): void {}
 
   #folder(name: string): Folder {
     const key = name.slice(0, name.indexOf('/') + 1);
-    const folder = this.#folders.get(key) ?? { values: new Map(), sorted: null };
-    this.#folders.set(key, folder);
-    return folder;
+    return getOrInsert(this.#folders, key, () => ({ values: new Map(), sorted: null }));
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../../data/maps.js';
 import { decodeEntry } from '../../core/operations/entry.js';
 import {
   BATCH_WINDOW,
@@ -91,8 +92,7 @@ export class ReplicationChecker {
   /** Checks a replica's root for the state after an entry. */
   checkpoint(replica: number, index: number, root: Uint8Array): void {
     const name = toHex(root);
-    const known = this.#roots.get(index) ?? name;
-    this.#roots.set(index, known);
+    const known = getOrInsert(this.#roots, index, () => name);
     if (known !== name)
       this.#violated('checkpoint', `${replica} disagrees with the others on the state after entry ${index}`);
   }

@@ -3,9 +3,11 @@
  */
 
 import { leaderOf } from '../../../consortium/manifest/chain.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { Effects } from '../../../protocol/wire/effects.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';
+import { resigned } from '../protocol-message.js';
 
 /** Returns the indices of the honest banks. */
 export const honestBanks = ({ manifest, accomplices }: AttackContext): number[] =>
@@ -21,8 +23,7 @@ export const isLeader = ({ bank, index }: AttackContext, view: number): boolean 
 
 /** Returns the value that the attack's memory holds under a key, and creates it on first use. */
 export function remember<T>({ memory }: Pick<AttackContext, 'memory'>, key: string, create: () => T): T {
-  if (!memory.has(key)) memory.set(key, create());
-  return memory.get(key) as T;
+  return getOrInsert(memory, key, create) as T;
 }
 
 /** Returns the value that was decided, if the received message carries a commit certificate. */
@@ -72,3 +73,7 @@ export const flipBit = (bytes: Uint8Array): Uint8Array => {
 
 /** Returns a valid scalar that differs from the given one. */
 export const otherScalar = (scalar: bigint): bigint => (scalar === 0n ? 1n : scalar - 1n);
+
+/** Returns a changed message with this bank's new signatures. Its type must be one that `resigned` supports. */
+export const signAgain = (message: Message, { manifest, sign }: AttackContext): Message =>
+  resigned(message, manifest.size, sign)!;

@@ -3,6 +3,7 @@
  */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
 import { type DealtSlices, dealSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { headerOf } from '../../../protocol/dispersal/slice-store.js';
@@ -76,8 +77,7 @@ export function replaceDealing(
       const read = findDealtDraft(message, drafts.values(), context);
       if (!read) return [send];
       const name = toHex(read.digest);
-      if (!deals.has(name)) deals.set(name, redeal(read, context));
-      const { header, avidFragment } = deals.get(name)!(send.to);
+      const { header, avidFragment } = getOrInsert(deals, name, () => redeal(read, context))(send.to);
       const { dispersal, statistics } = header;
       const place = { epoch, slot, root: slicesRoot(header) };
       const signed = envelopeStatement(place, send.to, digestAvidFragment(avidFragment));
