@@ -210,7 +210,7 @@ export function defineSetupCommands(node: Command): void {
   for (const { option } of Object.values(SETTINGS)) change.addOption(option());
 }
 
-interface InitFlags extends AllowanceFlags {
+interface InitFlags extends AllowanceFlags, JsonFlag {
   readonly bank: string;
   readonly data?: string;
   readonly export?: string;
@@ -221,7 +221,6 @@ interface InitFlags extends AllowanceFlags {
   readonly passwordFile?: string;
   readonly pinFile?: string;
   readonly kdfCost?: number;
-  readonly json?: boolean;
 }
 
 /**

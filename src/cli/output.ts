@@ -1,6 +1,8 @@
 // Printing for all commands. With `--json`, standard output carries exactly one JSON document and nothing else.
+
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { exitCodeOf } from '../report/terminal/failure.js';
+import { type Fact, labelledLines } from '../report/text/facts.js';
 import { jsonText } from '../report/text/formats.js';
 import { type Paint, paintFor } from '../report/text/paint.js';
 import { printable } from '../report/text/printable.js';
@@ -45,3 +47,7 @@ export async function withJsonFailure({ json }: JsonFlag, command: () => Promise
     throw error;
   }
 }
+
+/** Prints the document with `--json`, and otherwise a page of labelled facts. */
+export const printFacts = (flags: JsonFlag, document: object, facts: readonly Fact[]): void =>
+  printPage(flags, document, (paint) => ['', ...labelledLines(facts, paint)]);

@@ -12,9 +12,10 @@ import { asVerification } from '../report/text/not-verified.js';
 import type { Paint } from '../report/text/paint.js';
 import { readSchema } from '../sources/schema-file.js';
 import { inputError } from '../system/errors.js';
+import type { JsonFlag } from './output.js';
 
 /** The options that belong to no single job. */
-export interface VerifyFlags {
+export interface VerifyFlags extends JsonFlag {
   readonly manifest: string;
   readonly successors?: string;
   readonly oprfEvidence?: boolean;
@@ -24,7 +25,6 @@ export interface VerifyFlags {
   readonly result?: string;
   readonly tree?: string;
   readonly schema?: string;
-  readonly json?: boolean;
 }
 
 /** The result of a verification, as JSON and as lines for the terminal. */

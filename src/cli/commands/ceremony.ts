@@ -4,7 +4,7 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { expectKeystore, type UnlockOptions } from '../../host/keys/keystore.js';
 import { readSetupFile } from '../../node/setup/bank-files.js';
-import { type Fact, labelledLines } from '../../report/text/facts.js';
+import type { Fact } from '../../report/text/facts.js';
 import {
   type CeremonyStatus,
   contribute,
@@ -15,7 +15,7 @@ import {
 import type { CeremonyOptions } from '../../zk/ceremony/options.js';
 import { cacheDevelopmentZkey } from '../../zk/prover/development-zkey.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
-import { type JsonFlag, printLines, printPage, warn, withJsonFailure } from '../output.js';
+import { type JsonFlag, printFacts, printLines, warn, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
 
 const banksOf = (files: readonly string[]) => files.map((file) => readSetupFile(file, ['keys']).keys);
@@ -104,10 +104,7 @@ async function run(
         progress.clear,
       );
       const key = status.key && toHex(status.key.digest);
-      printPage(flags, { valid: true, ...status, key }, (paint) => [
-        '',
-        ...labelledLines(statusFacts(status), paint),
-      ]);
+      printFacts(flags, { valid: true, ...status, key }, statusFacts(status));
     });
   } catch (error) {
     if (!stop.signal.aborted) throw error;

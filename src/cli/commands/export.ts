@@ -27,13 +27,12 @@ import { inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectNoInput, writeDirectory } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
-import { printLines } from '../output.js';
+import { type JsonFlag, printLines } from '../output.js';
 
-interface ExportFlags {
+interface ExportFlags extends JsonFlag {
   readonly config: string;
   readonly epoch?: number;
   readonly out: string;
-  readonly json?: boolean;
 }
 
 /** `concordat export`: writes the whole table and the reports of an epoch from a node's store, while the node may run. */

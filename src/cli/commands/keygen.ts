@@ -13,7 +13,7 @@ import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
-import { type Fact, labelledLines } from '../../report/text/facts.js';
+import type { Fact } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { expectNew, PUBLIC_FILE, SECRET_FILE, writeNewFiles } from '../../system/output.js';
@@ -27,11 +27,11 @@ import {
   showMnemonic,
 } from '../keystore.js';
 import { type AllowanceFlags, addAllowanceOptions, oneOf, wholeNumber } from '../options.js';
-import { printPage } from '../output.js';
+import { type JsonFlag, printFacts } from '../output.js';
 import { PASSWORD_HELP } from '../secret-input.js';
 import { SETTINGS } from '../settings.js';
 
-interface KeygenFlags extends UnlockOptions, AllowanceFlags {
+interface KeygenFlags extends UnlockOptions, AllowanceFlags, JsonFlag {
   readonly profile?: Profile;
   readonly id?: string;
   readonly words?: string;
@@ -39,7 +39,6 @@ interface KeygenFlags extends UnlockOptions, AllowanceFlags {
   readonly keystore?: string;
   readonly out?: string;
   readonly kdfCost?: number;
-  readonly json?: boolean;
 }
 
 const HELP = `
@@ -138,10 +137,10 @@ async function run(flags: KeygenFlags): Promise<void> {
     ['Written', `${created ? `${files.keystore} (encrypted, never send it); ` : ''}${files.keys} (public)`],
     ['Next', 'send the public-key file to the bank that makes the proposal'],
   ];
-  printPage(
+  printFacts(
     flags,
     { id, profile, keystore: files.keystore, publicKeyFile: files.keys, publicKeys: keys },
-    (paint) => ['', ...labelledLines(facts, paint)],
+    facts,
   );
 }
 

@@ -6,7 +6,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
-import { printLines } from '../output.js';
+import { type JsonFlag, printLines } from '../output.js';
 
 /** `concordat log`: verifies a bank's store, which holds its write-ahead log and the history of seals. */
 export function define(command: Command): void {
@@ -20,10 +20,9 @@ export function define(command: Command): void {
     .action(run);
 }
 
-interface LogFlags {
+interface LogFlags extends JsonFlag {
   readonly manifest: string;
   readonly bank: string;
-  readonly json?: boolean;
 }
 
 /** Verifies the store. The exit code is 1 if it has a fault. */

@@ -19,19 +19,18 @@ import type { Settings } from '../../node/service/consortium-rules.js';
 import { expectNoOtherManifest, readSetupFiles } from '../../node/setup/bank-files.js';
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { banksOfOtherProfile, proofTerms, proposedTerms, readTableSchema } from '../../node/setup/terms.js';
-import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
+import { consortiumLines, proposalLines } from '../../report/text/consortium-lines.js';
 import { type Fact, headlinePage, labelledLines } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
-import { printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { type Progress, progressOn } from '../progress.js';
 import { asOption, SETTINGS } from '../settings.js';
 
-interface ManifestFlags extends Settings {
+interface ManifestFlags extends Settings, JsonFlag {
   readonly schema?: string;
   readonly out: string;
-  readonly json?: boolean;
 }
 
 const HELP = `
@@ -150,12 +149,7 @@ function writeProposal(proposal: ManifestProposal, flags: ManifestFlags): void {
   printPage(
     flags,
     { stage: 'proposal', file, digest, name, faults, profile, banks, privacy: privacyNotice(proposal) },
-    (paint) => [
-      '',
-      ...consortiumLines(proposal, paint),
-      ...privacyLines(proposal, paint),
-      ...labelledLines(facts, paint),
-    ],
+    (paint) => [...proposalLines(proposal, paint), ...labelledLines(facts, paint)],
   );
 }
 

@@ -16,7 +16,7 @@ import { STOP_SIGNALS } from '../../system/signals.js';
 import { openLogger } from '../node-logger.js';
 import { defineSetupCommands } from '../node-setup.js';
 import { wholeNumber } from '../options.js';
-import { printJson, printLines, warn } from '../output.js';
+import { type JsonFlag, printJson, printLines, warn } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
 const HELP = `
@@ -89,13 +89,12 @@ async function confirmExport(digest: string, flags: NodeFlags): Promise<void> {
   printLines(flags, { confirmed: digest }, ['The node takes this export in at its next attempt.']);
 }
 
-interface NodeFlags {
+interface NodeFlags extends JsonFlag {
   readonly config: string;
   readonly log?: 'new' | 'lost';
   readonly once?: boolean;
   readonly until?: number;
   readonly embedded?: boolean;
-  readonly json?: boolean;
 }
 
 function reportMistakes(mistakes: readonly ConfigProblem[], { json }: NodeFlags): void {

@@ -53,11 +53,11 @@ import {
   whereOption,
   wholeNumber,
 } from '../options.js';
-import { stdoutPaint, warn } from '../output.js';
+import { type JsonFlag, stdoutPaint, warn } from '../output.js';
 import { progressOn } from '../progress.js';
 import { exceededLimits, FAILURES, type Failure } from '../result-limits.js';
 
-interface ReconcileFlags extends RowSelection, DryRunFlags {
+interface ReconcileFlags extends RowSelection, DryRunFlags, JsonFlag {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
@@ -71,7 +71,6 @@ interface ReconcileFlags extends RowSelection, DryRunFlags {
   readonly unmaskedBreaks?: boolean;
   readonly neutralise: (typeof NEUTRALISED)[number];
   readonly seed?: number;
-  readonly json?: boolean;
 }
 
 /** The choices of `--neutralise`: the files in which cells that a spreadsheet would run as formulas are escaped. */

@@ -11,15 +11,14 @@ import { expectKeystore, type UnlockOptions } from '../../host/keys/keystore.js'
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { bankFiles, expectWrittenBy, readSetupFile, writeOnce } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
-import { consortiumLines, privacyLines } from '../../report/text/consortium-lines.js';
+import { proposalLines } from '../../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { outputError } from '../../system/errors.js';
 import { addUnlockOptions, openKeystore } from '../keystore.js';
-import { printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 
-interface RevealFlags extends UnlockOptions {
+interface RevealFlags extends UnlockOptions, JsonFlag {
   readonly keystore: string;
-  readonly json?: boolean;
 }
 
 const REVEALED_OTHER =
@@ -75,11 +74,6 @@ async function run(proposalFile: string, flags: RevealFlags): Promise<void> {
       profile: proposal.profile,
       privacy: privacyNotice(proposal),
     },
-    (paint) => [
-      '',
-      ...consortiumLines(proposal, paint),
-      ...privacyLines(proposal, paint),
-      ...labelledLines(facts, paint),
-    ],
+    (paint) => [...proposalLines(proposal, paint), ...labelledLines(facts, paint)],
   );
 }

@@ -11,11 +11,11 @@ import { latestConfiguration, readManifestFile } from '../../node/service/reconf
 import { withComplaintFile } from '../../node/setup/complaint.js';
 import { RotationFolder } from '../../node/setup/rotation-folder.js';
 import { describeInheritance, profileFacts, showPrivacyNotice } from '../../report/text/consortium-lines.js';
-import { type Fact, labelledLines } from '../../report/text/facts.js';
+import type { Fact } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
 import { bankName, emptyStartOption, lostShareOption, newKeyOption } from '../options.js';
-import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printFacts, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
 interface StepFlags extends JsonFlag, UnlockOptions {
@@ -225,8 +225,5 @@ function printStep(
     ['Written', written.files.join(', ')],
     ['Next', advice],
   ];
-  printPage(flags, { bank: request.id, profile: inForce.profile, fingerprint, ...written }, (paint) => [
-    '',
-    ...labelledLines(facts, paint),
-  ]);
+  printFacts(flags, { bank: request.id, profile: inForce.profile, fingerprint, ...written }, facts);
 }

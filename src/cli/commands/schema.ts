@@ -12,7 +12,7 @@ import {
 } from '../../sources/readers/bank-statements/schemas.js';
 import { expectNew, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 import { wholeNumber } from '../options.js';
-import { printLines } from '../output.js';
+import { type JsonFlag, printLines } from '../output.js';
 
 /** `concordat schema`: writes a first schema file, inferred from samples or ready-made. */
 export function define(command: Command): void {
@@ -44,9 +44,8 @@ export function define(command: Command): void {
     });
 }
 
-interface SchemaFlags {
+interface SchemaFlags extends JsonFlag {
   readonly out?: string;
-  readonly json?: boolean;
 }
 
 interface InferFlags extends SchemaFlags {

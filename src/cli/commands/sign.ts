@@ -16,13 +16,12 @@ import { consortiumLines, showPrivacyNotice } from '../../report/text/consortium
 import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { usageError } from '../../system/errors.js';
 import { addUnlockOptions, openKeystore } from '../keystore.js';
-import { printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printPage, withJsonFailure } from '../output.js';
 import { progressOn } from '../progress.js';
 
-interface SignFlags extends UnlockOptions {
+interface SignFlags extends UnlockOptions, JsonFlag {
   readonly keystore: string;
   readonly ceremony?: string;
-  readonly json?: boolean;
 }
 
 /** `concordat sign`: signs the manifest that results from a proposal and all banks' reveals. */

@@ -12,34 +12,25 @@ import { label, widthOf, wrapped } from '../../report/text/layout.js';
 import { overviewOfDryRun } from '../../report/text/overview.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
-import { planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
+import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
 import { runConsortium } from '../../sim/simulate/measured-consortium.js';
 import { naiveReport } from '../../sim/simulate/naive-report.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import { choice, commandLine, decimalNumber, names, PROTOCOLS, wholeNumber } from '../options.js';
-import { printJson, stdoutPaint } from '../output.js';
+import { type JsonFlag, printJson, stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
 
-interface SimulateFlags extends DryRunFlags {
-  readonly banks: number;
-  readonly actualFaults?: number;
-  readonly records: number;
-  readonly divergence: number;
-  readonly disputed?: number;
-  readonly noise?: number;
+interface SimulateFlags extends DryRunFlags, GeneratedOptions, JsonFlag {
   readonly adversary?: readonly string[];
   readonly listAdversaries?: boolean;
-  readonly seed: number;
-  readonly epochs: number;
-  readonly change?: number;
+
   readonly network: NetworkPreset;
   readonly latency?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
   readonly report?: string;
   readonly breaks?: string;
-  readonly json?: boolean;
 }
 
 /** Defines `concordat simulate`, which runs a consortium with generated data, a simulated network and adversaries. */

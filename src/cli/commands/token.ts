@@ -6,14 +6,14 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
 import { expectKeystore, findPin, PIN_VARIABLE, type UnlockOptions } from '../../host/keys/keystore.js';
 import { enrolInToken, openTokenKeystore, readTokenKeystore } from '../../host/pkcs11/token-keystore.js';
-import { type Fact, labelledLines } from '../../report/text/facts.js';
+import type { Fact } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
 import { expectNew, makeDirectory, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { addUnlockOptions, newKeystore, openKeystore, pinFileOption, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
-import { type JsonFlag, printLines, printPage, withJsonFailure } from '../output.js';
+import { type JsonFlag, printFacts, printLines, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
 interface EnrolFlags extends JsonFlag, UnlockOptions {
@@ -94,7 +94,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
     ['Written', `${keystore} (opens only with the token); ${backup} (opens with the password)`],
     ['Next', `move ${backup} off this machine, and give the node the PIN as keys.pinFile`],
   ];
-  printPage(flags, { keystore, backup, label, identity }, (paint) => ['', ...labelledLines(facts, paint)]);
+  printFacts(flags, { keystore, backup, label, identity }, facts);
 }
 
 function expectEncryptedKeystore(file: string): void {

@@ -1,23 +1,17 @@
 import type { Command } from 'commander';
 import { commandLine, names, wholeNumber } from '../../cli/options.js';
-import { printPage, warn } from '../../cli/output.js';
+import { type JsonFlag, printPage, warn } from '../../cli/output.js';
 import { progressOn } from '../../cli/progress.js';
 import { labelledLines } from '../../report/text/facts.js';
 import { isSound } from '../../report/text/findings.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { comparisonLines } from '../report/comparison/lines.js';
 import { comparisonPage } from '../report/comparison/page.js';
-import { compare } from '../sim/comparison/compare.js';
+import { type CompareOptions, compare } from '../sim/comparison/compare.js';
 import { FAULTS } from '../sim/comparison/faults.js';
 
-interface CompareFlags {
-  readonly banks?: readonly number[];
-  readonly batch: number;
-  readonly operations: number;
-  readonly records: number;
-  readonly faultsUpTo: number;
+interface CompareFlags extends Omit<CompareOptions, 'onProgress'>, JsonFlag {
   readonly report?: string;
-  readonly json?: boolean;
 }
 
 /** `concordat compare`: measures reconciliation and the replication engines in the same simulator. */

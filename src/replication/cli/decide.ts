@@ -8,7 +8,7 @@ import {
   repeated,
   wholeNumber,
 } from '../../cli/options.js';
-import { printPage } from '../../cli/output.js';
+import { type JsonFlag, printPage } from '../../cli/output.js';
 import { progressOn } from '../../cli/progress.js';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { DRY_RUN_FACT, headlinePage } from '../../report/text/facts.js';
@@ -31,7 +31,7 @@ import { simulateDecision } from '../sim/decisions/simulate-decision.js';
 const VOTES = [...DECISION_CHOICES, 'absent'] as const;
 type Votes = readonly (typeof VOTES)[number][];
 
-interface DecideFlags {
+interface DecideFlags extends JsonFlag {
   readonly id: string;
   readonly banks?: number;
   readonly faults?: number;
@@ -45,7 +45,6 @@ interface DecideFlags {
   readonly network?: NetworkPreset;
   readonly seed: number;
   readonly out?: string;
-  readonly json?: boolean;
 }
 
 const HELP = `

@@ -9,6 +9,7 @@ import { isComparable } from '../../data/outcome/result.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { isTable } from '../../data/schema/schema.js';
 import { toleranceInWords } from './bank-words.js';
+import { type Fact, labelledLines } from './facts.js';
 import { label } from './layout.js';
 import { grouped } from './numbers.js';
 import type { Paint } from './paint.js';
@@ -37,16 +38,15 @@ export function consortiumLines(
   const settings = Object.entries(
     isTable(schema) ? { ...parameters, disclosureRateLimit } : { delta: parameters.delta },
   );
-  return [
-    ...label('Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`, paint),
-    ...label('Banks', listedNames(banks.map(({ id }) => id)), paint),
-    ...label('Schema', table, paint),
-    ...(emptyStart ? label('Table', 'starts empty, as the manifest declares', paint) : []),
-    ...label('Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', '), paint),
-    ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })]).flatMap(
-      ([name, text]) => label(name, text, paint),
-    ),
+  const facts: Fact[] = [
+    ['Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`],
+    ['Banks', listedNames(banks.map(({ id }) => id))],
+    ['Schema', table],
+    ['Table', emptyStart ? 'starts empty, as the manifest declares' : null],
+    ['Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', ')],
+    ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })]),
   ];
+  return labelledLines(facts, paint);
 }
 
 /**
@@ -92,7 +92,7 @@ export function describeInheritance(before: TableTerms, after: TableTerms): stri
 }
 
 /** Returns the privacy notice as labelled terminal lines. */
-export const privacyLines = (terms: PrivacyTerms, paint: Paint): string[] =>
+const privacyLines = (terms: PrivacyTerms, paint: Paint): string[] =>
   privacyNotice(terms).flatMap((line) => {
     const colon = line.indexOf(': ');
     return label(line.slice(0, colon), line.slice(colon + 2), paint);
@@ -105,3 +105,10 @@ export function showPrivacyNotice(terms: PrivacyTerms): void {
   const heading = `concordat: before you sign, this is what other members can learn ${setting}:`;
   process.stderr.write(`${[heading, ...privacyNotice(terms)].join('\n  ')}\n`);
 }
+
+/** Returns the lines that describe a proposal: the consortium, and what its members can learn. */
+export const proposalLines = (proposal: ManifestProposal, paint: Paint): string[] => [
+  '',
+  ...consortiumLines(proposal, paint),
+  ...privacyLines(proposal, paint),
+];
