@@ -4,6 +4,7 @@ import type { Random } from '../protocol/local/random.js';
 import type { Effects, Input } from '../protocol/wire/effects.js';
 import { type AdversarialSend, type Adversary, createAttackTools } from '../sim/adversaries/adversary.js';
 import { Attacker } from '../sim/adversaries/attacker.js';
+import { NO_CORE_EFFECTS } from '../sim/adversaries/toolkit/attack-steps.js';
 
 /** The facts of a simulation that a corruptible bank needs. */
 export interface Corruption {
@@ -12,8 +13,6 @@ export interface Corruption {
   now(): number;
   readonly random: Random;
 }
-
-const NOTHING: Effects = { persist: [], send: [], timers: [], output: [] };
 
 /** The protocol core of a simulated node. It is an honest one until the bank is given an adversary. */
 export class CorruptibleBank extends Bank {
@@ -37,12 +36,12 @@ export class CorruptibleBank extends Bank {
     const delayed = input.type === 'timer' && this.#delayed.get(input.id);
     if (delayed) {
       this.#delayed.delete(input.id);
-      return { ...NOTHING, send: [delayed] };
+      return { ...NO_CORE_EFFECTS, send: [delayed] };
     }
     const attacker = this.#currentAttacker();
     if (!attacker) return super.step(input);
     const context = attacker.contextOf(input, this, this.corruption.now(), () => this.#records);
-    if (attacker.hasStopped || attacker.adversary.accepts?.(context) === false) return NOTHING;
+    if (attacker.hasStopped || attacker.adversary.accepts?.(context) === false) return NO_CORE_EFFECTS;
     const effects = super.step(input);
     const outgoing = attacker.tamper(context, effects);
     const timers = outgoing.filter(({ after }) => after).map((send) => this.#delay(send));

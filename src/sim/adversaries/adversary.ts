@@ -157,19 +157,13 @@ export interface ByzantineCore {
 }
 
 /** The parts from which a strategy builds a {@link ByzantineCore}. */
-export interface CoreContext {
+export interface CoreContext extends Pick<AttackContext, 'index' | 'manifest' | 'random'> {
   /** The core that an honest bank would run. */
   readonly bank: Bank;
   /**
    * Creates another core with the same keys, optionally restarted from a write-ahead log and a chain state.
    */
   readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain'>) => Bank;
-  /** The bank's index in the manifest. */
-  readonly index: number;
-  /** The consortium's manifest. */
-  readonly manifest: Manifest;
-  /** This bank's own random stream, derived from the seed. */
-  readonly random: Random;
 }
 
 /**

@@ -6,8 +6,7 @@ import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process
 import { NO_EFFECTS, type NodeEffects } from '../../virtual/world.js';
 import type { AdversarialSend, Adversary, ByzantineCore } from '../adversaries/adversary.js';
 import { Attacker, type AttackTools } from '../adversaries/attacker.js';
-
-const NO_STEP: Effects = { persist: [], send: [], timers: [], output: [] };
+import { NO_CORE_EFFECTS } from '../adversaries/toolkit/attack-steps.js';
 
 /** The attack of a {@link ByzantineProcess}. */
 export interface Attack {
@@ -60,12 +59,12 @@ export class ByzantineProcess extends BankProcess {
   }
 
   protected override stepBank(honest: Input): Effects {
-    if (this.#isHalted) return NO_STEP;
+    if (this.#isHalted) return NO_CORE_EFFECTS;
     if (honest.type === 'start' && honest.dataset) this.#dataset = honest.dataset;
     const input = this.#withFalseClaims(honest);
     const datasetInUse = () => this.store.loadRun(this.bank.run)?.records ?? this.#dataset;
     const context = this.#attacker.contextOf(input, this.bank, this.attack.now(), datasetInUse);
-    if (this.attack.adversary.accepts?.(context) === false) return NO_STEP;
+    if (this.attack.adversary.accepts?.(context) === false) return NO_CORE_EFFECTS;
     const effects = super.stepBank(input, this.#core);
     const outgoing = this.#attacker.tamper(context, effects);
     this.#delayed.push(...outgoing.filter(({ after }) => after));

@@ -1,5 +1,4 @@
 import { DAY_MS } from '../../consortium/manifest/oprf-terms.js';
-import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decodeScalar, type Ristretto } from '../../crypto/oprf/ristretto.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
@@ -13,24 +12,21 @@ import type { OprfFault } from '../../protocol/oprf/evidence.js';
 import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
 import { type OprfParty, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { split32 } from '../../protocol/oprf/participant.js';
-import { healedAtMs, type NetworkModel } from '../../virtual/network.js';
+import { healedAtMs } from '../../virtual/network.js';
 import type { OprfProcessOptions, OprfStorage } from '../../virtual/oprf-process.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import { type NodeEffects, observeNode, SILENT_NODE, World } from '../../virtual/world.js';
-import type { Adversary, OprfAttackContext } from '../adversaries/adversary.js';
+import type { OprfAttackContext } from '../adversaries/adversary.js';
 import { OprfChecker } from '../invariants/oprf.js';
 import { oprfBodyOf } from '../network/message-reader.js';
 import { CheckedOprfProcess, type OprfScenario } from './checked-oprf-process.js';
-import type { SimulatedOprfOptions } from './consortium-options.js';
+import type { SimulatedConsortiumOptions } from './consortium-options.js';
 
 /** The options of {@link OprfRounds}. */
-export interface OprfRoundsOptions {
+export interface OprfRoundsOptions
+  extends Pick<SimulatedConsortiumOptions, 'oprf' | 'adversaries' | 'network' | 'suite'> {
   /** A consortium with an OPRF key. */
   readonly consortium: Consortium;
-  readonly oprf?: SimulatedOprfOptions | undefined;
-  readonly adversaries: ReadonlyMap<number, Adversary>;
-  readonly network: NetworkModel;
-  readonly suite: Suite;
   readonly random: Random;
   /** The first epoch. */
   readonly epoch: number;

@@ -21,13 +21,11 @@ import type { Message, MessageOf, MessageType } from '../../../protocol/wire/mes
 import {
   commonSketchRequestStatement,
   fetchStatement,
-  inclusionRequestStatement,
   releaseRequestStatement,
-  sketchStatement,
   wantStatement,
 } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { decidedValue, otherBanks, rewriteMessages } from '../toolkit/attack-steps.js';
+import { decidedValue, otherBanks, rewriteMessages, signAgain } from '../toolkit/attack-steps.js';
 import { type DealtFragment, dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 
@@ -178,8 +176,7 @@ export const paddedInclusionRequest = defineAdversary({
       const read = draft && decodeDraft(context, draft);
       if (!read) return message;
       const { sketch } = ownData(context).keyed(read.newView.sketchKey);
-      const padded = { ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) };
-      return { ...padded, signature: context.sign(inclusionRequestStatement(padded)) };
+      return signAgain({ ...message, symbols: sketch.symbols(0, EXCESS_SYMBOLS) }, context);
     });
   },
 });
@@ -197,9 +194,7 @@ export const longSketch = defineAdversary({
       if (message.type !== 'commitment' || !opened) return message;
       const symbols = ownData(context).keyed(opened.sketchKey).sketch.symbols(0, EXCESS_SYMBOLS);
       symbols.fill(7, symbols.length - 20);
-      const part = { ...message.sketch, symbols };
-      const sketch = { ...part, signature: context.sign(sketchStatement(part)) };
-      return { ...message, sketch };
+      return signAgain({ ...message, sketch: { ...message.sketch, symbols } }, context);
     });
   },
 });

@@ -10,9 +10,6 @@ import {
 } from '../../../consortium/consensus/certificate.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { Dataset } from '../../../data/records/dataset.js';
-import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
-import { draftDigest, proposalStatement } from '../../../protocol/draft/draft.js';
-import { resultStatement } from '../../../protocol/seal/seal.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import {
@@ -29,30 +26,22 @@ import {
   isLeader,
   NO_CORE_EFFECTS,
   rewriteMessages,
+  signAgain,
 } from '../toolkit/attack-steps.js';
 
 /**
  * Returns a correctly signed message that conflicts with the given one, or null for other types of message.
  */
 function otherVersion(message: Message, context: AttackContext): Message | null {
-  const { sign, manifest } = context;
   if (message.type === 'commitment') {
     const commitment = { ...message.commitment, dataRoot: flipBit(message.commitment.dataRoot) };
-    const signature = sign(commitmentStatement(commitment));
-    return { ...message, commitment: { ...commitment, signature } };
+    return signAgain({ ...message, commitment }, context);
   }
-  if (message.type === 'vote') {
-    const vote = { ...message, value: flipBit(message.value) };
-    return { ...vote, signature: sign(ballotStatement(vote, manifest.size)) };
-  }
-  if (message.type === 'result') {
-    const result = { ...message, root: flipBit(message.root) };
-    return { ...result, signature: sign(resultStatement(result.epoch, result)) };
-  }
+  if (message.type === 'vote') return signAgain({ ...message, value: flipBit(message.value) }, context);
+  if (message.type === 'result') return signAgain({ ...message, root: flipBit(message.root) }, context);
   if (message.type === 'draft') {
     const header = { ...message.draft.header, commonRoot: flipBit(message.draft.header.commonRoot) };
-    const signature = sign(proposalStatement(header.epoch, header.slot, draftDigest(header)));
-    return { ...message, draft: { ...message.draft, header }, signature };
+    return signAgain({ ...message, draft: { ...message.draft, header } }, context);
   }
   return null;
 }
@@ -156,10 +145,8 @@ export const splitVote = defineAdversary({
   description: 'sends the correct vote to the leader, and a vote for another value to all other banks',
   attack: (outgoing, context) =>
     rewriteMessages(outgoing, context, (message, to) => {
-      const { sign, bank, manifest } = context;
-      if (message.type !== 'vote' || to === leaderOf(bank.chain, message.slot.view)) return message;
-      const other = { ...message, value: message.value.map((byte) => ~byte) };
-      return { ...other, signature: sign(ballotStatement(other, manifest.size)) };
+      if (message.type !== 'vote' || to === leaderOf(context.bank.chain, message.slot.view)) return message;
+      return signAgain({ ...message, value: message.value.map((byte) => ~byte) }, context);
     }),
 });
 

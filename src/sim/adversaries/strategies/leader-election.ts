@@ -2,6 +2,7 @@
  * Strategies that try to bias or bypass the VRF-based order of leaders.
  */
 
+import { bytesToNumberLE, concatBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { type QuorumCertificate, timeoutStatement } from '../../../consortium/consensus/certificate.js';
 import { TimeoutCollector } from '../../../consortium/consensus/pacemaker.js';
 import { nextChain } from '../../../consortium/manifest/chain.js';
@@ -14,10 +15,8 @@ import {
   commitmentsDigest,
   type DraftHeader,
   type DraftProposal,
-  draftDigest,
   draftSalt,
   isPartial,
-  proposalStatement,
   symbolsDigest,
   tableRule,
 } from '../../../protocol/draft/draft.js';
@@ -26,7 +25,14 @@ import { commonSketch } from '../../../protocol/proposal/inclusion.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { flipBit, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import {
+  flipBit,
+  isLeader,
+  remember,
+  rewriteMessages,
+  signAgain,
+  toOthers,
+} from '../toolkit/attack-steps.js';
 import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from '../toolkit/drafts.js';
 import { countForgedVote, type ForgedBallot, isAboutCoreDraft } from '../toolkit/forged-leader.js';
 
@@ -38,11 +44,8 @@ const EDWARDS_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
  * see a second proof of the same output.
  */
 function unreduced(proof: Uint8Array): Uint8Array {
-  const forged = proof.slice();
-  let s = 0n;
-  for (let i = 79; i >= 48; i--) s = (s << 8n) | BigInt(proof[i]!);
-  for (let i = 48, rest = s + EDWARDS_ORDER; i < 80; i++, rest >>= 8n) forged[i] = Number(rest & 255n);
-  return forged;
+  const s = bytesToNumberLE(proof.subarray(48));
+  return concatBytes(proof.subarray(0, 48), numberToBytesLE(s + EDWARDS_ORDER, 32));
 }
 
 /** Returns an invalid VRF proof: corrupted, unreduced, valid for another input, or random. */
@@ -69,8 +72,7 @@ export const forgeVrf = defineAdversary({
         saltProof: message.saltProof,
         [which]: forgeVrfProof(message[which], context),
       }));
-      const newView = { ...message, ...proofs };
-      return { ...newView, signature: context.sign(newViewStatement(newView)) };
+      return signAgain({ ...message, ...proofs }, context);
     }),
 });
 
@@ -228,8 +230,7 @@ export const forkSchedule = defineAdversary({
 
 function forkDraft(message: Extract<Message, { type: 'draft' }>, context: AttackContext): Message {
   const header = forkHeader(message.draft.header, context);
-  const signature = context.sign(proposalStatement(header.epoch, header.slot, draftDigest(header)));
-  return { ...message, draft: { ...message.draft, header }, signature };
+  return signAgain({ ...message, draft: { ...message.draft, header } }, context);
 }
 
 /** The state that a leader keeps secret about a view that it led. */
