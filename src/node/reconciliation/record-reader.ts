@@ -13,8 +13,8 @@ import { BreakTracker } from '../feeds/break-tracker.js';
 import { claimsInBackground, type EpochRecords, ExportReader } from '../feeds/export-reader.js';
 import { FedTable } from '../feeds/fed-table.js';
 import type { Feed, FeedStatus } from '../feeds/feed.js';
-import type { NodeConfig } from '../service/config.js';
-import { errorFields, type NodeLog } from '../service/logger.js';
+import type { ServiceCalls } from '../service/job.js';
+import { errorFields } from '../service/logger.js';
 import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/records-function.js';
 
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
@@ -26,12 +26,7 @@ const FEED_CHECK_MS = 3_600_000;
 const SCRATCH_MEMORY_BYTES = 2 ** 23;
 
 /** The parts of the service that a reader uses. */
-interface ReaderDependencies {
-  readonly config: NodeConfig;
-  readonly log: NodeLog;
-  readonly records?: RecordsFunction | undefined;
-  report(error: unknown): void;
-}
+type ReaderDependencies = Pick<ServiceCalls, 'config' | 'log' | 'records' | 'report'>;
 
 /** Runs one read at a time under one manifest. A new read aborts the previous one. */
 export class RecordReader {

@@ -6,6 +6,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
+import type { BadRow } from '../../sources/table-error.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, lstatSync, statSync } from '../../system/files.js';
 import { wallTime } from '../../system/time.js';
@@ -87,12 +88,7 @@ function expectAtCut(path: string, time: number): void {
 export type ExportSettings = Pick<NodeConfig, 'data' | 'bank'> & ReadContext;
 
 /** Receives every unreadable row of an export. Its reason may quote a cell. */
-export type BadRowHandler = (row: {
-  file: string;
-  line: number;
-  column: string | null;
-  reason: string;
-}) => void;
+export type BadRowHandler = (row: BadRow) => void;
 
 /**
  * Finds the bank's export for an epoch or a period, with its dialect and the selection of rows. Call `expectUnchanged`

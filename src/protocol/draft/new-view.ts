@@ -4,6 +4,7 @@ import type { Statement } from '../../consortium/signing/statement.js';
 import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import type { NewViewMessage } from '../wire/messages.js';
 import type { DraftProposal } from './draft.js';
 
 /** The verified VRF proofs of a view, with what derives from them. */
@@ -96,11 +97,7 @@ export function isMadeUnder(newView: VerifiedNewView, { header, saltProof }: Dra
 }
 
 /** The signed fields of a new-view message. */
-interface NewViewBody {
-  readonly seed: Uint8Array;
-  readonly proof: Uint8Array;
-  readonly saltProof: Uint8Array;
-}
+type NewViewBody = Pick<NewViewMessage, 'seed' | 'proof' | 'saltProof'>;
 
 /** The codec of the body of a new-view statement. */
 export const newViewBodyCodec = struct<NewViewBody>({

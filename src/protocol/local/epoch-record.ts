@@ -10,62 +10,66 @@ import type { Output, SealedOutput } from '../wire/effects.js';
 import type { Message } from '../wire/messages.js';
 import { type Traffic, trafficBetween, type Volume } from './traffic.js';
 
-/** Everything that was recorded about one epoch of a dry run. Arrays are indexed by bank unless stated otherwise. */
-export interface EpochRecord {
+/** What is collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */
+interface EpochObservations {
   /** The epoch's number, from 0. */
   readonly epoch: number;
-  /** True if all honest banks sealed. */
-  readonly complete: boolean;
   /** The records that each bank committed to. */
   readonly datasets: readonly Dataset[];
   /** Each bank's `sealed` output; undefined if it did not seal. */
-  readonly sealed: readonly (SealedOutput | undefined)[];
+  readonly sealed: (SealedOutput | undefined)[];
+  /** Each bank's `agreed` output; undefined if it did not see the inputs agreed. */
+  readonly agreed: (Extract<Output, { type: 'agreed' }> | undefined)[];
+  /** The request from which each bank computed its result; undefined if it did not get that far. */
+  readonly requests: (ReconcileRequest | undefined)[];
+  /** The length of the longest chain of messages that led each bank to its commit certificate. */
+  readonly delays: (number | undefined)[];
+  /** The length of the longest chain of messages that led each bank to its first `sealed` output. */
+  readonly sealDelays: (number | undefined)[];
+  /** The number of views that an honest bank entered. */
+  views: number;
+  /** The key digests (hex) of the records that each bank disclosed, whether to one other bank or to all. */
+  readonly disclosed: Set<string>[];
+  /** The banks from which any honest bank received a message. */
+  readonly senders: Set<number>;
+  /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
+  readonly lateSenders: Set<number>;
+  /** All suspicions, in the order in which they were raised. */
+  readonly suspicions: Suspicion[];
+  /** All findings of honest leaders that a bank differs on more keys than the manifest allows. */
+  readonly tooDifferent: ExcessDifference[];
+  /** The number of crashes of honest banks. */
+  crashes: number;
+  /** The number of crashes that left a partly written entry in the write-ahead log. */
+  torn: number;
+  /** The number of crashes that lost the whole disk. */
+  lost: number;
+  /** The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk are not included. */
+  readonly caughtUp: Set<number>;
+  /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
+  readonly oprf?: OprfRecord;
+  /** The cost of the start barrier. It is absent if the scenario, and not the barrier, has said when each bank starts. */
+  barrier?: BarrierRecord;
+}
+
+/** Everything that was recorded about one epoch of a dry run. Arrays are indexed by bank. */
+export interface EpochRecord extends Readonly<EpochObservations> {
+  /** True if all honest banks sealed. */
+  readonly complete: boolean;
   /** The root that each bank sealed, in hex. */
   readonly roots: readonly (string | undefined)[];
-  /** Each bank's `agreed` output; undefined if it did not see the inputs agreed. */
-  readonly agreed: readonly (Extract<Output, { type: 'agreed' }> | undefined)[];
-  /** The request from which each bank computed its result; undefined if it did not get that far. */
-  readonly requests: readonly (ReconcileRequest | undefined)[];
-  /** The length of the longest chain of messages that led each bank to its commit certificate. */
-  readonly delays: readonly (number | undefined)[];
-  /** The length of the longest chain of messages that led each bank to its first `sealed` output. */
-  readonly sealDelays: readonly (number | undefined)[];
   /** Virtual milliseconds until all honest banks had sealed. */
   readonly tookMs: number;
-  /** The number of views that an honest bank entered. */
-  readonly views: number;
   /** The number of slots in which something was proposed. */
   readonly slots: number;
   /** The traffic of this epoch alone. */
   readonly traffic: Traffic;
   /** The signatures that each bank made and verified. */
   readonly work: readonly SignatureCounts[];
-  /** The key digests (hex) of the records that each bank disclosed, whether to one other bank or to all. */
-  readonly disclosed: readonly ReadonlySet<string>[];
-  /** The banks from which any honest bank received a message. */
-  readonly senders: ReadonlySet<number>;
-  /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
-  readonly lateSenders: ReadonlySet<number>;
   /** The evidence that each bank holds. */
   readonly evidence: readonly (readonly Evidence[])[];
-  /** All suspicions, in the order in which they were raised. */
-  readonly suspicions: readonly Suspicion[];
-  /** All findings of honest leaders that a bank differs on more keys than the manifest allows. */
-  readonly tooDifferent: readonly ExcessDifference[];
-  /** The number of crashes of honest banks. */
-  readonly crashes: number;
-  /** The number of crashes that left a partly written entry in the write-ahead log. */
-  readonly torn: number;
-  /** The number of crashes that lost the whole disk. */
-  readonly lost: number;
-  /** The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk are not included. */
-  readonly caughtUp: ReadonlySet<number>;
   /** The cost of each bank's proofs; zeros if none are required. */
   readonly proofCosts?: readonly ProofCost[];
-  /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
-  readonly oprf?: OprfRecord;
-  /** The cost of the start barrier. It is absent if the scenario, and not the barrier, has said when each bank starts. */
-  readonly barrier?: BarrierRecord;
 }
 
 /**
@@ -146,33 +150,14 @@ export interface OprfRecord {
   readonly proven: ReadonlyMap<number, string>;
 }
 
-/** The mutable record of an epoch in progress. See {@link EpochRecord} for the members that both have. */
-export interface RunningEpoch {
-  readonly epoch: number;
-  readonly datasets: readonly Dataset[];
-  readonly sealed: (SealedOutput | undefined)[];
+/** The mutable record of an epoch in progress. */
+export interface RunningEpoch extends EpochObservations {
   /** The banks that sealed and have not crashed since. */
   readonly finished: Set<number>;
-  readonly agreed: (Extract<Output, { type: 'agreed' }> | undefined)[];
-  readonly requests: (ReconcileRequest | undefined)[];
-  readonly delays: (number | undefined)[];
-  readonly sealDelays: (number | undefined)[];
-  views: number;
   /** The names of the slots in which something was proposed. */
   readonly proposals: Set<string>;
-  readonly disclosed: Set<string>[];
-  readonly senders: Set<number>;
-  readonly lateSenders: Set<number>;
   someoneAgreed: boolean;
-  readonly suspicions: Suspicion[];
-  readonly tooDifferent: ExcessDifference[];
-  crashes: number;
-  torn: number;
-  lost: number;
-  readonly caughtUp: Set<number>;
   readonly proofCosts: readonly ProofCost[];
-  readonly oprf?: OprfRecord;
-  barrier?: BarrierRecord;
   /** The banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
   /** The traffic before this epoch, or null for the first epoch. */

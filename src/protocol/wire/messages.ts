@@ -9,14 +9,12 @@ import type { Timeout } from '../../consortium/consensus/host.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Slot } from '../../consortium/signing/slot.js';
 import type { Slice } from '../../crypto/slices/slices.js';
-import type { BaseSummary } from '../../data/base/base.js';
-import type { Totals } from '../../data/outcome/outcome.js';
 import type { OpeningScalars, SignedCommitment } from '../commitment/commitment.js';
 import type { Acknowledgement, Attestations, EpochVote } from '../draft/attestations.js';
 import type { DraftHeader, DraftProposal, ProposalContents } from '../draft/draft.js';
 import type { Evidence } from '../evidence/format.js';
 import type { SignedStatement } from '../evidence/signed-statement.js';
-import type { Seal } from '../seal/seal.js';
+import type { ResultClaim, Seal } from '../seal/seal.js';
 import type { Envelope, SlicesHeaderPart } from '../slices/slice-header.js';
 import type { BasePartMessage, BaseRequestMessage } from './base-messages.js';
 import type { ProofMessage } from './proofs.js';
@@ -375,19 +373,9 @@ export interface CommonSketchMessage {
 }
 
 /** An executor's vote for the result. */
-export interface ResultMessage {
+export interface ResultMessage extends ResultClaim {
   /** The epoch of the result. */
   readonly epoch: number;
-  /** The agreed value from which the result was computed, 32 bytes. */
-  readonly value: Uint8Array;
-  /** The Merkle root of the result, 32 bytes. */
-  readonly root: Uint8Array;
-  /** The base that the result leaves. */
-  readonly base: BaseSummary;
-  /** The number of keys in each class. */
-  readonly totals: Totals;
-  /** The number of record versions that each input claimed to hold and had to disclose, but never did. */
-  readonly unopened: readonly number[];
   /** The executor's BLS signature over all of these, 96 bytes. */
   readonly signature: Uint8Array;
 }

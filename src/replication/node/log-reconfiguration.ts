@@ -6,12 +6,11 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { shareTransport } from '../../host/transport/channels.js';
 import type { NodeConfig } from '../../node/service/config.js';
-import type { Keyring } from '../../node/service/keyring.js';
+import type { NodeSetup } from '../../node/service/job.js';
 import type { SessionLinks } from '../../node/service/links.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
 import {
@@ -27,11 +26,7 @@ import type { ReplicaHost } from './replica-host.js';
 import { logReconfiguration } from './rules.js';
 
 /** The parts of a node's setup that its log needs. */
-interface LogSetup {
-  readonly config: NodeConfig;
-  readonly suite: Suite;
-  readonly keyring: Keyring;
-}
+type LogSetup = Pick<NodeSetup, 'config' | 'suite' | 'keyring'>;
 
 /** Returns the manifests under which the log ran before this configuration, oldest first. */
 function predecessorsOf(consortium: ConsortiumConfiguration, config: NodeConfig): Manifest[] {

@@ -8,19 +8,12 @@
 import { dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';
-import type { NodeSetup, ServiceCalls } from '../../node/service/job.js';
-import type { SessionLinks } from '../../node/service/links.js';
+import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
-import {
-  type ConsortiumConfiguration,
-  configurationsUpTo,
-  reconfigurationEpochs,
-} from '../../node/service/reconfiguration.js';
-import type { LogState } from '../../node/storage/store.js';
+import { configurationsUpTo, reconfigurationEpochs } from '../../node/service/reconfiguration.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
@@ -85,18 +78,13 @@ export async function loadMachine(file: string): Promise<StateMachine> {
 }
 
 /** The inputs with which a session starts its replica and its decisions. */
-export interface ReplicationOptions {
+export interface ReplicationOptions
+  extends Pick<OpenJobOptions, 'consortium' | 'secrets' | 'links' | 'statedLog'> {
   readonly setup: NodeSetup;
-  readonly consortium: ConsortiumConfiguration;
   readonly dependencies: ServiceCalls;
   /** The state machine of the replicated log, if the node runs one. */
   readonly machine: StateMachine | undefined;
-  readonly secrets: BankSecrets;
   readonly transports: SharedTransport;
-  /** The links beneath `transports`. */
-  readonly links: SessionLinks;
-  /** The state that the operator gave with `--log`, if any. */
-  readonly statedLog: LogState | undefined;
 }
 
 /** The running replica and decisions of a node. */

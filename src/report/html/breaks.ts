@@ -11,19 +11,7 @@ import { type Html, html } from './html.js';
 import { type ColumnHead, dataTable, numberCell, rowsWithin } from './table.js';
 
 /** A break as a page shows it. */
-export type ShownBreak = Pick<
-  NamedBreak,
-  | 'field'
-  | 'state'
-  | 'reason'
-  | 'holders'
-  | 'dissenters'
-  | 'sides'
-  | 'agreed'
-  | 'agreedRecord'
-  | 'difference'
-  | 'keyText'
-> & {
+export type ShownBreak = Omit<NamedBreak, 'id' | 'key' | 'support'> & {
   /** The key's text, or its id. */
   readonly key: string;
   /** True if `key` is the id. An id is hexadecimal and must not be sorted as a number. */

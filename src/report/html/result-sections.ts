@@ -3,7 +3,7 @@ import { contestedFields } from '../files/result-texts.js';
 import { shownKey, sortedBreaks } from '../model/break-order.js';
 import type { Differences } from '../model/differences.js';
 import { differencesOf } from '../model/differences.js';
-import type { OutcomeDetails } from '../model/outcome-details.js';
+import type { NamedOutcome, OutcomeDetails } from '../model/outcome-details.js';
 import type { ResultSummary } from '../text/findings.js';
 import { grouped } from '../text/numbers.js';
 import { breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
@@ -31,22 +31,7 @@ export interface ShownResult {
 }
 
 /** Prepares the breaks and decisions of an outcome for a page. */
-export function shownResultOf(
-  details: Pick<
-    OutcomeDetails,
-    | 'schema'
-    | 'rowCounts'
-    | 'breaks'
-    | 'patterns'
-    | 'similarKeys'
-    | 'notCompared'
-    | 'unfilled'
-    | 'tolerated'
-    | 'unopened'
-    | 'explanations'
-  >,
-  differences = differencesOf(details),
-) {
+export function shownResultOf(details: NamedOutcome, differences = differencesOf(details)) {
   return {
     breaks: sortedBreaks(details.breaks).map((each): ShownBreak => {
       const key = shownKey(each);

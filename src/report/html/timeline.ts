@@ -2,7 +2,7 @@ import type { Report, Timeline } from '../model/report.js';
 import { counted, grouped } from '../text/numbers.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';
-import { PHASES, type Phase, stepOf } from './phases.js';
+import { PHASES, type Phase, type StepInfo, stepOf } from './phases.js';
 import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 /** Returns the chart of messages over time, or null if no message arrived. */
@@ -68,10 +68,8 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
 const phaseButton = (phase: Phase): Html =>
   html`<button type="button" data-phase="${phase}" aria-pressed="true"><span class="mark ${phase}" aria-hidden="true">●</span>${PHASES[phase]}</button>`;
 
-interface StepTimes {
+interface StepTimes extends StepInfo {
   readonly name: string;
-  readonly phase: Phase;
-  readonly meaning: string;
   sentMs: number;
   arrivedMs: number;
   messages: number;

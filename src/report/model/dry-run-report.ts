@@ -3,7 +3,7 @@
 
 import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import { nodeProcessorMs } from '../../crypto/hashes/node-crypto.js';
 import type { Result } from '../../data/outcome/result.js';
 import { checkEvidence } from '../../protocol/evidence/evidence.js';
@@ -112,10 +112,7 @@ function bankReports(
     new Set([...evidenceAgainst.keys(), ...(last.oprf?.proven.keys() ?? [])]),
   );
   const verifies = (evidence: Evidence): boolean =>
-    unlessRefused(() => {
-      checkEvidence(manifest, evidence, setup.suite);
-      return true;
-    }) ?? false;
+    !refusalOf(() => checkEvidence(manifest, evidence, setup.suite));
   return manifest.banks.map(({ id }, bank) => {
     const adversary = adversaries.get(bank);
     const evidence = evidenceAgainst.get(bank);
