@@ -25,11 +25,7 @@ const MAX_JSON_BYTES = 1 << 26;
  */
 export function readInput(file: string, limit = MAX_INPUT_BYTES): Uint8Array {
   if (sizeOfInput(file) > limit) inputError(file, `the file is larger than ${limit} bytes`);
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    return inputError(file, systemReason(error), {}, { cause: error });
-  }
+  return reading(file, () => readFileSync(file));
 }
 
 /**
@@ -37,16 +33,14 @@ export function readInput(file: string, limit = MAX_INPUT_BYTES): Uint8Array {
  * @throws `INPUT_UNREADABLE` if the file is missing, unreadable or not a regular file
  */
 export function sizeOfInput(file: string): number {
-  try {
+  return reading(file, () => {
     const stats = statSync(file);
     if (stats.isDirectory()) inputError(file, 'it is a directory');
     // Reading a pipe or a device could block or never end.
     if (!stats.isFile()) inputError(file, 'it is not a regular file');
     accessSync(file, constants.R_OK);
     return stats.size;
-  } catch (error) {
-    return inputError(file, systemReason(error), {}, { cause: error });
-  }
+  });
 }
 
 /** The least number of bytes that an {@link InputFile} reads from the disk at a time. */
@@ -61,7 +55,7 @@ export class InputFile {
 
   private constructor(readonly path: string) {
     this.remaining = sizeOfInput(path);
-    this.#file = this.#reading(() => openSync(path, 'r'));
+    this.#file = reading(path, () => openSync(path, 'r'));
   }
 
   /** Opens a file for the duration of a synchronous function. */
@@ -89,19 +83,11 @@ export class InputFile {
     const buffer = new Uint8Array(length);
     buffer.set(this.#buffered);
     for (let at = this.#buffered.length; at < length; ) {
-      const read = this.#reading(() => readSync(this.#file, buffer, at, length - at, null));
+      const read = reading(this.path, () => readSync(this.#file, buffer, at, length - at, null));
       if (read === 0) inputError(this.path, 'it became shorter while it was read');
       at += read;
     }
     this.#buffered = buffer;
-  }
-
-  #reading<T>(read: () => T): T {
-    try {
-      return read();
-    } catch (cause) {
-      return inputError(this.path, systemReason(cause), {}, { cause });
-    }
   }
 }
 
@@ -157,4 +143,13 @@ export function expectPermissions(path: string, kind: 'secret' | 'trusted'): voi
   const advice =
     kind === 'secret' ? 'others have access to it: chmod go=' : 'anybody may change it: chmod o-w';
   inputError(path, `its mode is ${(stats.mode & 0o777).toString(8)}, so ${advice}`);
+}
+
+/** Runs a call on a file, and throws a system error as `INPUT_UNREADABLE`. */
+function reading<T>(file: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    return inputError(file, systemReason(cause), {}, { cause });
+  }
 }

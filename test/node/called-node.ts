@@ -2,9 +2,8 @@ import type { ChainState } from '../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import type { ReconfigurationSignature } from '../../src/consortium/reconfiguration/reconfiguration.js';
 import type { Claims } from '../../src/data/base/claims.js';
-import type { Dataset } from '../../src/data/records/dataset.js';
+import { Dataset } from '../../src/data/records/dataset.js';
 import { Node, type NodeOptions } from '../../src/node/epochs/node.js';
-import { asClaims } from '../../src/node/storage/claims-segments.js';
 import type { StartOutput } from '../../src/protocol/machine/effects.js';
 import type { Output, SealedOutput } from '../../src/protocol/wire/effects.js';
 
@@ -82,7 +81,10 @@ export class CalledNode {
       (output) => (output.type === 'sealed' && output.epoch >= epoch ? output : null),
       () => {
         const snapshot = {
-          claims: asClaims(records, this.node.bases),
+          claims:
+            records instanceof Dataset
+              ? { base: this.node.bases.empty, records, removed: new Uint32Array(0) }
+              : records,
           expiresAt: null,
           isCurrent: () => true,
         };

@@ -12,10 +12,6 @@ export class EventQueue<T, Time extends number | bigint = number> {
   readonly #heap: Queued<T, Time>[] = [];
   #added = 0;
 
-  get size(): number {
-    return this.#heap.length;
-  }
-
   /** The time of the next event, or undefined if the queue is empty. */
   get nextAt(): Time | undefined {
     return this.#heap[0]?.at;

@@ -6,6 +6,7 @@
  */
 
 import { dayNumber } from '../schema/date.js';
+import { partitionPoint } from '../schema/integer.js';
 
 /** The names of the built-in calendars. */
 export const CALENDAR_NAMES = ['TARGET', 'FederalReserve'] as const satisfies readonly CalendarName[];
@@ -119,17 +120,6 @@ export class BusinessCalendar {
     let count = weeks * (7 - this.#weekend.size);
     for (let earlier = weeks * 7; earlier < day; earlier++)
       if (!this.#weekend.has(weekdayOf(earlier))) count++;
-    return count - this.#holidaysBefore(day);
-  }
-
-  #holidaysBefore(day: number): number {
-    let low = 0;
-    let high = this.#holidays.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#holidays[middle]! < day) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return count - partitionPoint(this.#holidays, (holiday) => holiday < day);
   }
 }

@@ -25,10 +25,6 @@ const headerCodec = struct({
   removed: list(u32, 2 ** 32 - 1, 'removed'),
 });
 
-/** Returns claims as they are, and a whole dataset as claims against the empty base. */
-export const asClaims = (records: Dataset | Claims, { empty }: BaseStore): Claims =>
-  records instanceof Dataset ? { base: empty, records, removed: new Uint32Array(0) } : records;
-
 /** Yields the segments of claims. A record with OPRF outputs is followed by its two elements. */
 export function* encodeClaims({ base, records, removed }: Claims): IterableIterator<Uint8Array> {
   yield encode(headerCodec, { base: base.summary.root, records: records.size, removed: [...removed] });

@@ -148,11 +148,7 @@ export class ReplicaHost {
    * @throws `SubmissionError` if the replica stops first
    */
   async checkpoint(): Promise<void> {
-    await new Promise((resolve, reject) => {
-      const ticket = this.#nextTicket++;
-      this.#waiters.set(ticket, { resolve, reject });
-      this.#enqueue({ type: 'checkpoint', ticket });
-    });
+    await this.#request((ticket) => ({ type: 'checkpoint', ticket }));
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */
@@ -171,12 +167,9 @@ export class ReplicaHost {
     operations: readonly OperationInput[],
     options: SubmitOptions = {},
   ): Promise<readonly OperationOutcome[]> {
-    return new Promise((resolve, reject) => {
+    return this.#request((ticket) => {
       expectKnownOptions(options, { idempotencyKey: true, atomic: true });
-      const submission = { ...options, operations: operations.map(completeOperation) };
-      const ticket = this.#nextTicket++;
-      this.#waiters.set(ticket, { resolve, reject });
-      this.#enqueue({ ...submission, type: 'submit', ticket });
+      return { ...options, operations: operations.map(completeOperation), type: 'submit', ticket };
     });
   }
 
@@ -212,12 +205,8 @@ export class ReplicaHost {
     const transport = next?.transport;
     try {
       if (next) await this.#listen(next);
-      await new Promise((resolve, reject) => {
-        const ticket = this.#nextTicket++;
-        this.#waiters.set(ticket, { resolve, reject });
-        if (next) this.#successors.set(id, next);
-        this.#enqueue({ type: 'reconfigure', ticket, successor: { id, banks, setup } });
-      });
+      if (next) this.#successors.set(id, next);
+      await this.#request((ticket) => ({ type: 'reconfigure', ticket, successor: { id, banks, setup } }));
     } catch (error) {
       await transport?.stop();
       throw error;
@@ -337,6 +326,15 @@ export class ReplicaHost {
       this.#successors.get(event.manifest)?.onSwitch?.();
     }
     flush();
+  }
+
+  /** Queues the input for a new ticket, and waits for its answer. It rejects if `inputOf` throws. */
+  #request(inputOf: (ticket: number) => HostInput): Promise<readonly OperationOutcome[]> {
+    return new Promise((resolve, reject) => {
+      const input = inputOf(this.#nextTicket);
+      this.#waiters.set(this.#nextTicket++, { resolve, reject });
+      this.#enqueue(input);
+    });
   }
 
   #takeWaiter(ticket: number): Waiter {

@@ -3,7 +3,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { decodeRecord, keyDigest } from '../../data/schema/record.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import type { Alarm, CheckerFacts } from './facts.js';
+import { type Alarm, type CheckerFacts, GuaranteeChecker } from './facts.js';
 import { classifyColumn, type EpochFacts, type GroundTruth, isOpenable } from './ground-truth.js';
 
 /** A raw record that one honest bank sent to another bank. */
@@ -23,7 +23,7 @@ interface Disclosure {
  * promises of `private` without that table. This checker reads only the regular fields of messages; the
  * confidentiality tests search the raw bytes.
  */
-export class DisclosureChecker {
+export class DisclosureChecker extends GuaranteeChecker {
   readonly #disclosures: Disclosure[] = [];
   /** The key digests (hex) of the records that each honest bank reports as opened to all banks. */
   readonly #opened = new Map<number, Set<string>>();
@@ -31,11 +31,8 @@ export class DisclosureChecker {
   /** The datasets of each run of the epoch. */
   readonly #runs: (readonly Dataset[])[];
 
-  constructor(
-    private readonly facts: CheckerFacts,
-    datasets: readonly Dataset[],
-    private readonly alarm: Alarm,
-  ) {
+  constructor(facts: CheckerFacts, datasets: readonly Dataset[], alarm: Alarm) {
+    super(facts, alarm);
     this.#runs = [datasets];
   }
 
@@ -55,7 +52,7 @@ export class DisclosureChecker {
       this.#leak(from, 'released slices before the inputs were agreed');
     if (message.type === 'slices') {
       const { slice } = message.envelope;
-      if (slice && slice.index !== to) this.#leak(from, `sent ${this.#name(to)} another bank's slice`);
+      if (slice && slice.index !== to) this.#leak(from, `sent ${this.nameOf(to)} another bank's slice`);
     }
   }
 
@@ -82,7 +79,7 @@ export class DisclosureChecker {
         const { class: keyClass, winner } = row.classification;
         if (!entries.some((entry, v) => entry && (keyClass !== 'settled' || v + 1 !== winner))) continue;
         if (!isOpenable(classifyColumn(row.column, this.facts, banks)) || truth.closed.has(toHex(row.id)))
-          this.alarm('confidentiality', `${this.#name(bank)} was given versions of a row that stays closed`);
+          this.alarm('confidentiality', `${this.nameOf(bank)} was given versions of a row that stays closed`);
       }
   }
 
@@ -101,7 +98,7 @@ export class DisclosureChecker {
   ): void {
     const entry = this.#runs.map((datasets) => this.#recordIn(datasets[from]!, record)).find(Boolean);
     if (!entry) return; // not the sender's own record, so none of its data leaked
-    const leak = (why: string) => this.#leak(from, `sent ${this.#name(to)} a record ${why}`);
+    const leak = (why: string) => this.#leak(from, `sent ${this.nameOf(to)} a record ${why}`);
     if (!afterAgreement) leak('before the inputs were agreed');
     if (!epoch || !truth) return;
     const key = truth.get(toHex(entry.keyDigest));
@@ -137,10 +134,6 @@ export class DisclosureChecker {
   }
 
   #leak(bank: number, what: string): void {
-    this.alarm('confidentiality', `${this.#name(bank)} ${what}`);
-  }
-
-  #name(bank: number): string {
-    return this.facts.ids[bank] ?? `#${bank}`;
+    this.alarm('confidentiality', `${this.nameOf(bank)} ${what}`);
   }
 }

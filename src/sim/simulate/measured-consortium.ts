@@ -18,8 +18,7 @@ import {
 } from '../../report/model/dry-run-report.js';
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
-import type { NetworkModel } from '../../virtual/network.js';
-import { describeNetwork } from '../../virtual/network.js';
+import { describeNetwork, type NetworkModel, synchronousNetwork } from '../../virtual/network.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
@@ -51,20 +50,9 @@ export interface NetworkOptions {
 /** The names of all {@link NetworkOptions}. */
 export const NETWORK_OPTIONS = { network: true, latencyMs: true, compress: true } as const;
 
-const NETWORK_MEMBERS = {
-  name: true,
-  latencyMs: true,
-  regionsMs: true,
-  jitterMs: true,
-  loss: true,
-  duplicate: true,
-  reorder: true,
-  reorderMs: true,
-  bandwidthBytesPerMs: true,
-  retransmitMs: true,
-  partitions: true,
-  deltaMs: true,
-} as const;
+const NETWORK_MEMBERS = Object.fromEntries(
+  Object.keys(synchronousNetwork(0)).map((name) => [name, true as const]),
+);
 
 /**
  * Returns the network that the options select.
@@ -76,7 +64,7 @@ export function networkOf(
 ): NetworkModel {
   if (typeof network === 'object' && network !== null) {
     if (latencyMs !== undefined) optionError('latencyMs', 'has no effect on a network model of your own');
-    expectKnownOptions(network, { ...NETWORK_MEMBERS, unstable: true });
+    expectKnownOptions(network as object, { ...NETWORK_MEMBERS, unstable: true });
     const missing = Object.keys(NETWORK_MEMBERS).find(
       (member) => network[member as keyof NetworkModel] === undefined,
     );

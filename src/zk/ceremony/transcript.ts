@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -27,7 +28,6 @@ export function refused(reason: string): never {
   throw new ConcordatError<CeremonyError>({ code: 'CEREMONY_REFUSED', reason }, reason);
 }
 
-const MAX_BANKS = 256;
 /** The value of a beacon: 16 to 128 bytes. */
 export const BEACON = /^([0-9a-f]{2}){16,128}$/;
 const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));

@@ -47,7 +47,6 @@ describe('EventQueue', () => {
             model.push(at);
             model.sort((a, b) => a - b);
           } else expect(queue.take()).toBe(model.shift());
-          expect(queue.size).toBe(model.length);
           expect(queue.nextAt).toBe(model[0]);
         }
       }),
