@@ -297,6 +297,7 @@ describe('options that make no sense', () => {
     ['divergence', [-0.01, 1.01, Number.NaN, 'x']],
     ['disputed', [-0.01, 0.995, 1.01, Number.NaN, 'x']],
     ['noise', [-0.01, 1.01, Number.NaN, 'x']],
+    ['change', [-0.01, 1.01, Number.NaN, 'x']],
     ['disclosureRateLimit', [-1, 0.5, 2 ** 32, Number.NaN, '7']],
     ['network', ['lan', '', 'toString', 7]],
     ['statistics', ['all', '']],
