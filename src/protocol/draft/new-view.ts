@@ -4,7 +4,6 @@ import type { Statement } from '../../consortium/signing/statement.js';
 import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { NewViewMessage } from '../wire/messages.js';
 import type { DraftProposal } from './draft.js';
 
 /** The verified VRF proofs of a view, with what derives from them. */
@@ -97,7 +96,11 @@ export function isMadeUnder(newView: VerifiedNewView, { header, saltProof }: Dra
 }
 
 /** The signed fields of a new-view message. */
-type NewViewBody = Pick<NewViewMessage, 'seed' | 'proof' | 'saltProof'>;
+interface NewViewBody {
+  readonly seed: Uint8Array;
+  readonly proof: Uint8Array;
+  readonly saltProof: Uint8Array;
+}
 
 /** The codec of the body of a new-view statement. */
 export const newViewBodyCodec = struct<NewViewBody>({
