@@ -43,7 +43,7 @@ export interface SimulatedStep extends HostedStep {
 }
 
 /** Returns the leading items that a host completes if it crashes after `share` of the work. */
-export const completedBeforeCrash = <T>(items: readonly T[], share: number): T[] =>
+const completedBeforeCrash = <T>(items: readonly T[], share: number): T[] =>
   items.slice(0, Math.floor(share * (items.length + 1)));
 
 /** The options of a {@link HostedProcess}. */
