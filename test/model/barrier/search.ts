@@ -73,7 +73,12 @@ export const WEAKENINGS: readonly (readonly [string, BarrierBounds, Partial<Barr
     /^(consent|signatures):/,
   ],
   ['signatures are not verified', HANDSHAKE, { verify: () => true }, /^signatures:/],
-  ['a restart loses the promises', { ...CALM, jumps: 1, crashes: 1 }, { saved: undefined }, /^commitment:/],
+  [
+    'a restart loses the promises',
+    { ...HANDSHAKE, placements: 4, crashes: 1 },
+    { saved: undefined },
+    /^succession:/,
+  ],
 ];
 
 /** A bank with its past. */
