@@ -166,7 +166,8 @@ export class OprfElementFile {
   }
 
   /** Prunes the cache if it has grown too large for these plain claims, which go into an epoch. */
-  async prune({ base, records }: Claims): Promise<void> {
+  async prune(claims: Claims): Promise<void> {
+    const { base, records } = claims;
     const tableSize = Math.max(records.size, base.summary.rows);
     if (tableSize > this.largest) await this.record({ type: 'largest', records: tableSize });
     await this.#queue.run(() =>

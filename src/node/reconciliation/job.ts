@@ -5,6 +5,7 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { isTable } from '../../data/schema/schema.js';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
@@ -133,7 +134,8 @@ export class ReconciliationJob implements MainJob {
     const dependencies = { ...service, results: this.#results, schedule: this.schedule };
     const { epoch: next } = consortium.chain;
     const from = this.#session?.epoch ?? next;
-    if (from < next) service.log.alert('warn', 'epochs skipped', { from, next });
+    if (from < next && isTable(consortium.manifest.schema))
+      service.log.alert('warn', 'epochs skipped', { from, next });
     const session = new Session(setup, options, dependencies);
     this.#config = config;
     this.#session = session;

@@ -45,7 +45,7 @@ interface Findings extends Pick<HostFacts, 'mayEnter' | 'isRequested'> {
 }
 
 /** The run that the bank began last, for the details of its result. */
-interface BegunRun {
+interface RunDetails {
   readonly epoch: number;
   readonly run: number;
   readonly info: EpochInfo;
@@ -71,7 +71,7 @@ export class Session {
   #successor: Manifest | null = null;
   /** The notices and skipped rows of the last read, and of the read whose claims were stored last. */
   readonly #reads: { last?: Partial<EpochInfo>; stored?: Partial<EpochInfo> | undefined } = {};
-  #begun: BegunRun | null = null;
+  #begun: RunDetails | null = null;
   /** The storing of a reconfiguration, while it is in progress. */
   #assembling: Promise<void> | null = null;
 

@@ -10,7 +10,7 @@ import type { Output, SealedOutput } from '../wire/effects.js';
 import type { Message } from '../wire/messages.js';
 import { type Traffic, trafficBetween, type Volume } from './traffic.js';
 
-/** What is collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */
+/** The observations that are collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */
 interface EpochObservations {
   /** The epoch's number, from 0. */
   readonly epoch: number;
