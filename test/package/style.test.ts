@@ -29,7 +29,7 @@ describe('the sources', () => {
   it.each([
     [
       '(?<!Dry)Runs?(?!Epoch|Worker)',
-      /^(consortium.signing|protocol.(runs|barrier)|node.(epochs|reconciliation|storage)|sim.hosts)/,
+      /^(consortium.signing|protocol.(runs|barrier|machine)|node.(epochs|reconciliation|storage)|sim.hosts)/,
     ],
     ['(?<!Bank)Statements?', /^(consortium|protocol|matching.core|replication.core|node.ledger)/],
     ['Claims', /^(data.(base|sketch)|protocol|node|sim)/],

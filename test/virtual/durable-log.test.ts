@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DurableLog } from '../../../src/virtual/durable-log.js';
+import { DurableLog } from '../../src/virtual/durable-log.js';
 
 const entries = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 6 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { maxBytesPerBank, trafficBetween } from '../../../src/protocol/local/traffic.js';
-import type { NodeEffects, SimNode } from '../../../src/virtual/world.js';
+import { maxBytesPerBank, trafficBetween } from '../../src/protocol/local/traffic.js';
+import type { NodeEffects, SimNode } from '../../src/virtual/world.js';
 import { ALL, both, NONE, node, PLAIN, send, timer, world } from './world-fixture.js';
 
 describe('World', () => {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { EventQueue } from '../../../src/consortium/machine/event-queue.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { networkPreset } from '../../../src/sim/network/presets.js';
-import { TraceDigest, type TraceEvent } from '../../../src/virtual/trace.js';
-import { type NodeEffects, type SimNode, World } from '../../../src/virtual/world.js';
+import { EventQueue } from '../../src/consortium/machine/event-queue.js';
+import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { Random } from '../../src/protocol/local/random.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
+import { TraceDigest, type TraceEvent } from '../../src/virtual/trace.js';
+import { type NodeEffects, type SimNode, World } from '../../src/virtual/world.js';
 import { ALL, both, NONE, node, PLAIN, send, timer, world } from './world-fixture.js';
 
 /** Every node sends to all others at the start, and passes each message on until it is `hops` old. */
