@@ -168,8 +168,12 @@ export class NodeReplication implements ReplicationAccess {
     const { directory } = dependencies.config;
     const file = replicaFile(directory);
     const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
+    // The operator states a loss only once, and the replica may not open until a later session or process.
+    const lostMarker = join(directory, 'replica.lost');
+    if (statedLog === 'lost')
+      replaceFile(lostMarker, 'The node removes this file when its log has taken note.\n');
     // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
-    const isLost = statedLog === 'lost' || (isNew && wasReadmitted(consortium, setup.config));
+    const isLost = existsSync(lostMarker) || (isNew && wasReadmitted(consortium, setup.config));
     this.#store = await SqliteStore.open(file);
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
@@ -190,6 +194,7 @@ export class NodeReplication implements ReplicationAccess {
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
       throw error;
     });
+    if (this.replica) rmSync(lostMarker, { force: true });
     if (this.replica && !this.failure)
       this.reconfiguration = new LogReconfiguration(
         setup,

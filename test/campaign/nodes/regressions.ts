@@ -24,6 +24,7 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
   'a bank whose backup predates the manifest says so, and follows once it is given the files': () =>
     runSeed(501187),
   'a removed bank restarts to help close the log': () => runSeed(202067),
+  'a stated loss reaches a replica that only opens under the next manifest': () => runSeed(710240),
 };
 
 /**
