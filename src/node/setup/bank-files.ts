@@ -62,8 +62,13 @@ export function readSetupFile<const K extends SetupDocument['kind']>(
  */
 export function writeOnce(path: string, document: object, conflict: string): void {
   const text = jsonText(document);
-  if (!existsSync(path)) writeNewFiles([{ path, text, mode: PUBLIC_FILE }]);
-  else if (!Buffer.from(text).equals(readInput(path))) outputError(path, conflict);
+  try {
+    writeNewFiles([{ path, text, mode: PUBLIC_FILE }]);
+  } catch (error) {
+    // The file is compared only now, because another bank may write it into a shared folder at the same moment.
+    if (!existsSync(path)) throw error;
+    if (!Buffer.from(text).equals(readInput(path))) outputError(path, conflict);
+  }
 }
 
 /**
