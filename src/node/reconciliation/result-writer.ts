@@ -292,6 +292,8 @@ export class ResultWriter {
     const folder = epochFolders(results).find((each) => existsSync(join(each, LIST_FILE)));
     const oldest = folder ? readListFile(folder) : null;
     const needed = oldest && (oldest.previous ?? oldest.result);
+    // After a crash, a folder may be ahead of the progress. The bank then repeats that epoch, from the base before it.
+    if (needed && needed.epoch >= this.progress.published) return;
     if (needed) new LineHistory(breaksFolder(directory)).pruneBefore(needed.changedIn);
     // A bank that only follows the seals has no rows in any folder, but it fetches every base.
     const root = needed ? fromHex(needed.base) : current;

@@ -25,6 +25,8 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
     runSeed(501187),
   'a removed bank restarts to help close the log': () => runSeed(202067),
   'a stated loss reaches a replica that only opens under the next manifest': () => runSeed(710240),
+  'a bank that repeats an epoch whose folder it has written keeps the base of that epoch': () =>
+    runSeed(730091),
 };
 
 /**
