@@ -72,8 +72,8 @@ export class EpochReporter {
     const own = successor && machine.obstacleTo(successor);
     let obstacle: string | null = own && OBSTACLES[own];
     if (successor && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
-    else if (barrier.isStopped)
-      obstacle ??= `the banks have stopped before epoch ${epoch} until a quorum signs, and cannot return to it: the operators of a quorum must consent to one successor, such as that of \`concordat rotate refresh\``;
+    else if (barrier.isStopped && !barrier.board.hasQuorumOfConsents())
+      obstacle ??= `the banks have stopped before epoch ${epoch}, and cannot return to it: the operators of a quorum must consent to one successor, such as that of \`concordat rotate refresh\``;
     return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 

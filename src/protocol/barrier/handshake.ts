@@ -63,7 +63,7 @@ export class ReconfigurationHandshake {
 
   /**
    * Returns whether the links under the old manifest must stay open, because other banks may still need this
-   * one's signature. They stay open until Δ after all banks have the reconfiguration, and at most `lingerMs`.
+   * one's signature. They stay open until Δ after all that take part have the reconfiguration, and at most `lingerMs`.
    */
   isLingering(now: number): boolean {
     return this.isDone && now < this.leaveAt;
@@ -87,8 +87,8 @@ export class ReconfigurationHandshake {
       outbox.output({ type: 'sign', epoch, successor });
     }
     if (this.isDone) {
-      // Absent banks are not waited for, because the reconfiguration is forwarded to them later.
-      const isKnown = board.present.every((bank) => consents.get(bank)?.done);
+      // Banks that are absent or do not take part are not waited for. The reconfiguration is forwarded to them later.
+      const isKnown = consenting.every((bank) => consents.get(bank)!.done);
       this.leaveAt = Math.min(this.leaveAt, now + (isKnown ? options.delta : options.lingerMs));
     } else if (this.signatures.size >= quorum && now >= this.assembleAt) {
       this.assembleAt = now + RETRY_MS;

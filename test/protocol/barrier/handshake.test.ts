@@ -80,13 +80,13 @@ describe('the handshake', () => {
     expect(answer(new Driver(), EPOCH).status.consent).toBeNull();
   });
 
-  it('lets the bank leave Δ after all present banks have the reconfiguration', () => {
+  it('lets the bank leave Δ after all present banks that take part have the reconfiguration', () => {
     const bank = consenting()
-      .hear([signs(1, true), signs(2, true), statusOf()])
+      .hear([signs(1, true), signs(2, true), consents])
       .tick();
     const mayLeaveAfter = (ms: number) => bank.barrier.mayLeave({ elapsed: bank.time + ms, wall: 0 });
     expect(mayLeaveAfter(DELTA)).toBe(false);
-    bank.hear([signs(1, true), signs(2, true), null]);
+    bank.hear([signs(1, true), signs(2, true), statusOf()]);
     expect([DELTA - 1, DELTA].map(mayLeaveAfter)).toEqual([false, true]);
     expect(new Driver().barrier.mayLeave(bank.now)).toBe(true);
   });
