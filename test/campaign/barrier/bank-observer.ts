@@ -68,6 +68,8 @@ export class BankObserver {
   /** The last epoch that the operator has requested from the present process. */
   requested = -1;
   readonly reads: Records[] = [];
+  /** The checks of the core's starts. Each waits for its step to be durable and sent, which may include the bank's own `go`. */
+  #starts: ((begun: Beginning) => void)[] = [];
   #catchUps = 0;
   #schedule = new ScheduleObservations(0);
 
@@ -80,6 +82,7 @@ export class BankObserver {
   /** Forgets the last session, because the node has created a new core. */
   onSession(epoch: number): void {
     this.current = new EpochObservations(epoch);
+    this.#starts = [];
     this.#catchUps = 0;
     this.#schedule = new ScheduleObservations(epoch);
   }
@@ -115,8 +118,8 @@ export class BankObserver {
         if (current.begun) facts.add('a move to a later run');
         const backoff = Math.min(2 ** current.runs.size, MAX_BACKOFF);
         current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff };
-        current.records = null;
         current.isWithdrawn = false;
+        this.#starts.shift()!(current.begun);
         break;
       }
       case 'epoch not begun':
@@ -158,9 +161,11 @@ export class BankObserver {
         const version = Number(rows.find(({ k }) => Number(k) === bank)?.v);
         const reads = this.reads.filter((read) => read.version === version);
         const records = reads.findLast((read) => read.epoch === epoch && read.run === run) ?? null;
-        checker.onBegin(bank, epoch, run, records, simulation.isPast(epoch));
-        current.records = records;
-        if (records && current.begun) this.#checkBeginning(records, current.begun);
+        this.#starts.push((begun) => {
+          checker.onBegin(bank, epoch, run, records, simulation.isPast(epoch));
+          current.records = records;
+          if (records) this.#checkBeginning(records, begun);
+        });
         break;
       }
       case 'withdraw':

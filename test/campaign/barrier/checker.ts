@@ -129,6 +129,8 @@ export class BarrierChecker {
     const isExcused = this.#isForgetful(bank, epoch);
     const isOnly = (this.#signed.get(`${bank}/${epoch}`) ?? successor) === successor;
     this.require(isConsented, () => `consent: ${where} without its operator's consent`);
+    // The status with the bank's own consent may leave in the same step as the signature.
+    this.#note(bank, `consent/${epoch}/${successor}`);
     this.require(
       this.#count(`consent/${epoch}/${successor}`) + this.byzantine >= this.thresholds.quorum,
       () => `consent: ${where} before a quorum consents`,
