@@ -8,8 +8,8 @@
  * Agree on one table, and read its rows and breaks.
  * @categoryDescription Parts of a schema
  * Name the parts of a definition or of a schema, to build or inspect one in code.
- * @categoryDescription Custom rules
- * Decide disputed keys with your own functions.
+ * @categoryDescription The reconcile function
+ * Decide disputed keys with a function of your own.
  * @categoryDescription Seals
  * Verify the signed record of an epoch.
  * @categoryDescription Errors
@@ -19,16 +19,16 @@
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/definition/definition.js';
 export { defineSchema, parseSchema } from './data/definition/schema-json.js';
-export type {
-  CustomRules,
-  Dispute,
-  DisputedField,
-  DisputedKey,
-  FieldRule,
-  KeyRule,
-} from './data/outcome/host-rules.js';
 export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
 export type { Totals, UnopenedVersions } from './data/outcome/outcome.js';
+export {
+  type DisputedKey,
+  type KeyResolution,
+  perField,
+  perKey,
+  type ReconcileFunction,
+  type ReconcileInput,
+} from './data/outcome/reconcile-function.js';
 export type {
   Break,
   BreakAbout,
@@ -46,6 +46,6 @@ export type { Schema, SchemaError } from './data/schema/schema.js';
 export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
 export type { ReconcileProgress } from './dry-run/run-locally.js';
 export type { DatasetsByBank } from './protocol/local/options.js';
-export type { VerifiedSeal } from './protocol/seal/seal.js';
+export type { ResolutionSummary, VerifiedSeal } from './protocol/seal/seal.js';
 export { verifySeal } from './protocol/seal/verify-seal.js';
 export { type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';

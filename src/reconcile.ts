@@ -1,7 +1,7 @@
 import type { ManifestDocument } from './consortium/manifest/documents.js';
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
-import type { CustomRules, KeyRule } from './data/outcome/host-rules.js';
 import type { ColumnStatistics } from './data/outcome/named-statistics.js';
+import type { ReconcileFunction } from './data/outcome/reconcile-function.js';
 import type { ReconciledTable } from './data/outcome/reconciled-table.js';
 import type { KeyInput } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
@@ -37,16 +37,10 @@ export interface ReconcileOptions<S extends Schema = Schema> {
    * the records of all banks, which only a dry run can do.
    */
   readonly reportOf?: string;
-  /**
-   * The {@link FieldRule} for each field whose definition says `resolve: { function: NAME }`, by that name.
-   * @experimental
-   */
-  readonly functions?: NonNullable<CustomRules<NoInfer<S>>['functions']>;
-  /**
-   * A function that is asked about every disputed key before the rules of its fields.
-   * @experimental
-   */
-  readonly decide?: KeyRule<NoInfer<S>>;
+  /** The function that decides disputed keys in place of the schema's rules. It is called once, on this thread. */
+  readonly reconcileFunction?: ReconcileFunction<NoInfer<S>> | undefined;
+  /** Receives `FUNCTION_FAILED` if that function has failed for some keys, which then stay unresolved. */
+  readonly onError?: ((error: Error) => void) | undefined;
   /** Makes the keys and the order of messages repeatable. Anyone who knows the seed can forge the seal. */
   readonly seed?: number;
   /**
@@ -67,8 +61,8 @@ export interface ReconcileOptions<S extends Schema = Schema> {
  */
 export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTable<S> {
   /**
-   * Whether the banks sealed a result. If not, all lists are empty. Honest banks fail to agree only if a custom
-   * rule is not deterministic, or if their datasets have too little in common.
+   * Whether the banks sealed a result. If not, all lists are empty. Honest banks fail to agree only if
+   * their datasets have too little in common.
    */
   readonly agreement: boolean;
   /** The manifest of the consortium that was created for this run, as JSON. It is marked as a dry run. */
@@ -103,8 +97,8 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
   disclosureRateLimit: true,
   reportOf: true,
   seed: true,
-  functions: true,
-  decide: true,
+  reconcileFunction: true,
+  onError: true,
   signal: true,
   onProgress: true,
 };
@@ -119,7 +113,7 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
  * The work is done on the calling thread, which returns to the event loop between steps.
  *
  * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
- * `row`, counted from 0; the reason of `options.signal`
+ * `row`, counted from 0; `FUNCTION_FAILED` if the reconcile function fails as a whole; the reason of `options.signal`
  * @example
  * ```ts
  * import { defineSchema, reconcile } from 'concordat';
@@ -147,11 +141,11 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
 export function reconcile<S extends Schema>(options: ReconcileOptions<S>): Promise<ReconcileResult<S>>;
 export async function reconcile(options: ReconcileOptions): Promise<ReconcileResult> {
   expectKnownOptions(options, OPTIONS);
-  const { signal, onProgress, ...settings } = options;
+  const { signal, onProgress, onError, ...settings } = options;
   const schema = expectSchema(settings.schema);
   expectNoMatching(schema);
-  if (onProgress !== undefined && typeof onProgress !== 'function')
-    optionError('onProgress', 'is not a function');
+  for (const [option, listener] of Object.entries({ onProgress, onError }))
+    if (listener !== undefined && typeof listener !== 'function') optionError(option, 'is not a function');
   signalOption(signal)?.throwIfAborted();
   // Loaded on demand, so that `import 'concordat'` loads neither the protocol nor an elliptic curve.
   const [
@@ -177,7 +171,7 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   ]);
   const setup = await setUpReconcile(settings, signal);
   const clock = () => performance.now();
-  const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress });
+  const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress, onError });
 
   const ids = setup.banks.map(({ id }) => id);
   const result = shownResult(record, ids, setup.reportOf ?? null);

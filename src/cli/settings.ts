@@ -8,6 +8,7 @@ import { integerIn } from '../consortium/manifest/document-shapes.js';
 import { MAX_ALLOWANCE } from '../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
+  DEFAULT_TIME_LIMIT_MS,
   MIN_DIFFERENCES,
   PROFILES,
   STATISTICS_MODES,
@@ -67,6 +68,15 @@ export const SETTINGS = {
     2 ** 18,
   ),
   disclosureRateLimit: { option: rateLimitOption, member: integerIn(0, MAX_U32) },
+  reconcileFunction: text(
+    '--reconcile-function <name@version>',
+    'the function with which every bank decides disputed keys, or none (default: the schema’s rules decide)',
+  ),
+  functionTimeLimit: number(
+    '--function-time-limit <ms>',
+    `time allowed for that function (default: ${DEFAULT_TIME_LIMIT_MS})`,
+    1,
+  ),
   oprfAllowances: {
     option: () =>
       new Option(

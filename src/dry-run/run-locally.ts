@@ -29,12 +29,12 @@ import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import type { BankDataset, DryRunSetup } from '../protocol/local/options.js';
 import { dryRunProofTerms, ProofHost } from '../protocol/local/proof-host.js';
 import { Random } from '../protocol/local/random.js';
-import { reconcileFunctionOf } from '../protocol/local/result-rules.js';
 import { messageCodec, messageTypeOf } from '../protocol/wire/message-codec.js';
 import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
 import { BankProcess } from '../virtual/bank-process.js';
 import { gather } from '../virtual/gather.js';
 import { synchronousNetwork } from '../virtual/network.js';
+import { SharedCall } from '../virtual/shared-call.js';
 import { World } from '../virtual/world.js';
 import { evaluateLocally } from './local-oprf.js';
 
@@ -78,6 +78,8 @@ export interface DryRunControl {
   /** Returns wall-clock milliseconds, to measure proofs and to pace the returns to the event loop. */
   readonly clock: () => number;
   readonly signal?: AbortSignal | undefined;
+  /** Receives the error of a reconcile function that has failed for some keys. */
+  readonly onError?: ((error: Error) => void) | undefined;
   readonly onProgress?: ((progress: ReconcileProgress) => void) | undefined;
 }
 
@@ -95,7 +97,7 @@ function pacer({ clock, signal }: DryRunControl): () => Promise<void> {
 
 /**
  * Runs one epoch to its seal, or to the time limit if the banks cannot agree.
- * @throws `OPTION_INVALID`, the reason of the signal, and whatever `setup.rules.reconcile` throws
+ * @throws `OPTION_INVALID`, the reason of the signal, and `FUNCTION_FAILED` if the reconcile function fails as a whole
  */
 export async function runLocally(
   setup: DryRunSetup,
@@ -147,6 +149,7 @@ export async function runLocally(
   const proofHost = new ProofHost(manifest, proofs, random.fork('proofs'));
   let stage: ReconcileProgress['stage'] = 'agreement';
   let delivered = 0;
+  const call = setup.reconcileFunction && new SharedCall(setup.reconcileFunction);
   const processes = secrets.map(
     (secret, index) =>
       new BankProcess({
@@ -163,7 +166,7 @@ export async function runLocally(
         chain: genesisChain(manifest),
         bases: createBases(),
         dataset: inputs.datasets[index]!,
-        reconcile: reconcileFunctionOf(setup.rules),
+        callFunction: call?.request,
         prove: (request) => proofHost.answer(index, request, running.proofCosts[index]!),
         onOutput(bank, output) {
           recordOutput(running, { bank, isHonest: true, delays: world.depthOf(bank) }, output);
@@ -193,7 +196,13 @@ export async function runLocally(
   running.barrier = gather(processes, inputs.datasets, LOCAL_NETWORK, random.fork('barrier/0'));
   const until = () => running.finished.size === banks.length;
   const maxTimeMs = TIME_LIMIT_DELTAS * (deltaMs + (manifest.proofs?.provingTime ?? 0));
-  while (world.run({ until, maxTimeMs, maxEvents: 1 }) === 'events') await pause();
+  while (world.run({ until, maxTimeMs, maxEvents: 1 }) === 'events') {
+    await call?.finish(control.signal);
+    await pause();
+  }
+  const failure = call?.error;
+  if (failure && failure.detail.failure !== 'key') throw failure;
+  if (failure) control.onError?.(failure);
   const tookMs = world.now;
   while (world.run({ maxTimeMs: tookMs + DRAIN_DELTAS * deltaMs, maxEvents: 1 }) === 'events') await pause();
   if (until()) report('sealed', delivered);

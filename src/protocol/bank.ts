@@ -136,7 +136,7 @@ function expectBankOptions(options: BankCoreOptions): void {
  * give the same effects, byte for byte. The links between banks must be authenticated and confidential, because the
  * bank trusts `from` and does not encrypt the records that it sends.
  *
- * A host of your own supports the `shared` profile without proofs. It takes no part in the start barrier, so it
+ * A host of your own supports the `shared` profile without proofs and without a reconcile function. It takes no part in the start barrier, so it
  * cannot run with banks that use `concordat node`. For those cases, use `openBank` of `concordat/node`.
  *
  * @example
@@ -240,6 +240,7 @@ export class Bank {
         nextChain: () => this.next,
         runningEpoch: () => (this.#epoch && !this.#epoch.finished ? this.#epoch.chain.epoch : null),
         isComputing: () => this.#epoch?.computing ?? false,
+        isResolving: () => this.#epoch?.resolving ?? false,
         deliverSeal: (seal) => this.#guard(index, () => this.#epoch?.handle(index, { type: 'seal', seal })),
         adopt: (recalled) => this.#adopt(recalled),
       },
@@ -359,6 +360,9 @@ export class Bank {
         break;
       case 'reconciled':
         if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.onReconciled(input.outcome);
+        break;
+      case 'function-answer':
+        if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.onFunctionAnswer(input.answer);
         break;
       case 'proved':
       case 'verified':

@@ -14,6 +14,7 @@ import { invariant } from '../consortium/signing/invariant.js';
 import { inRun, runOf } from '../consortium/signing/run.js';
 import { lastSlotIndex } from '../consortium/signing/slot.js';
 import type { BaseSummary } from '../data/base/base.js';
+import type { CallResult } from '../data/outcome/function-call.js';
 import type { Outcome } from '../data/outcome/outcome.js';
 import { commitmentStatement, type SignedCommitment } from './commitment/commitment.js';
 import type { OwnData } from './commitment/own-data.js';
@@ -155,6 +156,11 @@ export class Epoch implements ConsensusApplication {
     return this.#finalizer.computing;
   }
 
+  /** Whether the bank waits for a certified output of the reconcile function. */
+  get resolving(): boolean {
+    return this.#finalizer.resolving;
+  }
+
   /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
   get awaitedBase(): BaseSummary | null {
     return this.#finalizer.awaitedBase;
@@ -200,6 +206,8 @@ export class Epoch implements ConsensusApplication {
     const { epoch } = this.context.chain;
     if (entry.type === 'draft-stored' && entry.contents.draft.header.epoch === epoch)
       this.#drafts.restore(entry.contents);
+    if ((entry.type === 'function-called' || entry.type === 'resolution-stored') && entry.epoch === epoch)
+      this.#finalizer.logged.push(entry);
     if (entry.type !== 'slices-stored' || entry.epoch !== epoch) return;
     const draft = this.#drafts.draft(entry.draft);
     const newView = draft && verifyDraftProofs(this.context, draft);
@@ -291,6 +299,11 @@ export class Epoch implements ConsensusApplication {
       case 'result':
         this.#finalizer.onResult(from, message);
         return null;
+      case 'resolution-vote':
+      case 'resolution-request':
+      case 'resolution-output':
+        this.#finalizer.onResolution(from, message);
+        return null;
       case 'compact-seal':
         return this.#onSeal(this.#finalizer.completeSeal(message));
       case 'seal':
@@ -330,6 +343,11 @@ export class Epoch implements ConsensusApplication {
   /** Handles the result that the host computed. */
   onReconciled(outcome: Outcome): void {
     this.#finalizer.onReconciled(outcome);
+  }
+
+  /** Handles the end of the host's call of the reconcile function. */
+  onFunctionAnswer(answer: CallResult['answer']): void {
+    this.#finalizer.onFunctionAnswer(answer);
   }
 
   /** Resumes after a base has arrived from other banks. */
@@ -459,7 +477,8 @@ export class Epoch implements ConsensusApplication {
   }
 
   #onSeal(seal: Seal | null): string | null {
-    if (!seal || this.seal) return null;
+    // A second copy matters only if it brings the certificate of a resolution.
+    if (!seal || (this.seal && (this.seal.resolution || !seal.resolution))) return null;
     if (!this.#finalizer.isValidSeal(seal)) return 'seal-invalid';
     if (!this.#consensus.decision) this.#consensus.onCertificate(seal.commit);
     this.#finalizer.adoptSeal(seal);

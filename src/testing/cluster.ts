@@ -9,6 +9,7 @@ import { manifestDocument } from '../consortium/manifest/documents.js';
 import { maxFaults } from '../consortium/manifest/quorum.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { BankSecrets } from '../crypto/keys/keys.js';
+import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import { Dataset } from '../data/records/dataset.js';
 import type { RowInput } from '../data/schema/row.js';
 import type { Schema } from '../data/schema/schema.js';
@@ -33,6 +34,7 @@ import {
   createConsortium,
   drawKeys,
 } from '../protocol/local/consortium.js';
+import { termsOfFunction } from '../protocol/local/find-function.js';
 import type { Random } from '../protocol/local/random.js';
 import { type Adversary, checkedRecords } from '../sim/adversaries/adversary.js';
 import { existsSync, moduleImporter, readFileSync } from '../system/files.js';
@@ -52,7 +54,9 @@ type Rows = Iterable<RowInput<Schema>> | AsyncIterable<RowInput<Schema>> | Datas
 type Renewal = Partial<Pick<ConsortiumOptions, 'emptyStart' | 'newKey' | 'schema'>>;
 
 /** The options of a {@link Cluster}. */
-export interface ClusterOptions extends Pick<OpenBankOptions, 'rules'> {
+export interface ClusterOptions {
+  /** Returns a bank's reconcile function, which `terms` must name. */
+  readonly functionOf?: ((bank: string) => ReconcileFunction) | undefined;
   readonly banks: readonly string[];
   readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'oprf'>;
   readonly suite: Suite;
@@ -241,7 +245,7 @@ export class SimulatedNode {
 
   #optionsFor(process: SimulatedProcess): OpenBankOptions {
     const { name, cluster } = this;
-    const { records, rules, configOf, onLog, onError } = cluster.options;
+    const { records, functionOf, configOf, onLog, onError } = cluster.options;
     const transport = cluster.network.transportOf(process);
     const logAt = (level: keyof Logger) => (fields: LogFields, event: string) => {
       if (!process.isAlive) return;
@@ -250,8 +254,11 @@ export class SimulatedNode {
     };
     return {
       config: this.path('node.json'),
-      rules,
-      records: records && !configOf(name).data ? (request) => this.#readIn(process, request) : undefined,
+      reconcileFunction: functionOf && this.#functionIn(process, functionOf(name)),
+      records:
+        records && !configOf(name).data
+          ? (request) => this.#awaitIn(process, () => this.#read(request))
+          : undefined,
       transport: { links: (membership) => this.wrapLinks(transport.links(membership), membership, process) },
       writeAheadLog: this.statedLog,
       logger: { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
@@ -259,15 +266,31 @@ export class SimulatedNode {
     };
   }
 
-  /** Reads the test's records, and hands them to the process unless it has crashed. */
-  #readIn(process: SimulatedProcess, request: RecordsRequest): Promise<Rows> {
+  #functionIn(process: SimulatedProcess, given: ReconcileFunction): ReconcileFunction {
+    const { timeLimitMs } = termsOfFunction(given);
+    return { ...given, run: (input) => this.#awaitIn(process, async () => given.run(input), timeLimitMs) };
+  }
+
+  /**
+   * Runs the test's own code while time stands still, and hands its result to the process unless that has crashed.
+   * @param limitMs the real time after which virtual time moves again
+   */
+  #awaitIn<T>(process: SimulatedProcess, work: () => Promise<T>, limitMs?: number): Promise<T> {
     return new Promise((resolve) =>
       process.after(0, () =>
-        process.scheduler.hold(async () => {
-          const reading = this.#read(request);
-          await reading.catch(() => {});
-          process.after(0, () => resolve(reading));
-        }),
+        process.scheduler.hold(
+          () =>
+            new Promise<void>((release) => {
+              const timer = limitMs === undefined ? undefined : setTimeout(release, limitMs);
+              const working = work();
+              const end = (): void => {
+                clearTimeout(timer);
+                process.after(0, () => resolve(working));
+                release();
+              };
+              working.then(end, end);
+            }),
+        ),
       ),
     );
   }

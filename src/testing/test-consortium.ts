@@ -4,11 +4,13 @@ import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
 import { Dataset } from '../data/records/dataset.js';
+import { isTable } from '../data/schema/schema.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
 import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
 import { kindOf } from '../node/jobs/registry.js';
 import { epochFolder } from '../node/ledger/files.js';
+import { termsOfFunction } from '../protocol/local/find-function.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import { Random } from '../protocol/local/random.js';
 import { OPRF_STRATEGIES, resolveAdversary } from '../sim/adversaries/adversaries.js';
@@ -89,7 +91,7 @@ async function clusterOptionsOf(
     records: true,
     profile: true,
     parameters: true,
-    rules: true,
+    reconcileFunction: true,
     machine: true,
     config: true,
     logger: true,
@@ -101,7 +103,7 @@ async function clusterOptionsOf(
     schema,
     profile = 'shared',
     parameters = {},
-    rules,
+    reconcileFunction,
     machine,
     config = {},
     logger,
@@ -128,12 +130,17 @@ async function clusterOptionsOf(
   if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
   if (profile === 'private' && schema && kindOf(schema).defaultProfile === 'shared')
     optionError('profile', 'cannot be private with this kind of schema');
+  if (reconcileFunction && !(schema && isTable(schema)))
+    optionError('reconcileFunction', 'needs a schema with a key');
   loadSqlite();
   return {
     banks,
     terms: {
       schema,
-      parameters,
+      parameters: {
+        ...parameters,
+        ...(reconcileFunction && { reconcileFunction: termsOfFunction(reconcileFunction) }),
+      },
       oprf: profile === 'private' ? { allowances: Array(MAX_BANKS).fill(TEST_ALLOWANCE) } : undefined,
     },
     records: recordsOf(options),
@@ -141,7 +148,7 @@ async function clusterOptionsOf(
     random: new Random(seed),
     startTime: START_TIME,
     configOf: () => (machine ? config : { ...config, replication: {} }),
-    rules,
+    functionOf: reconcileFunction && (() => reconcileFunction),
     machine,
     onLog: (bank, level, event, fields) => logger?.[level]({ bank, ...fields }, event),
     onError: (bank, error) => onError?.(error, bank),
@@ -155,13 +162,12 @@ const TEST_ALLOWANCE = 1_000_000;
 function recordsOf({ records, schema, banks }: TestConsortiumOptions): ClusterOptions['records'] {
   if (Boolean(records) !== Boolean(schema)) optionError('records', 'and schema must be given together');
   if (!records || typeof records === 'function') return records;
-  const isTable = (rows: unknown): rows is Dataset | never[] =>
-    Array.isArray(rows) || rows instanceof Dataset;
-  if (isTable(records)) return () => records;
+  const isRows = (rows: unknown): rows is Dataset | never[] => Array.isArray(rows) || rows instanceof Dataset;
+  if (isRows(records)) return () => records;
   const ownOf = (bank: string) => {
     const own = (records as Record<string, unknown>)[bank];
     if (typeof own === 'function') return own;
-    return isTable(own) ? () => own : optionError('records', `has no array, Dataset or function for ${bank}`);
+    return isRows(own) ? () => own : optionError('records', `has no array, Dataset or function for ${bank}`);
   };
   for (const bank of banks) ownOf(bank);
   return (bank, request) => ownOf(bank)(request);
@@ -353,7 +359,8 @@ class RunningConsortium implements TestConsortium {
   ): Promise<T> {
     const { scheduler, generations, options } = this.#cluster;
     const gatherMs = options.configOf(options.banks[0]!).epochs?.gatherMs ?? 0;
-    const limitMs = gatherMs + PATIENCE * generations[0]!.manifest.parameters.delta;
+    const { delta, reconcileFunction } = generations[0]!.manifest.parameters;
+    const limitMs = gatherMs + PATIENCE * delta + (reconcileFunction?.timeLimitMs ?? 0);
     this.#lastErrors.clear();
     for (let waited = 0; waited < limitMs; waited += POLL_MS) {
       const found = await find();

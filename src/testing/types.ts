@@ -2,6 +2,7 @@
 /** The public types of `createTestConsortium`. */
 
 import type { Profile, ProtocolParameters } from '../consortium/manifest/parameters.js';
+import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import type { BankConfig } from '../node/bank/bank-config.js';
 import type { BankHandle, CompleteEpoch, OpenBankOptions, OwnRecords } from '../node/bank/types.js';
@@ -48,9 +49,12 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
   /** The profile, `shared` by default. Under `private`, every bank has a daily OPRF allowance of a million. */
   readonly profile?: Profile | undefined;
   /** The parameters of the manifest. Omitted ones have their defaults. */
-  readonly parameters?: Partial<ProtocolParameters> | undefined;
-  /** Custom rules for disputed keys, as `openBank` takes them. */
-  readonly rules?: OpenBankOptions<S>['rules'];
+  readonly parameters?: Partial<Omit<ProtocolParameters, 'reconcileFunction'>> | undefined;
+  /**
+   * The reconcile function, which the manifest then names. Each bank calls it. The clock stands still while it works, unless it
+   * waits for `clock.advance`, or until its time limit has passed in real time.
+   */
+  readonly reconcileFunction?: ReconcileFunction<NoInfer<S>> | undefined;
   /** The state machine of the replicated log. Without it the banks only take decisions. */
   readonly machine?: StateMachine | undefined;
   /** Settings of every bank's `node.json`. */
@@ -87,7 +91,7 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
   /**
    * Requests an epoch at every running bank, and returns the result of an honest one. Honest banks that are linked to
    * that one have the result by then too. Read its rows and changes before that bank crashes or closes.
-   * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time;
+   * @throws `TEST_STALLED` with each bank's problems, if that takes more than `epochs.gatherMs` plus 300Δ of virtual time and the function's time limit;
    * `OPTION_INVALID` if an adversary of your own has thrown
    */
   runEpoch(): Promise<CompleteEpoch<S>>;

@@ -2,17 +2,19 @@ import type { ChainState } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import type { BaseStore } from '../data/base/base.js';
 import { claimsOf } from '../data/base/claims.js';
+import { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
+import type { ReconcileRequest } from '../data/outcome/request.js';
 import type { Dataset } from '../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../protocol/bank.js';
 import { StartBarrier } from '../protocol/barrier/start-barrier.js';
 import { Schedule } from '../protocol/barrier/time.js';
-import type { Reconcile } from '../protocol/local/result-rules.js';
 import type { MachineChannel, MachineInput, MachineParts, StartOutput } from '../protocol/machine/effects.js';
 import { EpochMachine } from '../protocol/machine/epoch-machine.js';
 import { lingerMs } from '../protocol/sync/epoch-sync.js';
 import type { Effects, Input, Output } from '../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
 import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
+import type { CallRequest, DelayedAnswer } from './shared-call.js';
 import { SimulatedStore } from './simulated-store.js';
 import type { NodeEffects } from './world.js';
 
@@ -32,8 +34,10 @@ export interface BankProcessOptions {
   readonly bases: BaseStore;
   /** The dataset with which the process starts the first epoch, or null if it does not start that by itself. */
   readonly dataset: Dataset | null;
-  /** Computes the result when the core requests it. */
-  readonly reconcile: Reconcile;
+  /** Computes the result when the core requests it; `reconcileOutcome` by default. */
+  readonly reconcile?: (request: ReconcileRequest) => Outcome;
+  /** Calls the reconcile function, if the manifest names one. */
+  readonly callFunction?: ((request: CallRequest) => DelayedAnswer) | undefined;
   /** Creates or verifies proofs, and returns the answer with its virtual duration in milliseconds. */
   readonly prove: (request: ProofRequest) => { readonly answer: ProofAnswer; readonly after: number };
   /** Runs a step of the bank's core, to time it. */
@@ -266,14 +270,19 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     this.host.add({ type: 'records', epoch, run, snapshot });
   }
 
-  /** Passes an output on, and answers it if it is a request. Only proofs take virtual time. */
+  /** Passes an output on, and answers it if it is a request. Only proofs and the reconcile function take virtual time. */
   #onOutput(output: Output): void {
     const { host, options, store } = this;
+    const { reconcile = reconcileOutcome } = options;
     options.onOutput(this.bank.index, output);
     if (output.type === 'sealed') for (const input of store.pruningAfter(output.epoch)) host.add(input);
     if (output.type === 'history-request') host.add(store.answerHistoryRequest(output.request));
     if (output.type === 'reconcile')
-      host.add({ type: 'reconciled', epoch: output.epoch, outcome: options.reconcile(output.request) });
+      host.add({ type: 'reconciled', epoch: output.epoch, outcome: reconcile(output.request) });
+    if (output.type === 'call-function') {
+      const { after, take } = options.callFunction!(output);
+      this.later(after, () => host.add({ type: 'function-answer', epoch: output.epoch, answer: take() }));
+    }
     if (output.type !== 'prove' && output.type !== 'verify') return;
     const { answer, after } = options.prove(output);
     host.setTimer(output.job, after, answer);

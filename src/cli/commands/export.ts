@@ -18,6 +18,7 @@ import {
 } from '../../node/service/reconfiguration.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { SIGNERS_FILE, signersPathOf, wholeTableFiles } from '../../report/files/tree-file.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -69,7 +70,8 @@ async function exportTable(flags: ExportFlags): Promise<void> {
   const { file, results } = openResultFolder(folder, manifest, config.directory);
   try {
     const result = results.outcome(file.result);
-    if (!equalBytes(resultRoot(result), seal.root)) inputError(folder, 'its rows are not the sealed ones');
+    if (!equalBytes(resultRoot(result), resultRootOf(seal)))
+      inputError(folder, 'its rows are not the sealed ones');
     const reports = outcomeFiles(
       { manifest, bank: config.bank, seal, outcome: result },
       config.unmaskedBreaks,

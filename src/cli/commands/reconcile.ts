@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
 import { whyBilateral } from '../../data/diagnostics/looks-bilateral.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
@@ -37,7 +39,7 @@ import {
   tryLocate,
 } from '../../sources/bank-tables.js';
 import { expectKnownBanks, readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
-import { outputError, usageError } from '../../system/errors.js';
+import { inputError, outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import {
@@ -61,6 +63,7 @@ interface ReconcileFlags extends RowSelection, DryRunFlags, JsonFlag {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
+  readonly functionModule?: string;
   readonly adversary?: readonly Assignment[];
   readonly baseline?: boolean;
   readonly skipBadRows?: boolean;
@@ -103,6 +106,10 @@ export function define(command: Command): void {
     .addOption(asOfOption())
     .addOption(whereOption())
     .option('--out <directory>', 'directory for the result', DEFAULT_OUT)
+    .option(
+      '--function-module <file.mjs>',
+      'a module whose default export is a reconcile function, for disputed keys',
+    )
     .option(
       '--state <directory>',
       'keep private copies of CSV files, so that the next run parses only changed rows; other formats, files with bad, repeated or numbered rows or notices about rows, and files under a new header, dialect or selection are read whole',
@@ -188,6 +195,9 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       schema,
       datasets: tables.datasets,
       ...(await dryRunOptionsOf(flags, progress.show)),
+      ...(flags.functionModule !== undefined && {
+        reconcileFunction: await importFunction(flags.functionModule),
+      }),
       ...(flags.seed !== undefined && { seed: flags.seed }),
       ...(flags.for !== undefined && { reportOf: flags.for }),
     });
@@ -232,6 +242,13 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   }
 }
 
+/** Loads the default export of a module. */
+const importFunction = (file: string): Promise<ReconcileFunction> =>
+  import(pathToFileURL(file).href).then(
+    (module) => module.default ?? inputError(file, 'it has no default export'),
+    (cause) => inputError(file, `it cannot be loaded: ${cause?.message}`, {}, { cause }),
+  );
+
 /** Warns before the run, because reconciling bilateral records would show each of them to all banks. */
 function warnIfBilateral(schema: Schema, { datasets }: BankTables): void {
   const reason = whyBilateral(
@@ -249,7 +266,8 @@ async function runEpoch(
   { adversary = [], baseline = false, compress = false }: ReconcileFlags,
   options: DatasetsOptions,
 ): Promise<ReconcileOutcome> {
-  if (adversary.length === 0 && !baseline && !compress) return dryRun(options);
+  if (adversary.length === 0 && !baseline && !compress)
+    return dryRun(options, ({ message }) => warn(printable(message)));
   const { datasetsOutcome } = await import('../../sim/simulate/datasets-plan.js');
   return datasetsOutcome({
     ...options,
@@ -283,14 +301,9 @@ function expectSealedBy(reader: string | undefined, { report }: ReconcileOutcome
   outputError(`the report of ${reader}`, 'that bank has no result: it did not seal');
 }
 
-/** Refuses a schema for matching, and one that names an unknown bank or a function, which only the library can supply. */
+/** Refuses a schema for matching, and one that names an unknown bank. */
 function expectUsableSchema({ file, schema }: SchemaFile, banks: readonly string[]): void {
   kindOf(schema).expectReconcilable?.(file);
-  for (const { name, resolve } of schema.fields)
-    if (typeof resolve !== 'string' && 'function' in resolve)
-      usageError(
-        `${file}: fields.${name}.resolve: the function "${resolve.function}" must be supplied in code; use the library, or another rule`,
-      );
   expectKnownBanks(file, schema, banks);
 }
 

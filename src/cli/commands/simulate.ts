@@ -103,9 +103,9 @@ async function run(flags: SimulateFlags): Promise<void> {
     ...(latency !== undefined && { latencyMs: latency }),
   };
   const { report, details } = await planOnGeneratedData(options)
-    .then((plan) => {
+    .then(async (plan) => {
       if (protocol === 'naive') return { report: naiveReport(plan), details: null };
-      const finished = runConsortium(plan);
+      const finished = await runConsortium(plan);
       return { report: finished.report, details: dryRunDetails(finished, finished.timeline) };
     })
     .finally(progress.clear);

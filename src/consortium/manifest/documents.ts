@@ -5,7 +5,7 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import type { SignatureSuite } from '../signing/suite.js';
 import { Manifest } from './manifest.js';
-import type { Profile } from './parameters.js';
+import { type Profile, parameterValues } from './parameters.js';
 import { type ProofTermsSummary, proofTermsSummary } from './proof-terms.js';
 
 /**
@@ -59,7 +59,7 @@ export interface ManifestDocument {
   readonly schema: { readonly name: string; readonly version: number; readonly digest: string };
   /** The range of keys that the seals cover. Omitted for a whole table. */
   readonly partition?: SchemaPartition;
-  /** The protocol parameters, under the names that `ProtocolParameters` uses. */
+  /** The protocol parameters, under the names of their settings in `consortium.json`. */
   readonly parameters: Readonly<Record<string, number | string | boolean | null>>;
   /** True for a dry run, in which one process made all keys. Its seals prove nothing to others. */
   readonly dryRun: boolean;
@@ -105,7 +105,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
       digest: toHex(manifest.schema.digest),
     },
     ...(manifest.schema.partition && { partition: manifest.schema.partition }),
-    parameters: { ...manifest.parameters },
+    parameters: parameterValues(manifest.parameters),
     dryRun: manifest.dryRun,
     ...(manifest.body.emptyStart && { emptyStart: true }),
     ...(manifest.proofs && { proofs: proofTermsSummary(manifest.proofs) }),

@@ -1,4 +1,12 @@
-import { type Codec, nullable, oneOf, struct, u32 } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  nullable,
+  oneOf,
+  struct,
+  text,
+  u32,
+  withOptionalMember,
+} from '../../crypto/encoding/encoding.js';
 
 /** The names of the privacy profiles. */
 export const PROFILES = ['shared', 'private'] as const satisfies readonly Profile[];
@@ -59,7 +67,30 @@ export interface ProtocolParameters {
    * of them.
    */
   readonly disclosureRateLimit: number | null;
+  /** The consortium's own function for disputed keys. Without one, the schema's rules decide them inside the seal. */
+  readonly reconcileFunction?: FunctionTerms | undefined;
 }
+
+/**
+ * The reconcile function as a manifest names it. The manifest does not hold its code.
+ *
+ * @category Manifests and seals
+ * @stable
+ */
+export interface FunctionTerms {
+  /** The name of the function: up to 64 letters, digits, `_`, `.` and `-`. */
+  readonly name: string;
+  /** The version of the function, from 1. */
+  readonly version: number;
+  /** The milliseconds after the seal by which a bank must have its output, from 1 to one day. */
+  readonly timeLimitMs: number;
+}
+
+/** The time limit of a reconcile function that states none: ten minutes. */
+export const DEFAULT_TIME_LIMIT_MS = 600_000;
+const MAX_TIME_LIMIT_MS = 86_400_000;
+/** The first Δ that is refused. The timers of Node.js cannot wait that long, and its encoding marks a reconcile function. */
+const DELTA_LIMIT = 2 ** 31;
 
 /**
  * The smallest `maxDifferences`. Below it, a decoder would accept fewer symbols (`symbolsForBound`) than the
@@ -90,17 +121,47 @@ export const DEFAULT_PARAMETERS: ProtocolParameters = {
 export const defaultStatistics = (profile: Profile): StatisticsMode =>
   profile === 'private' ? 'none' : DEFAULT_PARAMETERS.statistics;
 
-export const parametersCodec: Codec<ProtocolParameters> = struct<ProtocolParameters>({
-  delta: u32,
-  statistics: oneOf(STATISTICS_MODES),
-  maxDifferences: u32,
-  disclosureRateLimit: nullable(u32),
-});
+export const parametersCodec: Codec<ProtocolParameters> = withOptionalMember<
+  ProtocolParameters,
+  'reconcileFunction'
+>(
+  'reconcileFunction',
+  struct<FunctionTerms>({ name: text(64, 'function name'), version: u32, timeLimitMs: u32 }),
+  struct({
+    delta: u32,
+    statistics: oneOf(STATISTICS_MODES),
+    maxDifferences: u32,
+    disclosureRateLimit: nullable(u32),
+  }),
+);
+
+/** Returns the parameters as documents and reports list them, under the names of their settings. */
+export function parameterValues({ reconcileFunction: terms, ...others }: ProtocolParameters) {
+  const named = terms && {
+    reconcileFunction: `${terms.name}@${terms.version}`,
+    functionTimeLimit: terms.timeLimitMs,
+  };
+  return { ...others, ...named };
+}
 
 /** Describes the first parameter that is out of range, or returns null if all are valid. */
-export function parameterFault({ delta, maxDifferences }: ProtocolParameters): string | null {
-  if (delta < 1) return `delta is ${delta}, not 1 or more`;
+export function parameterFault({
+  delta,
+  maxDifferences,
+  reconcileFunction,
+}: ProtocolParameters): string | null {
+  if (delta < 1 || delta >= DELTA_LIMIT) return `delta is ${delta}, not from 1 to 2^31 - 1`;
   if (maxDifferences < MIN_DIFFERENCES || maxDifferences > MAX_DIFFERENCES)
     return `maxDifferences is ${maxDifferences}, not from ${MIN_DIFFERENCES} to ${MAX_DIFFERENCES}`;
-  return null;
+  const fault = reconcileFunction && functionTermsFault(reconcileFunction);
+  return fault ? `reconcileFunction ${fault}` : null;
+}
+
+/** Describes what is wrong with the terms of a reconcile function, or returns null. */
+export function functionTermsFault({ name, version, timeLimitMs }: FunctionTerms): string | null {
+  if (typeof name !== 'string' || !/^[\w.-]{1,64}$/.test(name))
+    return 'needs a name of up to 64 letters, digits, "_", "." and "-"';
+  if (!Number.isInteger(version) || version < 1 || version >= 2 ** 32) return 'needs a whole version from 1';
+  const isLimit = Number.isInteger(timeLimitMs) && timeLimitMs >= 1 && timeLimitMs <= MAX_TIME_LIMIT_MS;
+  return isLimit ? null : `needs a timeLimitMs from 1 to ${MAX_TIME_LIMIT_MS}`;
 }

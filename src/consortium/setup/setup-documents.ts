@@ -10,7 +10,7 @@ import { OFFER_LENGTH } from '../dkg/offer.js';
 import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
 import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
-import { MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
+import { functionTermsFault, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
 import { profileOf } from '../manifest/profile.js';
 import { MAX_PROVEN_ROWS } from '../manifest/proof-terms.js';
 import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
@@ -78,6 +78,12 @@ const shapes = {
       statistics: v.picklist(STATISTICS_MODES),
       maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
       disclosureRateLimit: v.nullable(whole(0, 2 ** 32 - 1)),
+      reconcileFunction: v.optional(
+        v.pipe(
+          v.strictObject({ name: v.string(), version: v.number(), timeLimitMs: v.number() }),
+          v.check((terms) => functionTermsFault(terms) === null, 'is not a reconcile function'),
+        ),
+      ),
     }),
     banks: v.pipe(v.array(v.strictObject(bank)), v.maxLength(MAX_BANKS)),
     roles: v.optional(rolesShape),

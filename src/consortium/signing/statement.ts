@@ -42,6 +42,7 @@ export const STATEMENT_TYPES = [
   'result',
   'succession',
   'claim',
+  'resolution',
 ] as const;
 
 /** The purpose of a statement. It is signed too, so that no signature serves two purposes. */

@@ -81,6 +81,11 @@ export const HASH_DOMAINS = [
   /** A leaf of the result tree: its salt and content. */
   'result-leaf',
   /**
+   * One part: the salted answer of the reconcile function. Two: that salt, from the sealed list's secret and "salt".
+   * Three: the resolved list's secret, from the sealed one, "list" and the answer.
+   */
+  'resolution',
+  /**
    * The secret of a base. Two parts: the digest of its changes so far, and their next bytes. Four: the epoch's salt,
    * the previous base's secret and root, and that digest. One: the secret, which gives the key of the leaves' salts.
    * Three: the secret, the root and "blinding".

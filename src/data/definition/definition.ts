@@ -162,11 +162,6 @@ type OptionalNames<Fields> = {
   [N in keyof Fields]: null extends NullOf<Fields[N]> ? N : never;
 }[keyof Fields];
 
-/** The name of the custom function that resolves a field, or `never` if it has none. */
-type FunctionOf<F> = F extends { readonly resolve: { readonly function: infer Name extends string } }
-  ? Name
-  : never;
-
 /** The types that `defineSchema` infers from a definition. */
 export type InferredTypes<Name extends string, Fields, Key extends string> = Flatten<{
   name: Name;
@@ -177,5 +172,4 @@ export type InferredTypes<Name extends string, Fields, Key extends string> = Fla
       -readonly [N in OptionalNames<Fields>]?: InputOf<Fields[N]>;
     }
   >;
-  functions: { -readonly [N in keyof Fields as FunctionOf<Fields[N]>]: ValueOf<Fields[N]> };
 }>;

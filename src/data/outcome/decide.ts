@@ -1,20 +1,11 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { refusalOf } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
 import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
-import { canonicalClaims, unresolved } from '../resolve/field-claims.js';
+import { canonicalClaims, decided, unresolved } from '../resolve/field-claims.js';
 import { type FieldClaim, majority, type Resolution, resolveField } from '../resolve/resolve.js';
-import { type Field, isAbstention } from '../schema/field.js';
-import { checkValue, type Value } from '../schema/value.js';
-import {
-  askFieldRule,
-  askKeyRule,
-  type CustomRules,
-  type KeyAnswer,
-  type OpenedKey,
-  resolveToAnswer,
-} from './host-rules.js';
+import { isAbstention } from '../schema/field.js';
+import type { Value } from '../schema/value.js';
 import type { ReconcileRequest } from './request.js';
 
 /** The decided value of one field, and how it was decided. */
@@ -25,7 +16,7 @@ export interface FieldDecision {
   readonly value: Value;
   /**
    * The rule that decided: `settled`, a rule of the schema, `abstain` if no opened version claims a value,
-   * the name of a custom field rule, or `function` for the host's `decide`.
+   * or `function` for the reconcile function.
    */
   readonly rule: string;
   /** Names of the inputs that support the value. */
@@ -58,9 +49,20 @@ export interface KeyDecision {
   }[];
 }
 
+/** The answer of the reconcile function for one disputed key. */
+export interface KeyAnswer {
+  /** The values in schema order, with `undefined` for a field that is left to the schema's rules. */
+  readonly values: readonly (Value | undefined)[];
+  /** The function's reason for leaving the whole key unresolved, or null. */
+  readonly unresolved: string | null;
+}
+
+/** The start of the reason for a field that the reconcile function has left unresolved. The function's own words follow. */
+export const LEFT_BY_FUNCTION = 'the reconcile function left it unresolved';
+
 /**
- * Decides a disputed key field by field from its opened versions, using the host's function and the schema's
- * rules. Returns null if no version is opened or, under the `private` profile, if the opened versions have at
+ * Decides a disputed key field by field from its opened versions, using the reconcile function's answer and the schema's
+ * rules. If the request `hasFunction`, all fields outside the key stay unresolved until there is an answer. Returns null if no version is opened or, under the `private` profile, if the opened versions have at
  * most f holders.
  *
  * Every bank has the same versions opened, so all decide alike. Missing versions do not block a decision by
@@ -73,7 +75,7 @@ export function decideFields(
   request: ReconcileRequest,
   row: ConflictRow,
   versions: readonly (Entry | null)[],
-  rules: CustomRules = {},
+  answer?: KeyAnswer,
 ): KeyDecision | null {
   const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
@@ -85,7 +87,6 @@ export function decideFields(
     row.column.filter((version) => open[version - 1]).length <= request.faults
   )
     return null;
-  const answer = rules.decide && askKeyRule(rules.decide, { request, row, open });
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;
   const values: (Value | undefined)[] = [];
@@ -94,7 +95,7 @@ export function decideFields(
   request.schema.fields.forEach((field, f) => {
     const resolution = request.schema.keyIndexes.includes(f)
       ? resolveKeyField(request, row, first.values[f]!)
-      : validateResolution(field, resolve({ request, row, open, rules }, f, answer));
+      : resolve({ request, row, open }, f, answer);
     if (resolution.state === 'decided') {
       const names = (inputs: readonly number[]): string[] => inputs.map((input) => request.banks[input]!);
       values.push(resolution.value);
@@ -138,25 +139,25 @@ function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | nul
 }
 
 /** The inputs for resolving the fields of one disputed row. */
-interface Dispute extends OpenedKey {
-  readonly rules: CustomRules;
+interface Dispute {
+  readonly request: ReconcileRequest;
+  readonly row: ConflictRow;
+  readonly open: readonly (Entry | null)[];
 }
 
 function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Resolution {
-  const { request, row, open, rules } = dispute;
+  const { request, row, open } = dispute;
   const field = request.schema.fields[f]!;
-  if (typeof answer === 'string') return unresolved(answer);
+  if (request.hasFunction && !answer) return unresolved('no output of the reconcile function was certified');
+  if (answer && answer.unresolved !== null) return unresolved(`${LEFT_BY_FUNCTION}: ${answer.unresolved}`);
   const claims = claimsOf(dispute, f);
-  if (answer?.has(field.name))
-    return resolveToAnswer('function', field, answer.get(field.name), canonicalClaims(claims));
+  const given = answer?.values[f];
+  if (given !== undefined) return decided('function', given, 0, canonicalClaims(claims), field);
   const versionOf = (input: number): Entry | null => open[(row.column[input] ?? 0) - 1] ?? null;
   const withholds = (input: number): boolean => (row.column[input] ?? 0) > 0 && versionOf(input) === null;
   const withheld = row.column.filter((_, input) => withholds(input)).length;
   if (claims.length === 0 && field.empty === 'abstain') return resolveUnclaimed(withheld, request.faults);
-  const { resolve: rule, tolerance } = field;
-  if (typeof rule === 'object' && 'function' in rule)
-    return askFieldRule(rule.function, rules.functions, dispute, field, canonicalClaims(claims));
-  return resolveField({ resolve: rule, tolerance }, claims, {
+  return resolveField(field, claims, {
     faults: request.faults,
     bankIds: request.banks,
     withheld,
@@ -213,14 +214,4 @@ function claimsOf({ request: { schema }, row, open }: Dispute, field: number): F
 function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
   return majority([{ value, banks: holders }], { faults, bankIds: banks, withheld: 0, tolerance: null });
-}
-
-/**
- * Turns a decision into an unresolved field if its value is invalid for the field. A host function can return
- * such a value.
- */
-function validateResolution(field: Field, resolution: Resolution): Resolution {
-  if (resolution.state === 'unresolved') return resolution;
-  const refusal = refusalOf(() => checkValue(field, resolution.value));
-  return refusal ? unresolved(`decided by ${resolution.rule}, but ${refusal.message}`) : resolution;
 }

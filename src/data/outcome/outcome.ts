@@ -20,7 +20,6 @@ import { isAbstention } from '../schema/field.js';
 import { keyDigest, recordDigest } from '../schema/record.js';
 import { type Break, differencesIn, type RowDecision, type ToleratedDifference } from './breaks.js';
 import { decideFields, type FieldDecision } from './decide.js';
-import type { CustomRules } from './host-rules.js';
 import { BaseChanges, wholeRecord } from './next-base.js';
 import { banksWithVersion, type ContestedRequest, knownRecord, type ReconcileRequest } from './request.js';
 import type { OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
@@ -141,16 +140,15 @@ export interface Outcome {
 
 /**
  * Computes the result of an epoch, to answer a bank's `reconcile` output. Records on which enough banks agree are kept.
- * Disputed ones are decided field by field, by the schema's rules and the custom ones. All other keys stay undecided.
+ * Disputed ones are decided field by field, by the schema's rules. All other keys stay undecided.
  *
  * It is deterministic, and takes time in proportion to what changed since the last epoch. It writes the new table to the
- * bank's store before it returns. An error in a custom rule becomes a break and is not thrown.
+ * bank's store before it returns.
  *
- * @param rules the custom rules, which must be deterministic and the same at every bank
  * @category Hosting a bank
  * @experimental
  */
-export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules = {}): Outcome {
+export function reconcileOutcome(request: ReconcileRequest): Outcome {
   const { schema, table, statistics, common, salt } = request;
   const changes = new BaseChanges(common);
   const rows: OutcomeRow[] = [];
@@ -162,7 +160,7 @@ export function reconcileOutcome(request: ReconcileRequest, rules: CustomRules =
 
   for (const row of table.rows) {
     const keyClass = request.closed.has(row) ? 'disputed' : row.classification.class;
-    const result = decideRow(request, row, rules);
+    const result = decideRow(request, row);
     // The rules run on a key exactly when `decideFields` returns a decision, even one that leaves fields unresolved.
     if (result.type === 'decided') reconcileCalls++;
     decisions.set(row, result);
@@ -288,7 +286,7 @@ function explanationsOf(
   return [...decisions].flatMap(([row, result]) => explain(request, row, result));
 }
 
-function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRules): RowDecision {
+function decideRow(request: ReconcileRequest, row: ConflictRow): RowDecision {
   const { classification } = row;
   if (request.closed.has(row)) return { type: 'open' };
   if (classification.exists === false) return { type: 'absent' };
@@ -297,7 +295,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRul
     const winner = versions[classification.winner! - 1];
     return winner ? { type: 'settled', winner } : { type: 'open' };
   }
-  const decision = isOpened(classification) ? decideFields(request, row, versions, rules) : null;
+  const decision = isOpened(classification) ? decideFields(request, row, versions) : null;
   return decision ? { type: 'decided', decision } : { type: 'open' };
 }
 

@@ -20,6 +20,8 @@ export interface ReconcileRequest {
   readonly faults: number;
   /** The names of the banks whose records are reconciled. */
   readonly banks: readonly string[];
+  /** @internal Whether the manifest names a reconcile function, to which the result then leaves its disputed keys. */
+  readonly hasFunction?: boolean;
   /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
   readonly common: Claims;
   /**

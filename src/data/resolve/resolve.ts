@@ -34,7 +34,7 @@ export interface ResolveEnvironment extends Omit<ResolveContext, 'tolerance' | '
  */
 export function resolveField(
   field: {
-    readonly resolve: Exclude<ResolveRule, { readonly function: string }>;
+    readonly resolve: ResolveRule;
     readonly tolerance: bigint | null;
   },
   claims: readonly FieldClaim[],

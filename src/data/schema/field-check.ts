@@ -2,7 +2,6 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from './date-format.js';
 import {
-  FIELD_NAME,
   type Field,
   isOrdered,
   MAX_AUTHORITIES,
@@ -177,9 +176,5 @@ function resolveIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIs
       ? null
       : issue('resolve.latest', `a ${dated.type} cannot show which record is newer`);
   }
-  if ('authority' in resolve)
-    return labelsIssue('resolve.authority', resolve.authority, MAX_AUTHORITIES, MAX_NAME_BYTES);
-  return FIELD_NAME.test(resolve.function)
-    ? null
-    : issue('resolve.function', 'is not a name of letters, digits, "_", "." and "-"');
+  return labelsIssue('resolve.authority', resolve.authority, MAX_AUTHORITIES, MAX_NAME_BYTES);
 }

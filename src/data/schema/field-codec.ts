@@ -93,24 +93,19 @@ const ruleCodec: Codec<ResolveRule> = mapped(
     named: { rule: NamedRule };
     latest: { latest: string };
     authority: { authority: readonly string[] };
-    function: { function: string };
   }>({
     named: struct({ rule: oneOf(['majority', 'median', 'trimmed-mean'], 'rule') }),
     latest: struct({ latest: name }),
     authority: struct({ authority: list(name, MAX_AUTHORITIES, 'authority') }),
-    function: struct({ function: name }),
   }),
   (rule) => {
     if (typeof rule === 'string') return { type: 'named', rule } as const;
     if ('latest' in rule) return { type: 'latest', latest: rule.latest } as const;
-    return 'authority' in rule
-      ? ({ type: 'authority', authority: rule.authority } as const)
-      : ({ type: 'function', function: rule.function } as const);
+    return { type: 'authority', authority: rule.authority } as const;
   },
   (rule) => {
     if (rule.type === 'named') return rule.rule;
-    if (rule.type === 'latest') return { latest: rule.latest };
-    return rule.type === 'authority' ? { authority: rule.authority } : { function: rule.function };
+    return rule.type === 'latest' ? { latest: rule.latest } : { authority: rule.authority };
   },
 );
 

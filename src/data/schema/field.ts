@@ -74,8 +74,8 @@ export type NormaliseStep =
   | { readonly pad: number; readonly with: string };
 
 /**
- * The rule that resolves conflicts in a field: a vote or average over the values, the newest value, the value
- * of trusted banks, or a function that the host registers.
+ * The rule that resolves conflicts in a field: a vote or average over the values, the newest value, or the value
+ * of trusted banks.
  *
  * @category Parts of a schema
  * @stable
@@ -87,9 +87,7 @@ export type ResolveRule =
   /** The newest value that at least f + 1 banks vouch for, dated by the field named here. */
   | { readonly latest: string }
   /** The value of the first of these banks that claims one, most trusted first. */
-  | { readonly authority: readonly string[] }
-  /** The name under which the host passes the function. */
-  | { readonly function: string };
+  | { readonly authority: readonly string[] };
 
 /**
  * The settings that every field has, whatever its type.
@@ -169,7 +167,7 @@ export const DEFAULT_STRING_BYTES = 1024;
 export const DEFAULT_PIVOT = 69;
 
 /**
- * The pattern for names of fields and functions. It excludes `__proto__`, and numeric names, which objects
+ * The pattern for names of fields. It excludes `__proto__`, and numeric names, which objects
  * would reorder.
  */
 export const FIELD_NAME: RegExp = /^[A-Za-z][A-Za-z0-9_.-]{0,63}$/;

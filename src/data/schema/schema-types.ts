@@ -42,8 +42,6 @@ export interface SchemaTypes {
   readonly row: Record<string, FieldValue>;
   /** A row as the library accepts it. */
   readonly input: object;
-  /** The type of the values that each custom rule decides, by the rule's name. */
-  readonly functions: Record<string, FieldValue>;
 }
 
 /**

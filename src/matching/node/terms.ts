@@ -37,6 +37,7 @@ const TABLE_SETTINGS = [
   'statistics',
   'maxDifferences',
   'disclosureRateLimit',
+  'reconcileFunction',
   'oprfAllowances',
   'ceremony',
   'provingTime',

@@ -113,6 +113,11 @@ export interface BankConfig {
     /** The first epoch of the manifest under which the log began, if that is not the genesis manifest. */
     firstEpoch?: number;
   };
+  /**
+   * The ES module with the reconcile function that the manifest names, by default `reconcile-function.mjs`. Its default export is
+   * that function, or a list that has it. Each call loads the module anew, in a process of its own.
+   */
+  reconcileFunction?: string;
   /** The ceremony's `proving.zkey`, if the manifest requires proofs. */
   proofKeys?: string;
   /** The maximum number of threads for OPRF arithmetic. The default is the number of cores. */

@@ -25,7 +25,7 @@ const optionsSchema = strictSection({
     ),
   ),
   records: v.optional(v.function('must be a function, which is called for each run')),
-  rules: v.optional(strictSection({ functions: v.optional(v.unknown()), decide: v.optional(v.unknown()) })),
+  reconcileFunction: v.optional(v.unknown()),
   transport: withMethods(['links'], 'must be a transport, such as secureTransport returns'),
   password: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),
   pin: v.optional(v.pipe(v.string('must be a string'), v.nonEmpty('must not be empty'))),

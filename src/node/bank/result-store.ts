@@ -14,6 +14,7 @@ import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
 import { outcomeFiles } from '../../report/outcome-files.js';
@@ -89,7 +90,8 @@ export class ResultStore {
       const result = results.find(file.result);
       // The results folder has outlived the state folder, as after a lost disk.
       if (!result) return { ...withoutRows, state: 'seal-only' };
-      if (!equalBytes(resultRoot(result), seal.root)) inputError(folder, 'its rows are not the sealed ones');
+      if (!equalBytes(resultRoot(result), resultRootOf(seal)))
+        inputError(folder, 'its rows are not the sealed ones');
       const listed = result.list.rows.map(({ values }) => values);
       return {
         ...sealed,

@@ -12,7 +12,7 @@ import type { KeystoreTerminal } from '../../host/keys/keystore.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
 import { periodCalls } from '../../matching/node/period-calls.js';
-import { expectRules, reconcileFunctionOf } from '../../protocol/local/result-rules.js';
+import { termsOfFunction } from '../../protocol/local/find-function.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';
@@ -96,10 +96,28 @@ export class RunningBank implements BankHandle {
    */
   static async start(options: OpenBankOptions, command: CommandOptions = {}): Promise<RunningBank> {
     expectOptions(options);
-    const { config, records, schema, rules, transport, password, pin, writeAheadLog: log } = options;
+    const {
+      config,
+      records,
+      schema,
+      reconcileFunction,
+      transport,
+      password,
+      pin,
+      writeAheadLog: log,
+    } = options;
+    if (reconcileFunction !== undefined) [reconcileFunction].flat().forEach(termsOfFunction);
     const { setup, problems } = await inspectNode(
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
-      { isStarting: true, log, transport, password, pin, records: records && { read: records, schema } },
+      {
+        isStarting: true,
+        log,
+        transport,
+        reconcileFunction,
+        password,
+        pin,
+        records: records && { read: records, schema },
+      },
       command.terminal,
     );
     if (!setup) throw bankError({ code: 'CONFIG_INVALID', problems }, problems.map(formatProblem).join('; '));
@@ -107,14 +125,10 @@ export class RunningBank implements BankHandle {
       expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
       if (!setup.config.data && (command.once || command.until !== undefined))
         usageError(`--once and --until request epochs, which need "data" in ${config}`);
-      const bank = new RunningBank(
-        { ...setup, reconcile: rules && reconcileFunctionOf(rules) },
-        options,
-        command,
-      );
-      if (rules && !bank.#context.job<ReconciliationJob>('reconciliation'))
-        usageError('rules decide disputed keys of a shared table, and have no effect on matching');
-      if (rules) expectRules(setup.consortium.manifest.schema, rules);
+      const bank = new RunningBank(setup, options, command);
+      // A successor manifest may be about to name it.
+      if (reconcileFunction && !setup.consortium.manifest.parameters.reconcileFunction)
+        bank.#log.write('warn', 'reconcile function unused', { reason: 'the manifest in force names none' });
       await bank.#prepare();
       bank.outcome = bank.#run();
       bank.closed = bank.outcome.then(() => {});

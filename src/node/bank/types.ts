@@ -2,7 +2,7 @@
 /** The public types of `openBank`. */
 
 import type { ManifestDocument } from '../../consortium/manifest/documents.js';
-import type { CustomRules } from '../../data/outcome/host-rules.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import type { ReconciledTable } from '../../data/outcome/reconciled-table.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { KeyInput, OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
@@ -62,11 +62,16 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
     | ((request: RecordsRequest) => OwnRecords<S, R> | PromiseLike<OwnRecords<S, R>>)
     | undefined;
   /**
-   * Custom rules for disputed keys, as `reconcile` takes them. Every bank must have the same, so none of them can
-   * run `concordat node`.
-   * @experimental
+   * The reconcile function that the manifest names, or a list that has it, such as the versions before and after a change of
+   * manifest. It takes the place of the module in the configuration.
+   *
+   * It runs on the bank's own thread. A function that blocks that thread, or never leaves a loop, stops the whole bank, and a
+   * Byzantine bank may craft a record to that end at every bank. A module runs in a process that the bank can end.
    */
-  readonly rules?: CustomRules<NoInfer<S>> | undefined;
+  readonly reconcileFunction?:
+    | ReconcileFunction<NoInfer<S>>
+    | readonly ReconcileFunction<NoInfer<S>>[]
+    | undefined;
   /** The way to the other banks. It takes the place of `transport`, `listen` and `peers` in the configuration. */
   readonly transport?: TransportFactory | undefined;
   /** The keystore's password. The default is `keys.passwordFile`, or else the variable `CONCORDAT_PASSWORD`. */
@@ -79,7 +84,7 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   /** Receives the bank's log, which never contains records or keys. Without it nothing is logged. */
   readonly logger?: Logger | undefined;
   /**
-   * Receives each error that arises in the background: a failure of `records`, a disk that the bank
+   * Receives each error that arises in the background: a failure of `records` or of the reconcile function, a disk that the bank
    * waits for, and the error with which the bank fails. Its message may quote a record.
    */
   readonly onError?: ((error: Error) => void) | undefined;

@@ -11,7 +11,7 @@ export type NodeError =
   | { readonly code: 'NODE_KEYS_MISMATCH'; readonly bank: string }
   /** The node was closed. */
   | { readonly code: 'NODE_CLOSED' }
-  /** The `reconcile` function threw while computing a result. The node has stopped. */
+  /** A result could not be computed or stored. The node has stopped. */
   | { readonly code: 'NODE_RECONCILE_FAILED'; readonly epoch: number }
   /** The `onOutput` listener threw. The node has stopped, because outputs may have been lost. */
   | { readonly code: 'NODE_LISTENER_FAILED'; readonly output: Output['type'] };

@@ -2,8 +2,6 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Prover } from '../../crypto/proofs/chunk.js';
 import type { VerificationKey } from '../../crypto/proofs/groth16.js';
-import type { Outcome } from '../../data/outcome/outcome.js';
-import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Clock } from '../../host/clock.js';
 import type { Channel } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
@@ -46,11 +44,6 @@ export interface NodeOptions extends StoreOptions {
   };
   /** The OPRF settings, required under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
-  /**
-   * Computes an epoch's result. It must be deterministic and the same at every bank. The default applies the
-   * built-in rules.
-   */
-  readonly reconcile?: (request: ReconcileRequest) => Outcome | Promise<Outcome>;
   /** Receives the outputs of each step that concerns the start of an epoch, once it is durable. */
   readonly onStart?: (outputs: readonly StartOutput[]) => void;
   /** Receives each output of the bank, after the step that caused it is durable. */

@@ -324,8 +324,7 @@ export class Node {
 
   async #reconcile(epoch: number, request: ReconcileRequest): Promise<MachineInput> {
     try {
-      const compute = this.options.reconcile ?? reconcileOutcome;
-      return { type: 'reconciled', epoch, outcome: await compute(request) };
+      return { type: 'reconciled', epoch, outcome: reconcileOutcome(request) };
     } catch (cause) {
       const text = `the result of epoch ${epoch} was not computed: ${String(cause)}`;
       throw nodeError({ code: 'NODE_RECONCILE_FAILED', epoch }, text, cause);

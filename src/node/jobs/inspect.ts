@@ -3,6 +3,7 @@
  * starts.
  */
 
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -15,6 +16,7 @@ import { facility } from '../../system/platform.js';
 import { expectProver } from '../epochs/proof-runner.js';
 import { readToken } from '../operator/access.js';
 import { hasJoinedEpoch } from '../reconciliation/connected-bank.js';
+import { expectFunction } from '../reconciliation/function-runner.js';
 import { readProgress } from '../reconciliation/result-writer.js';
 import {
   type ConfigProblem,
@@ -86,6 +88,7 @@ export async function inspectNode(
         };
       expectProver({ ...proving, manifest: consortium.manifest });
     });
+    await checkFunction(checked, consortium.manifest, options);
     await checkLog(checked, consortium, options);
   }
   const { directory } = checked.valid;
@@ -111,6 +114,7 @@ export async function inspectNode(
         proving,
         records: options.records,
         transport: options.transport,
+        reconcileFunction: options.reconcileFunction,
         createJobs,
       },
     };
@@ -131,6 +135,19 @@ function startingConfiguration(
   if (!bank || !previous || !replication?.machine || !manifest.hasTable) return latest;
   const isRemoved = manifest.indexOf(bank) < 0 && previous.manifest.indexOf(bank) >= 0;
   return isRemoved ? previous : latest;
+}
+
+/** Checks that the node has the reconcile function of a manifest, unless a program is to bring it. */
+async function checkFunction(
+  checked: CheckedConfig,
+  manifest: Manifest,
+  options: InspectOptions,
+): Promise<void> {
+  const module = checked.valid.reconcileFunction;
+  if (module && !(options.embedded && !existsSync(module)))
+    await checked.check('reconcileFunction', () =>
+      expectFunction(manifest, options.reconcileFunction, module),
+    );
 }
 
 async function checkLog(
@@ -244,7 +261,7 @@ async function checkKeys(
 
 /** Checks the manifest to which the operator consents, and that the node could run under it. */
 async function checkSuccessors(
-  { checked, consortium, suite }: Inspection,
+  { checked, consortium, suite, options }: Inspection,
   keyring: Keyring | null,
 ): Promise<void> {
   const { bank = '', keys, successors, transport } = checked.valid;
@@ -259,6 +276,7 @@ async function checkSuccessors(
     expectCompatibleSuccessor(consortium.manifest, manifest);
     expectCanSucceed(consortium.manifest.schema, manifest.schema);
     if (manifest.indexOf(bank) < 0) return;
+    await checkFunction(checked, manifest, options);
     for (const { id } of manifest.banks)
       if (peers && id !== bank && consortium.manifest.indexOf(id) < 0 && !Object.hasOwn(peers, id))
         checked.report(`peers.${id}`, 'is missing, and needed under the next manifest');

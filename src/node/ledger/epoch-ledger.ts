@@ -5,6 +5,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import type { Seal } from '../../protocol/seal/seal.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { epochFolder, epochFolders, folderWithSeal, readJsonAs, sealsFolder } from './files.js';
 import { Ledger } from './ledger.js';
 import { LineHistory } from './line-history.js';
@@ -62,7 +63,7 @@ export class EpochLedger extends Ledger {
 
   protected rootOf(epoch: number): string | undefined {
     const seal = this.#epochs.get(epoch)?.seal;
-    return seal && toHex(seal.root);
+    return seal && toHex(resultRootOf(seal));
   }
 
   protected verifySeals() {

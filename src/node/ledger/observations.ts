@@ -8,6 +8,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { DraftHeader } from '../../protocol/draft/draft.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { URGENCY } from '../../report/model/break-order.js';
 import { nameBreak } from '../../report/model/named-break.js';
@@ -135,7 +136,7 @@ export type BreakObservation = v.InferOutput<typeof observationShape>;
  */
 export function ledgerFiles(manifest: Manifest, { outcome, seal }: SealedOutput): Map<string, string> {
   const files = new Map<string, string>();
-  if (!outcome || toHex(outcome.root) !== toHex(seal.root)) return files;
+  if (!outcome || toHex(outcome.root) !== toHex(resultRootOf(seal))) return files;
   return files.set(OBSERVATIONS_FILE, withChecksum(`${JSON.stringify(observe(manifest, outcome))}\n`));
 }
 

@@ -92,7 +92,6 @@ export async function openConnectedBank(
     ...store,
     basesDirectory,
     ...setup.proving,
-    ...(setup.reconcile && { reconcile: setup.reconcile }),
     suite: setup.suite,
     secrets,
     oprf,

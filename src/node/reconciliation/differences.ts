@@ -1,5 +1,6 @@
 /** The breaks and explanations of an epoch, as `openBank` returns them. */
 
+import { LEFT_BY_FUNCTION } from '../../data/outcome/decide.js';
 import { type Break, type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { withJsonForm } from '../../data/schema/row.js';
@@ -32,8 +33,8 @@ function redact(schema: Schema, { breaks, explanations }: Differences): Differen
     return withJsonForm({
       ...each,
       ...(hidesKeys && { key: null, id: numbers.get(each.id)! }),
-      // An exception from a custom rule may quote any value that the rule was given.
-      reason: each.reason.replace(/ failed: .*/s, ' failed'),
+      // The reconcile function may quote any value that it was given.
+      reason: each.reason.startsWith(LEFT_BY_FUNCTION) ? LEFT_BY_FUNCTION : each.reason,
       ...(!hidesValues && agreed !== undefined && { agreed }),
       sides: hidesValues ? sides.map(({ banks, holds }) => ({ banks, holds })) : sides,
     }) as Break;

@@ -12,6 +12,7 @@ import { removeBaseStore } from '../../host/storage/base-store.js';
 import { StateFile, withStateFile } from '../../host/storage/state-file.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table-csv.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -81,7 +82,7 @@ export function runFields(run: number): { run: number; scheduled: string | null 
  * `differs` if it computed another result.
  */
 export const resultState = ({ outcome, seal }: SealedOutput) =>
-  outcome === null ? 'seal-only' : equalBytes(outcome.root, seal.root) ? 'complete' : 'differs';
+  outcome === null ? 'seal-only' : equalBytes(outcome.root, resultRootOf(seal)) ? 'complete' : 'differs';
 
 /** A sealed epoch, with the first epoch of its table. */
 interface NodeResult {

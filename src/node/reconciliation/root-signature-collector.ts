@@ -6,6 +6,7 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { encodeFrame } from '../../host/transport/channels.js';
 import { isRootSigned, type RootSignature, type SealedRoot } from '../../protocol/seal/receipts/cose.js';
 import type { Seal } from '../../protocol/seal/seal.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { readSignatures, signaturesJson, signersPathOf } from '../../report/files/tree-file.js';
 import { inputError } from '../../system/errors.js';
@@ -126,7 +127,7 @@ export class RootSignatureCollector {
     if (!page) this.#rounds.set(epoch, null);
     if (!page?.[0]) return;
     const { seal } = decode(sealedEpochCodec(manifest.size), page[0]);
-    const root = { manifest, epoch, root: seal.root };
+    const root = { manifest, epoch, root: resultRootOf(seal) };
     const signatures = this.#load(root);
     const awaited = new Set([...manifest.banks.keys()].filter((bank) => !signatures.has(bank)));
     const leaveAt = awaited.size > 0 ? monotonicTime() + MAX_SIGNATURE_WAIT_MS : 0;

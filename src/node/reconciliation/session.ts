@@ -15,11 +15,13 @@ import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { HostFacts, StartOutput } from '../../protocol/machine/effects.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
 import { monotonicTime } from '../../system/time.js';
 import { type Node, now } from '../epochs/node.js';
+import { storeFolder } from '../service/config.js';
 import type { NodeSetup, OpenJobOptions } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import {
@@ -30,9 +32,10 @@ import {
 } from '../service/reconfiguration.js';
 import { PAUSE_MS, TICK_MS } from '../service/schedule.js';
 import { RunStore } from '../storage/run-store.js';
-import type { BankStore } from '../storage/store.js';
+import { type BankStore, basesPath } from '../storage/store.js';
 import { type ConnectedBank, openConnectedBank, type SessionDependencies } from './connected-bank.js';
 import { EpochReporter } from './epoch-reporter.js';
+import { FunctionRunner } from './function-runner.js';
 import { OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
@@ -65,6 +68,7 @@ export class Session {
   /** The last epoch that was begun and sealed in this session. */
   last: { readonly wasLate: boolean; readonly isComplete: boolean } | null = null;
   readonly #runs: RunStore;
+  readonly #function: FunctionRunner;
   /** The bank and its reporter, from {@link Session.open} on. */
   #opened: (ConnectedBank & { readonly reporter: EpochReporter }) | null = null;
   #findings: Findings | null = null;
@@ -87,6 +91,8 @@ export class Session {
     this.epoch = chain.epoch;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
     this.reader = new RecordReader(manifest, dependencies);
+    const bases = basesPath(storeFolder(config.directory, tableEpochOf(options.consortium)));
+    this.#function = new FunctionRunner(manifest, setup.reconcileFunction, bases, dependencies);
     this.#runs = new RunStore(results.state, manifest);
     const { latest, barrierEntry: saved } = this.#runs;
     const create = () =>
@@ -212,7 +218,10 @@ export class Session {
   async close(keepsExport: boolean): Promise<void> {
     this.#findings = null;
     const closing = this.#opened?.node.close().finally(this.#opened.stopForwarding);
-    await Promise.all([this.reader.close({ keepsExport }), this.#assembling, closing]);
+    // The last inputs of a closing node may still start a call.
+    await Promise.all([this.reader.close({ keepsExport }), this.#assembling, closing]).finally(() =>
+      this.#function.stop(),
+    );
   }
 
   #facts(epoch: number): HostFacts | null {
@@ -246,6 +255,7 @@ export class Session {
 
   #onOutput(event: Output): void {
     this.#opened?.reporter.onOutput(event);
+    this.#function.onOutput(event, (answer) => this.node!.add(answer));
     if (event.type === 'skipped') this.epoch = Math.max(this.epoch, event.chain.epoch);
     if (event.type !== 'sealed') return;
     this.epoch = Math.max(this.epoch, event.epoch + 1);
@@ -371,7 +381,7 @@ export class Session {
       epoch,
       ...runFields(run),
       state,
-      root: toHex(seal.root),
+      root: toHex(resultRootOf(seal)),
       inputs: sealed.inputs.map((bank) => this.consortium.manifest.banks[bank]!.id),
       durationMs: ownInfo?.durationMs,
     });

@@ -17,6 +17,8 @@ export type BankError =
   | { readonly code: 'RECORDS_FAILED'; readonly epoch: number }
   /** The banks sealed the epoch, or chose a later run, before this bank had read its records. */
   | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
+  /** No output of the reconcile function was certified, so the epoch's disputed keys are unresolved. The message names the banks. */
+  | { readonly code: 'RESOLUTION_UNCERTIFIED'; readonly epoch: number }
   /** A partition's export has changed since the cut (ISO 8601), or the cut is in the future by this bank's clock. */
   | { readonly code: 'EXPORT_NOT_AT_CUT'; readonly cut: string }
   /** The feed is a minute behind, or holds up a run. Both times are in ISO 8601; `watermark` is null if there is none yet. */

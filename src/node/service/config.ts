@@ -138,6 +138,7 @@ export const configSchema = strictSection({
   ),
   epochs: v.optional(epochsSchema, {}),
   replication: v.optional(replicationSchema),
+  reconcileFunction: v.optional(text, 'reconcile-function.mjs'),
   proofKeys: v.optional(text),
   oprfThreads: v.optional(integerIn(0, 256)),
   http: v.optional(strictSection({ listen: address, tokenFile: text })),
@@ -267,7 +268,7 @@ export function readConfig(source: ConfigSource): CheckedFile<typeof configSchem
       if (part && path && !/^\w+:\/\//.test(path)) part[key] = resolve(folder, path);
     }
   };
-  anchor(valid, 'manifest', 'directory', 'results', 'ledger', 'successors', 'proofKeys');
+  anchor(valid, 'manifest', 'directory', 'results', 'ledger', 'successors', 'reconcileFunction', 'proofKeys');
   anchor(valid.keys, 'keystore', 'passwordFile', 'pinFile');
   // Rejects a database URL that contains a password before any message can show it.
   if (valid.data && isUrl(valid.data.source)) databaseUrl(valid.data.source);

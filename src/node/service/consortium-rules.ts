@@ -17,6 +17,8 @@ export interface Settings {
   readonly statistics?: StatisticsMode | undefined;
   readonly maxDifferences?: number | undefined;
   readonly disclosureRateLimit?: number | undefined;
+  readonly reconcileFunction?: string | undefined;
+  readonly functionTimeLimit?: number | undefined;
   readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
   readonly proofs?: ProofsMode | undefined;
   readonly ceremony?: string | undefined;

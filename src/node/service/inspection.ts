@@ -27,6 +27,8 @@ export interface InspectOptions {
   readonly records?: NodeSetup['records'];
   /** The program's transport, which takes the place of `transport`, `listen` and `peers`. */
   readonly transport?: NodeSetup['transport'];
+  /** The program's reconcile functions, which take the place of the module. */
+  readonly reconcileFunction?: NodeSetup['reconcileFunction'];
   /** The keystore's password, which takes the place of `keys.passwordFile`. */
   readonly password?: string | undefined;
   /** The PIN of the hardware token, which takes the place of `keys.pinFile`. */

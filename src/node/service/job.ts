@@ -10,6 +10,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import type { Channel } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
 import type { TransportFactory } from '../../host/transport/types.js';
@@ -36,8 +37,8 @@ export interface NodeSetup {
   readonly proving: Pick<NodeOptions, 'prover'>;
   /** The program's function that returns the bank's records. It takes the place of `config.data`. */
   readonly records?: RecordsFunction | undefined;
-  /** Computes a result under the program's custom rules. */
-  readonly reconcile?: NodeOptions['reconcile'] | undefined;
+  /** The program's reconcile functions. They take the place of the module in `config.reconcileFunction`. */
+  readonly reconcileFunction?: ReconcileFunction | readonly ReconcileFunction[] | undefined;
   /** Creates the jobs that the node runs. */
   readonly createJobs: CreateJobs;
   /** The caller's transport. It replaces the settings `transport`, `listen` and `peers`. */

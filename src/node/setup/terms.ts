@@ -4,7 +4,10 @@
 import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
 import {
   DEFAULT_PARAMETERS,
+  DEFAULT_TIME_LIMIT_MS,
   defaultStatistics,
+  type FunctionTerms,
+  functionTermsFault,
   type Profile,
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
@@ -21,7 +24,7 @@ import { readRoles } from '../../consortium/setup/role-documents.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
-import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
+import { isTable, NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
@@ -73,7 +76,7 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
     );
   expectNoHashPartition(profile, schema);
   const oprf = oprfLimits(settings, profile, context);
-  const parameters = parametersOf(settings, profile, predecessor);
+  const parameters = { ...parametersOf(settings, profile, predecessor), ...functionOf(settings, context) };
   expectProofSettings(settings, parameters, context);
   const roles = settings.roles === undefined ? before?.roles : readRolesFile(settings.roles, banks);
   const proofs = settings.proofs === undefined && before?.proofs;
@@ -91,7 +94,7 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
 
 /**
  * Returns the protocol parameters. A successor inherits those that are not given, but one that becomes
- * private opens no statistics unless asked. Every parameter is named here, so the compiler
+ * private opens no statistics unless asked. Every required parameter is named here, so the compiler
  * reports a new one that has no setting.
  */
 function parametersOf(
@@ -107,6 +110,26 @@ function parametersOf(
     maxDifferences: settings.maxDifferences ?? defaults.maxDifferences,
     disclosureRateLimit: settings.disclosureRateLimit ?? defaults.disclosureRateLimit,
   };
+}
+
+/** Returns the parameter `reconcileFunction`, if the settings or the predecessor name one. */
+function functionOf(
+  { reconcileFunction: given, functionTimeLimit }: Settings,
+  { predecessor, schema, spell }: NewConsortium,
+): { reconcileFunction?: FunctionTerms } {
+  const before = predecessor?.parameters.reconcileFunction;
+  const named = given ?? (before ? `${before.name}@${before.version}` : 'none');
+  if (named === 'none')
+    return functionTimeLimit
+      ? usageError(`${spell('functionTimeLimit')} requires ${spell('reconcileFunction')}`)
+      : {};
+  const [, name = '', version] = /^(.*)@(\d+)$/.exec(named) ?? [];
+  const timeLimitMs = functionTimeLimit ?? before?.timeLimitMs ?? DEFAULT_TIME_LIMIT_MS;
+  const reconcileFunction = { name, version: Number(version), timeLimitMs };
+  const fault = isTable(schema) ? functionTermsFault(reconcileFunction) : 'needs a table';
+  return fault
+    ? usageError(`${spell('reconcileFunction')} is written as prices@1, and ${fault}`)
+    : { reconcileFunction };
 }
 
 /** Returns the allowances that the settings name, or undefined under the `shared` profile. */

@@ -28,7 +28,13 @@ export const signedStatementCodec: Codec<SignedStatement> = struct<SignedStateme
  * The statement types that are signed with BLS, because their signatures are aggregated. All others use
  * Ed25519.
  */
-export const BLS_STATEMENTS: ReadonlySet<StatementType> = new Set(['prepare', 'commit', 'timeout', 'result']);
+export const BLS_STATEMENTS: ReadonlySet<StatementType> = new Set([
+  'prepare',
+  'commit',
+  'timeout',
+  'result',
+  'resolution',
+]);
 
 /** Returns whether `bank` signed the statement. Never throws. */
 export function verifySignedStatement(

@@ -7,16 +7,19 @@
  * (`CommonRecordsSync`).
  * 2. Its host computes the result from that data.
  * 3. The executors sign the result, and 2f + 1 equal votes form the seal (`SealBuilder`).
+ * 4. If the seal leaves keys to a reconcile function, they certify its output (`Resolver`).
  */
 
 import type { QuorumCertificate } from '../../consortium/consensus/certificate.js';
 import { CONSENSUS_TIMERS } from '../../consortium/consensus/pacemaker.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { invariant } from '../../consortium/signing/invariant.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { usesBaseVersion } from '../../data/conflict/disclosure.js';
+import type { CallResult } from '../../data/outcome/function-call.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Entry } from '../../data/records/dataset.js';
@@ -32,20 +35,25 @@ import { verifyDraftProofs } from '../draft/new-view.js';
 import type { Evidence } from '../evidence/format.js';
 import { WANT_TIMER } from '../proposal/draft-fetcher.js';
 import { checkSeal } from '../seal/check-seal.js';
-import { resultStatement, type Seal } from '../seal/seal.js';
+import { needsResolution, resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter, chainMismatch } from '../seal/sealed-epoch.js';
 import { totalsOfDraft } from '../statistics/openings.js';
 import { proofStatuses } from '../statistics/proof-check.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
 import type { ProofStatus } from '../wire/proofs.js';
+import type { LogEntry } from '../wire/write-ahead-log.js';
 import { CATCH_UP_TIMER, CommonRecordsSync, HOLDER_TIMER } from './common-records-sync.js';
 import { FETCH_TIMER, RecordExchange } from './record-exchange.js';
+import { RESOLVER_TIMERS, Resolver } from './resolver.js';
 import { COLLECTOR_TIMER, requestSeal, SealBuilder } from './seal-builder.js';
 
 /** The messages that {@link Finalizer.handle} takes. */
 type FinalizerMessage = MessageOf<
   'fetch' | 'records' | 'release' | 'release-request' | 'common-sketch-request' | 'common-sketch'
 >;
+
+/** The messages that {@link Finalizer.onResolution} takes. */
+type ResolutionMessage = MessageOf<'resolution-vote' | 'resolution-request' | 'resolution-output'>;
 
 /** The decided draft, with the components that collect its data. */
 interface Decided {
@@ -55,6 +63,8 @@ interface Decided {
   readonly reconstructor: SliceReconstructor;
   readonly catchUp: CommonRecordsSync;
 }
+
+type FinalRequest = ReconcileRequest & Required<Pick<ReconcileRequest, 'unopened'>>;
 
 /** The timers that may still run when an epoch ends. */
 const TIMERS = [
@@ -81,11 +91,15 @@ export class Finalizer {
   /** The bytes in `#earlyRecords`, by sender. */
   readonly #earlyBytes = new Map<number, number>();
   #decided: Decided | null = null;
-  #reconciling = false;
+  /** The request from which the host computes the result, once all data is here. */
+  #request: FinalRequest | null = null;
   #outcome: Outcome | null = null;
-  /** The number of versions that each input failed to disclose, for the result that the host is computing. */
-  #unopened: readonly number[] = [];
   #seal: Seal | null = null;
+  #resolver: Resolver | null = null;
+  /** The latest resolution vote of each bank that had the seal before this one. */
+  readonly #earlyVotes = new Map<number, MessageOf<'resolution-vote'>>();
+  /** The entries about the reconcile function that this epoch logged before a restart. */
+  readonly logged: LogEntry[] = [];
   #finished = false;
   #proofs: readonly ProofStatus[] | null = null;
   /**
@@ -116,12 +130,17 @@ export class Finalizer {
 
   /** True while the host has been asked for the result and has not returned it. */
   get computing(): boolean {
-    return this.#reconciling && this.#outcome === null;
+    return this.#request !== null && this.#outcome === null;
+  }
+
+  /** True while the bank waits for a certified output of the reconcile function, which takes a bounded time. */
+  get resolving(): boolean {
+    return this.#resolver?.isOver === false;
   }
 
   /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
   get awaitedBase(): BaseSummary | null {
-    return this.#seal || this.#reconciling ? null : this.#sealBuilder.awaitedBase;
+    return this.#seal || this.#request ? null : this.#sealBuilder.awaitedBase;
   }
 
   /** The decided draft, once it has arrived. */
@@ -181,6 +200,9 @@ export class Finalizer {
     else if (id === CATCH_UP_TIMER || id === HOLDER_TIMER) {
       this.#decided?.catchUp.begin();
       this.#advance();
+    } else if (RESOLVER_TIMERS.includes(id)) {
+      this.#resolver?.onTimer(id);
+      this.#finish();
     }
   }
 
@@ -257,12 +279,30 @@ export class Finalizer {
 
   /** Handles the result that the host has computed. */
   onReconciled(outcome: Outcome): void {
-    if (!this.#reconciling || this.#outcome) return;
+    if (!this.#request || this.#outcome) return;
     this.#outcome = outcome;
     const { root, totals } = outcome;
     if (!this.#seal)
-      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#unopened });
+      this.#sealBuilder.vote({ root, base: outcome.base.summary, totals, unopened: this.#request.unopened });
     this.#advance();
+  }
+
+  /** Handles the end of the host's call of the reconcile function. */
+  onFunctionAnswer(answer: CallResult['answer']): void {
+    if (!this.#finished) this.#resolver?.onAnswer(answer);
+  }
+
+  /** Handles a message about the output of the reconcile function. Its sender claims to have the seal. */
+  onResolution(from: number, message: ResolutionMessage): void {
+    if (!this.context.manifest.parameters.reconcileFunction) return;
+    this.onPeerAhead(from);
+    if (message.type === 'resolution-output') this.#resolver?.onOutput(message);
+    else if (message.type === 'resolution-request') {
+      if (this.#seal?.resolution && !message.digest) this.sendSeal(from);
+      else this.#resolver?.onRequest(from, message);
+    } else if (this.#resolver) this.#resolver.onVote(from, message);
+    else this.#earlyVotes.set(from, message);
+    this.#finish();
   }
 
   /** Handles an executor's vote for a result. If the seal is already known, it answers with the seal. */
@@ -291,11 +331,12 @@ export class Finalizer {
     return !chainMismatch(chain, seal) && unlessRefused(() => checkSeal(manifest, seal, suite)) !== null;
   }
 
-  /** Stores a seal that passed {@link isValidSeal} or that this bank assembled. */
+  /** Stores a seal that passed {@link isValidSeal} or that this bank assembled. A later copy may add a resolution. */
   adoptSeal(seal: Seal): void {
     invariant(seal.header.epoch === this.context.chain.epoch, 'an epoch ends with its own seal');
     this.#seal = seal;
     this.context.outbox.timer(COLLECTOR_TIMER, null);
+    if (seal.resolution) this.#resolver?.onCertificate(seal.resolution);
     this.#finish();
   }
 
@@ -324,10 +365,9 @@ export class Finalizer {
   #advance(): void {
     const { outbox, chain } = this.context;
     if (!this.#decided || this.#finished) return;
-    const request = this.#reconciling ? null : this.#reconcileRequest(this.#decided);
+    const request = this.#request ? null : this.#reconcileRequest(this.#decided);
     if (request) {
-      this.#reconciling = true;
-      this.#unopened = request.unopened;
+      this.#request = request;
       outbox.output({ type: 'reconcile', epoch: chain.epoch, request });
     }
     // A bank without the data cannot compute the result, but it may sign one that f + 1 executors signed.
@@ -341,13 +381,7 @@ export class Finalizer {
   }
 
   /** Returns the host's input for computing the result, or null while some data is missing. */
-  #reconcileRequest({
-    agreed,
-    read,
-    exchange,
-    reconstructor,
-    catchUp,
-  }: Decided): (Required<Pick<ReconcileRequest, 'unopened'>> & ReconcileRequest) | null {
+  #reconcileRequest({ agreed, read, exchange, reconstructor, catchUp }: Decided): FinalRequest | null {
     const { common } = catchUp;
     if (!common || !exchange.complete || !reconstructor.complete) return null;
     const { manifest, own, self } = this.context;
@@ -379,6 +413,7 @@ export class Finalizer {
     return {
       schema: manifest.schema,
       faults: manifest.faults,
+      hasFunction: manifest.parameters.reconcileFunction !== undefined,
       banks: read.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
       common: common.claims,
       baseRows: read.baseRows,
@@ -396,22 +431,39 @@ export class Finalizer {
     };
   }
 
+  /** Starts the resolution that a seal calls for, tells it what this bank has computed, and adds its certificate to the seal. */
+  #advanceResolution(seal: Seal, gaveUp: boolean): void {
+    this.#resolver ??= new Resolver(this.context, seal, this.logged);
+    for (const [from, message] of this.#earlyVotes) this.#resolver.onVote(from, message);
+    this.#earlyVotes.clear();
+    const outcome = this.#outcome;
+    if (outcome && equalBytes(outcome.root, seal.root))
+      this.#resolver.onComputed({ request: this.#request!, outcome });
+    else if (outcome || gaveUp) this.#resolver.fail('no-data');
+    const { certificate } = this.#resolver;
+    if (certificate) this.#seal = { ...seal, resolution: certificate };
+  }
+
   /**
-   * Ends the epoch once the seal, the draft and the result are here. A bank that gave up on the data ends
+   * Ends the epoch once the seal, the draft and the result are here, and any resolution is over. A bank that gave up on the data ends
    * without a result.
    */
   #finish(): void {
     if (this.#finished || !this.#seal || !this.#decided) return;
-    if (!this.#outcome && !this.#decided.catchUp.gaveUp) return;
+    const { gaveUp } = this.#decided.catchUp;
+    if (needsResolution(this.context.manifest, this.#seal)) this.#advanceResolution(this.#seal, gaveUp);
+    if ((!this.#outcome && !gaveUp) || this.resolving) return;
+    const resolver = this.#resolver;
     this.#finished = true;
     const { outbox, wal, chain } = this.context;
-    for (const timer of TIMERS) outbox.timer(timer, null);
+    for (const timer of [...TIMERS, ...(resolver ? RESOLVER_TIMERS : [])]) outbox.timer(timer, null);
     wal.write({ type: 'sealed', epoch: chain.epoch });
     outbox.output({
       type: 'sealed',
       epoch: chain.epoch,
       seal: this.#seal,
-      outcome: this.#outcome,
+      outcome: resolver?.certificate ? resolver.resolved() : this.#outcome,
+      ...(resolver && { executorReports: resolver.reports }),
       ...(this.#proofs && { proofs: this.#proofs }),
       table: this.#decided.read.table,
       draft: this.#decided.read.draft,

@@ -4,13 +4,14 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { resultRows } from '../../data/outcome/result.js';
+import { resultRootOf } from '../seal/seal.js';
 import type { SealedOutput } from '../wire/effects.js';
 
 /** The errors for a sealed epoch whose result a bank does not have. */
 export type OutcomeError =
   /** The bank has the seal but not the result, because it was down or is behind. */
   | { readonly code: 'OUTCOME_MISSING'; readonly epoch: number }
-  /** The bank computed a result that differs from the sealed one, because its rules differ from the others'. */
+  /** The bank computed a result that differs from the sealed one, which indicates a fault. */
   | { readonly code: 'OUTCOME_UNSEALED'; readonly epoch: number };
 
 /**
@@ -24,10 +25,10 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
       { code: 'OUTCOME_MISSING', epoch },
       `${bank} has the seal of epoch ${epoch} and not its rows: it was away, or too late`,
     );
-  if (!equalBytes(outcome.root, seal.root))
+  if (!equalBytes(outcome.root, resultRootOf(seal)))
     throw new ConcordatError<OutcomeError>(
       { code: 'OUTCOME_UNSEALED', epoch },
-      `what ${bank} computed for epoch ${epoch} is not what was sealed: compare its rules with those of the others`,
+      `what ${bank} computed for epoch ${epoch} is not what was sealed`,
     );
   return outcome;
 }
@@ -39,7 +40,7 @@ export function sealedOutcome({ epoch, outcome, seal }: SealedOutput, bank = 'th
  * @param manifest the manifest under which the epoch was sealed
  * @param sealed the `sealed` output of a bank
  * @throws `OUTCOME_MISSING` if the bank has only the seal, as after it was offline; `OUTCOME_UNSEALED` if its result
- * is not the sealed one, because its rules differ from those of the other banks
+ * is not the sealed one
  * @category Hosting a bank
  * @experimental
  */

@@ -6,6 +6,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Evidence } from '../evidence/format.js';
+import { resultRootOf } from '../seal/seal.js';
 import type { Output, SealedOutput } from '../wire/effects.js';
 import type { Message } from '../wire/messages.js';
 import { type Traffic, trafficBetween, type Volume } from './traffic.js';
@@ -252,7 +253,7 @@ export function endRecord(
     ...running,
     ...end,
     slots: running.proposals.size,
-    roots: running.sealed.map((sealed) => sealed && toHex(sealed.seal.root)),
+    roots: running.sealed.map((sealed) => sealed && toHex(resultRootOf(sealed.seal))),
     traffic: running.before ? trafficBetween(running.before, end.traffic) : end.traffic,
     work: end.work.map((work, i) => ({
       signatures: work.signatures - running.workBefore[i]!.signatures,

@@ -17,11 +17,12 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { isRowObject, type RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema.js';
+import { termsOfFunction } from './find-function.js';
 import type { DryRunProver } from './proof-host.js';
-import { describeRules, expectRules, type ResultRules, resultRulesOf } from './result-rules.js';
 
 /** The privacy profile of a dry run. Under `private`, each bank has the allowance that setup would propose. */
 export interface ProfileOptions {
@@ -38,7 +39,9 @@ export interface ProofOptions {
 }
 
 /** The options of every dry run, whether its datasets are given or generated. */
-export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions {
+export interface DryRunOptions extends ProofOptions, ProfileOptions {
+  /** The function that decides disputed keys in place of the schema's rules. It is called once in each epoch. */
+  readonly reconcileFunction?: ReconcileFunction | undefined;
   /** The number f of Byzantine banks to tolerate; ⌊(n − 1)/3⌋ by default. */
   readonly faults?: number;
   /** Selects whether the result has column totals. The default is `on`, but `none` under `private` without proofs. */
@@ -54,18 +57,16 @@ export interface DryRunOptions extends ResultRules, ProofOptions, ProfileOptions
 }
 
 /** The names of {@link DryRunOptions} that every kind of dry run accepts. */
-export const DRY_RUN_OPTIONS: Readonly<Record<Exclude<keyof DryRunOptions, 'functions'>, true | 'internal'>> =
-  {
-    faults: true,
-    statistics: true,
-    disclosureRateLimit: true,
-    proofs: true,
-    prover: true,
-    profile: true,
-    decide: true,
-    reconcile: 'internal',
-    onProgress: true,
-  };
+export const DRY_RUN_OPTIONS: Readonly<Record<keyof DryRunOptions, true>> = {
+  faults: true,
+  statistics: true,
+  disclosureRateLimit: true,
+  proofs: true,
+  prover: true,
+  profile: true,
+  reconcileFunction: true,
+  onProgress: true,
+};
 
 /** One bank of a dry run. */
 export interface BankDataset {
@@ -116,7 +117,6 @@ export const DATASETS_OPTIONS: Readonly<Record<keyof DatasetsOptions, true | 'in
   datasets: true,
   seed: true,
   reportOf: true,
-  functions: true,
   ...DRY_RUN_OPTIONS,
 };
 
@@ -124,7 +124,7 @@ export const DATASETS_OPTIONS: Readonly<Record<keyof DatasetsOptions, true | 'in
 export interface DryRunSetup {
   readonly schema: Schema;
   readonly faults: number;
-  readonly rules: ResultRules;
+  readonly reconcileFunction?: ReconcileFunction | undefined;
   /** Parameters of the manifest. Omitted ones have their defaults. */
   readonly manifestParameters: Pick<ProtocolParameters, 'statistics'> & Partial<ProtocolParameters>;
   readonly suite: Suite;
@@ -167,7 +167,6 @@ export async function setUpReconcile(
   expectTolerance(given.length, faults);
   if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0))
     optionError('seed', `is ${seed}, not a whole number from 0`);
-  expectRules(schema, options);
   const banks = await loadBanks(schema, given, signal);
   if (reportOf !== null) bankIndexOf(banks, reportOf, 'reportOf');
   const epochs = [banks.map(({ dataset }) => dataset)];
@@ -253,13 +252,18 @@ export async function setUpDryRun(
   },
 ): Promise<DryRunSetup> {
   const { schema, faults, seed, epochs } = given;
-  const { profile = 'shared', disclosureRateLimit, onProgress } = options;
+  const { profile = 'shared', disclosureRateLimit, reconcileFunction, onProgress } = options;
   // Proofs are about totals, so requiring proofs implies statistics.
   const implied = options.proofs === 'required' ? 'on' : defaultStatistics(profile);
   const statistics = choiceOption('statistics', options.statistics ?? implied, STATISTICS_MODES);
   const hasLimit = disclosureRateLimit !== undefined;
   if (hasLimit) integerOption('disclosureRateLimit', disclosureRateLimit, 0, MAX_UINT32);
-  const manifestParameters = { statistics, ...(hasLimit && { disclosureRateLimit }) };
+  const terms = reconcileFunction === undefined ? null : termsOfFunction(reconcileFunction);
+  const manifestParameters = {
+    statistics,
+    ...(hasLimit && { disclosureRateLimit }),
+    ...(terms && { reconcileFunction: terms }),
+  };
   const prover = proverOf(options, schema, manifestParameters);
   const oprfLimits = oprfLimitsOf(options, faults, epochs);
   const parameters = {
@@ -268,7 +272,6 @@ export async function setUpDryRun(
     adversaries: 'none',
     statistics,
     ...(hasLimit && { quota: disclosureRateLimit }),
-    ...describeRules(options),
     seed: seed ?? 'random',
     ...(prover && {
       proofs: 'required',
@@ -277,13 +280,12 @@ export async function setUpDryRun(
     }),
     profile,
   };
-  const rules = resultRulesOf(options);
   const suite = await loadSuite(options);
   return {
     schema,
     faults,
     seed,
-    rules,
+    reconcileFunction,
     manifestParameters,
     suite,
     prover,

@@ -8,7 +8,15 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { agreedValue, draftDigest } from '../draft/draft.js';
 import { evidenceName } from '../evidence/format.js';
-import { type Seal, type SealError, sealCodec } from './seal.js';
+import {
+  type ResolutionSummary,
+  resolutionOf,
+  resultRootOf,
+  type Seal,
+  type SealError,
+  sealCodec,
+  totalsOf,
+} from './seal.js';
 
 /**
  * A seal as JSON, as in `seal.json`. `canonical` is the seal itself, and every other member is a summary for people,
@@ -30,8 +38,10 @@ export interface SealDocument {
   readonly run?: number;
   /** The agreed value, as 64 hexadecimal digits. */
   readonly value: string;
-  /** The Merkle root of the result, as 64 hexadecimal digits. */
+  /** The Merkle root of the result with any certified resolution, as 64 hexadecimal digits. */
   readonly resultRoot: string;
+  /** The state of the reconcile function's output. Omitted unless the manifest names such a function and a key is disputed. */
+  readonly resolution?: ResolutionSummary;
   /** The number of keys in each class, under the names that `Totals` uses. */
   readonly totals: Readonly<Record<string, number>>;
   /** The names of the banks whose data is in the result. */
@@ -62,8 +72,9 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
     epoch: seal.header.epoch,
     ...inRun(runOf(seal.header)),
     value: toHex(agreedValue(draftDigest(seal.header), seal.agreed)),
-    resultRoot: toHex(seal.root),
-    totals: { ...seal.totals },
+    resultRoot: toHex(resultRootOf(seal)),
+    ...resolutionOf(manifest, seal),
+    totals: { ...totalsOf(seal) },
     inputs: names(seal.header.inputs),
     signers: names(seal.commit.signers),
     executors: names(seal.executors),

@@ -19,7 +19,15 @@ import { type Statement, statementDigest } from '../../consortium/signing/statem
 import type { SignatureSuite } from '../../consortium/signing/suite.js';
 import { areAscending, bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { type Codec, encode, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  encode,
+  fixed,
+  list,
+  struct,
+  varint,
+  withOptionalMember,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
 import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
@@ -34,6 +42,7 @@ import {
   minSummedBanks,
 } from '../draft/draft.js';
 import { type Evidence, evidenceCodec, evidenceName, surplusEvidence } from '../evidence/format.js';
+import { type ResolutionCertificate, resolutionCertificateCodec, resolutionStatement } from './resolution.js';
 
 /** The reasons to refuse a seal. */
 export type SealError =
@@ -45,6 +54,8 @@ export type SealError =
   | { readonly code: 'SEAL_COMMIT_INVALID' }
   /** The result has too few signers, signers that are not executors, or an invalid signature. */
   | { readonly code: 'SEAL_RESULT_INVALID'; readonly reason: string }
+  /** The certificate of the reconcile function's output has too few signers, or an invalid signature. */
+  | { readonly code: 'SEAL_RESOLUTION_INVALID'; readonly reason: string }
   /** The evidence at `index` is invalid, or exceeds what a seal may carry. */
   | { readonly code: 'SEAL_EVIDENCE_INVALID'; readonly index: number };
 
@@ -90,7 +101,7 @@ export interface Seal {
   readonly agreed: AgreedSlices;
   /** @internal The certificate that a quorum decided the value. */
   readonly commit: QuorumCertificate;
-  /** The Merkle root of the result, 32 bytes. */
+  /** The Merkle root of the result before any reconcile function has run, 32 bytes. The next epoch links to it. */
   readonly root: Uint8Array;
   /**
    * The table of whole rows that the epoch leaves. The executors' signature covers it, and an honest executor
@@ -111,11 +122,58 @@ export interface Seal {
   readonly signature: Uint8Array;
   /** Evidence against Byzantine banks. No signature covers it, because each piece can be verified by itself. */
   readonly evidence: readonly Evidence[];
+  /** @internal The certificate of the reconcile function's output, which is added after the seal. The seal is valid without it. */
+  readonly resolution?: ResolutionCertificate;
+}
+
+/** Returns the root of the result that users see: that of the seal's resolution if it has one, and otherwise its own. */
+export const resultRootOf = ({ root, resolution }: Pick<Seal, 'root' | 'resolution'>): Uint8Array =>
+  resolution?.claim.root ?? root;
+
+/** Returns the number of keys in each class of that result. */
+export const totalsOf = ({ totals, resolution }: Seal): Totals => ({
+  ...totals,
+  unresolved: resolution?.claim.unresolved ?? totals.unresolved,
+});
+
+/** Returns whether a seal leaves keys to the manifest's reconcile function. */
+export const needsResolution = ({ parameters }: Pick<Manifest, 'parameters'>, { totals }: Seal): boolean =>
+  parameters.reconcileFunction !== undefined && totals.disputed > 0;
+
+/**
+ * The state of the reconcile function's output for one seal.
+ *
+ * @category Seals
+ * @stable
+ */
+export interface ResolutionSummary {
+  /** The name of the function in the manifest. */
+  readonly name: string;
+  /** The version of the function. */
+  readonly version: number;
+  /**
+   * Whether the seal comes with the certificate of an output. If not, its disputed keys are unresolved. Anybody can remove a
+   * certificate from a seal, so this does not prove that there is none.
+   */
+  readonly isCertified: boolean;
+  /** The names of the 2f + 1 or more banks that signed the output, or none. */
+  readonly signers: readonly string[];
+}
+
+/** Returns the member `resolution` of a seal's summary, which it has only if it leaves keys to a reconcile function. */
+export function resolutionOf(
+  manifest: Pick<Manifest, 'parameters' | 'banks'>,
+  seal: Seal,
+): { resolution?: ResolutionSummary } {
+  if (!needsResolution(manifest, seal)) return {};
+  const { name, version } = manifest.parameters.reconcileFunction!;
+  const signers = seal.resolution?.signers.map((bank) => manifest.banks[bank]!.id) ?? [];
+  return { resolution: { name, version, isCertified: seal.resolution !== undefined, signers } };
 }
 
 /** Returns the canonical encoding of a seal in a consortium of `banks` banks. */
 export function sealCodec(banks: number): Codec<Seal> {
-  return struct<Seal>({
+  const sealed = struct<Omit<Seal, 'evidence' | 'resolution'>>({
     consortiumId: fixed(32, 'consortium id'),
     header: draftHeaderCodec(banks),
     agreed: agreedCodec,
@@ -126,8 +184,19 @@ export function sealCodec(banks: number): Codec<Seal> {
     unopened: unopenedCodec,
     executors: bitmapCodec(banks),
     signature: fixed(96, 'signature'),
-    evidence: list(evidenceCodec, banks, 'evidence'),
   });
+  const added = withOptionalMember<Pick<Seal, 'evidence' | 'resolution'>, 'resolution'>(
+    'resolution',
+    resolutionCertificateCodec(banks),
+    struct({ evidence: list(evidenceCodec, banks, 'evidence') }),
+  );
+  return {
+    write(writer, seal) {
+      sealed.write(writer, seal);
+      added.write(writer, seal);
+    },
+    read: (reader) => ({ ...sealed.read(reader), ...added.read(reader) }),
+  };
 }
 
 /**
@@ -179,8 +248,10 @@ export interface VerifiedSeal {
   readonly run?: number;
   /** The digest of the inputs that the banks agreed on. */
   readonly value: string;
-  /** The Merkle root of the result that the executors signed. Receipts name the same root. */
+  /** The Merkle root of the result that the executors signed, with any certified resolution. Receipts name the same root. */
   readonly resultRoot: string;
+  /** The state of the reconcile function's output. Omitted unless the manifest names such a function and a key is disputed. */
+  readonly resolution?: ResolutionSummary;
   /** The number of keys in each class, over the union of all inputs. */
   readonly totals: Totals;
   /** The link to the previous epoch. In epoch 0 it is the consortium's id. */
@@ -262,8 +333,9 @@ export function checkSealWith(
     epoch: header.epoch,
     ...inRun(runOf(header)),
     value: toHex(value),
-    resultRoot: toHex(seal.root),
-    totals: seal.totals,
+    resultRoot: toHex(resultRootOf(seal)),
+    ...resolutionOf(manifest, seal),
+    totals: totalsOf(seal),
     parent: toHex(header.parent),
     next: toHex(parentOf(header.epoch, value, seal.root)),
     inputs: names(header.inputs),
@@ -282,27 +354,36 @@ export function checkSealWith(
 }
 
 function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: SignatureSuite): void {
-  const eligible = new Set(executorsOf(seal.header, manifest.executors));
-  if (
-    !areAscending(seal.executors, manifest.size) ||
-    seal.executors.length < manifest.sealQuorum ||
-    seal.executors.some((bank) => !eligible.has(bank))
-  )
-    refuse(
-      { code: 'SEAL_RESULT_INVALID', reason: 'executors' },
-      'too few executors signed, or a signer is not an executor',
-    );
-  const { root, base, totals, unopened } = seal;
-  if (unopened.length !== seal.header.inputs.length)
+  const { header, root, base, totals, unopened, resolution } = seal;
+  const eligible = new Set(executorsOf(header, manifest.executors));
+  const expectSigned = (
+    code: 'SEAL_RESULT_INVALID' | 'SEAL_RESOLUTION_INVALID',
+    { signers, signature }: Omit<ResolutionCertificate, 'claim'>,
+    statement: Statement,
+  ): void => {
+    if (
+      !areAscending(signers, manifest.size) ||
+      signers.length < manifest.sealQuorum ||
+      signers.some((bank) => !eligible.has(bank))
+    )
+      refuse({ code, reason: 'executors' }, 'too few executors signed, or a signer is not an executor');
+    const keys = signers.map((bank) => manifest.keys[bank]!);
+    if (!suite.bls.fastAggregateVerify(keys, statementDigest(manifest.consortiumId, statement), signature))
+      refuse({ code, reason: 'signature' }, `the ${statement.type} signature does not verify`);
+  };
+  if (unopened.length !== header.inputs.length)
     refuse(
       { code: 'SEAL_RESULT_INVALID', reason: 'unopened' },
       'the counts of unopened versions do not match the inputs',
     );
-  const claim = { value, root, base, totals, unopened };
-  const digest = statementDigest(manifest.consortiumId, resultStatement(seal.header.epoch, claim));
-  const keys = seal.executors.map((bank) => manifest.keys[bank]!);
-  if (!suite.bls.fastAggregateVerify(keys, digest, seal.signature))
-    refuse({ code: 'SEAL_RESULT_INVALID', reason: 'signature' }, 'the result signature does not verify');
+  const result = resultStatement(header.epoch, { value, root, base, totals, unopened });
+  expectSigned('SEAL_RESULT_INVALID', { signers: seal.executors, signature: seal.signature }, result);
+  if (resolution)
+    expectSigned(
+      'SEAL_RESOLUTION_INVALID',
+      resolution,
+      resolutionStatement(header.epoch, root, resolution.claim),
+    );
 }
 
 function refuse(detail: SealError, message: string): never {

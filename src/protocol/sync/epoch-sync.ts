@@ -55,6 +55,8 @@ interface EpochSyncHost {
   readonly runningEpoch: () => number | null;
   /** Returns whether all data of the running epoch is here and the host is computing the result. */
   readonly isComputing: () => boolean;
+  /** Returns whether the running epoch is sealed, and waits for a certified output of the reconcile function. */
+  readonly isResolving: () => boolean;
   /** Passes the seal that other banks made to the running epoch. */
   readonly deliverSeal: (seal: Seal) => void;
   /** Moves the bank past epochs that were sealed without it. */
@@ -145,6 +147,12 @@ export class EpochSync {
     }
     if (!this.#waiting) return;
     this.#waiting = false;
+    // Any bank has the seal while the function runs, so a Byzantine one could otherwise make this bank skip the resolution.
+    if (this.host.isResolving()) {
+      this.onPeerAhead();
+      this.requestHistory();
+      return;
+    }
     if (this.host.isComputing() && this.#extensions < MAX_EXTENSIONS) {
       this.#extensions++;
       this.onPeerAhead();

@@ -2,9 +2,10 @@ import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Slot } from '../../consortium/signing/slot.js';
-import type { BaseSummary } from '../../data/base/base.js';
+import type { Base, BaseSummary } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
+import type { CallResult, FunctionCall, FunctionFailure } from '../../data/outcome/function-call.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import type { Dataset } from '../../data/records/dataset.js';
@@ -120,12 +121,48 @@ interface NodeInputs {
   };
   /** @internal The answer to a `prove` or `verify` output. */
   readonly proofAnswer: ProofAnswer;
+  /** @internal The answer to a `call-function` output. */
+  readonly functionAnswer: {
+    readonly type: 'function-answer';
+    readonly epoch: number;
+    readonly answer: CallResult['answer'];
+  };
   /** @internal The answer to a `history-request` for an epoch whose seal the node has deleted. */
   readonly pruned: {
     readonly type: 'pruned';
     readonly request: HistoryRequest;
     readonly offer: CheckpointOffer;
   };
+}
+
+/** The outputs that only a manifest with a reconcile function causes. All are internal, so the published interface is empty. */
+interface FunctionOutputs {
+  /**
+   * Asks the host to call the reconcile function with the rows of this base, and to answer with `function-answer`. The host
+   * ends the call at `function-failed` or `sealed`.
+   * @internal
+   */
+  readonly call: {
+    readonly type: 'call-function';
+    readonly epoch: number;
+    readonly call: FunctionCall;
+    readonly base: Base;
+  };
+  /** @internal This bank has no output of its own, or one that `differs` from the certified one. */
+  readonly failed: {
+    readonly type: 'function-failed';
+    readonly epoch: number;
+    readonly failure: FunctionFailure | 'differs';
+  };
+}
+
+/** @internal The answer of one executor's reconcile function. Both members are null if none has arrived. */
+export interface ExecutorReport {
+  readonly bank: number;
+  /** The digest of the output that it signed, in hex. */
+  readonly digest: string | null;
+  /** Its reason for having no output of its own. */
+  readonly failure: FunctionFailure | null;
 }
 
 /**
@@ -154,6 +191,8 @@ export interface HistoryRequest {
 export type Output =
   /** A request to make or verify proofs. It occurs only if the manifest requires them, and `concordat/node` answers it. */
   | ProofRequest
+  /** The outputs about the reconcile function, which a host of your own cannot run. */
+  | FunctionOutputs[keyof FunctionOutputs]
   /** This bank entered a view. */
   | { readonly type: 'view'; readonly epoch: number; readonly view: number }
   /** The inputs of the epoch are agreed: a commit certificate exists. */
@@ -189,6 +228,8 @@ export type Output =
       readonly outcome: Outcome | null;
       /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
+      /** @internal The executors' answers, if the epoch called for the reconcile function and this bank took part. */
+      readonly executorReports?: readonly ExecutorReport[];
       /** @internal */
       readonly table: ConflictTable | null;
       readonly inputs: readonly number[];

@@ -78,6 +78,7 @@ import type {
   WantMessage,
 } from './messages.js';
 import { proofMessageCodec } from './proofs.js';
+import { resolutionOutputCodec, resolutionRequestCodec, resolutionVoteCodec } from './resolution-messages.js';
 import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './statements.js';
 
 const signature64 = fixed(64, 'signature');
@@ -121,6 +122,9 @@ const TYPES = [
   'pruned',
   'base-request',
   'base-part',
+  'resolution-vote',
+  'resolution-request',
+  'resolution-output',
 ] as const satisfies readonly MessageType[];
 
 /** Returns the type of an encoded message from its first byte, or `unknown` if that byte is not a type. */
@@ -322,5 +326,8 @@ export function messageCodec(banks: number): Codec<Message> {
     }),
     'base-request': baseRequestCodec,
     'base-part': basePartCodec,
+    'resolution-vote': resolutionVoteCodec,
+    'resolution-request': resolutionRequestCodec,
+    'resolution-output': resolutionOutputCodec,
   });
 }

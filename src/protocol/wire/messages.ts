@@ -18,6 +18,11 @@ import type { ResultClaim, Seal } from '../seal/seal.js';
 import type { Envelope, SlicesHeaderPart } from '../slices/slice-header.js';
 import type { BasePartMessage, BaseRequestMessage } from './base-messages.js';
 import type { ProofMessage } from './proofs.js';
+import type {
+  ResolutionOutputMessage,
+  ResolutionRequestMessage,
+  ResolutionVoteMessage,
+} from './resolution-messages.js';
 
 /**
  * Starts a view. It fixes the view's sketch key and, from view 1 on, proves that the previous view has ended.
@@ -514,6 +519,12 @@ export type MessageTypes = {
   'base-request': BaseRequestMessage;
   /** The answer to a `base-request`. */
   'base-part': BasePartMessage;
+  /** Executor to all, after the seal, if the manifest names a reconcile function. */
+  'resolution-vote': ResolutionVoteMessage;
+  /** Any bank to executors. */
+  'resolution-request': ResolutionRequestMessage;
+  /** Executor to a bank that requested it. */
+  'resolution-output': ResolutionOutputMessage;
 };
 
 /** The label of a message type. */

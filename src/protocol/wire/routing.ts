@@ -10,7 +10,7 @@ import { epochOf, isEpochMessage, type Message, type MessageType, viewOf } from 
  * - `awaiting-new-view`: it is in a view, and the leader's new-view message has not arrived.
  * - `active`: it has the new-view message of its view.
  * - `decided`: it has a commit certificate, but not the draft that was decided.
- * - `finalizing`: it has that draft, exchanges records, computes the result and waits for the seal.
+ * - `finalizing`: it has that draft, exchanges records, computes the result, and waits for the seal and any resolution.
  * - `finished`: it has reported the sealed result.
  */
 export type EpochPhase = 'rejoining' | 'awaiting-new-view' | 'active' | 'decided' | 'finalizing' | 'finished';
@@ -100,6 +100,9 @@ export const ROUTES: Readonly<Record<MessageType, Row>> = {
   result:                  [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   seal:                    [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
   'compact-seal':          [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    DROP],
+  'resolution-vote':       [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  'resolution-request':    [DROP,       HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
+  'resolution-output':     [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    DROP],
   evidence:                [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   'history-request':       [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   'history-response':      [HANDLE,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],

@@ -32,12 +32,14 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
 import { contentsCodec, type ProposalContents } from '../draft/draft.js';
 import { type Evidence, evidenceCodec } from '../evidence/format.js';
+import { type ResolutionClaim, resolutionClaimCodec } from '../seal/resolution.js';
 import {
   type AvidFragment,
   avidFragmentCodec,
   type SlicesHeaderPart,
   slicesHeaderPartCodec,
 } from '../slices/slice-header.js';
+import { outputCodec } from './resolution-messages.js';
 import { MAX_FETCH } from './statements.js';
 
 /** The reasons why the log refuses a signature. */
@@ -132,6 +134,14 @@ export function logEntryCodec(banks: number) {
     entered: { readonly proof: TimeoutCertificate };
     /** A seal of the chain contains evidence against this bank, so later seals need not repeat it. */
     published: { readonly accused: number };
+    /** The reconcile function is about to be called, so a restart must not call it again. */
+    'function-called': { readonly epoch: number };
+    /** The bank is about to sign this resolution, and must serve its output. */
+    'resolution-stored': {
+      readonly epoch: number;
+      readonly claim: ResolutionClaim;
+      readonly output: Uint8Array;
+    };
   }>({
     signed: struct({ statement: statementCodec }),
     locked: struct({ certificate: certificateCodec(banks) }),
@@ -161,6 +171,8 @@ export function logEntryCodec(banks: number) {
       value: fixed(32, 'value'),
       ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids'),
     }),
+    'function-called': struct({ epoch: u53 }),
+    'resolution-stored': struct({ epoch: u53, claim: resolutionClaimCodec, output: outputCodec }),
   });
 }
 

@@ -32,6 +32,7 @@ import { resultRoot } from '../../data/outcome/result-tree.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { receiptError } from '../../protocol/seal/receipts/receipt.js';
 import type { Seal } from '../../protocol/seal/seal.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import { inputError } from '../../system/errors.js';
 import { InputFile, readJson } from '../../system/input.js';
 import type { FileContent } from '../../system/output.js';
@@ -84,7 +85,7 @@ function frame<T>(codec: Codec<T>, value: T): Uint8Array[] {
   return [encode(u32, encoded.length), encoded];
 }
 
-type SealedRoots = Pick<Seal, 'root' | 'base' | 'header'>;
+type SealedRoots = Pick<Seal, 'root' | 'resolution' | 'base' | 'header'>;
 
 /** Reads tree.bin from start to end, and checks it against a seal. Every method throws `NOT_VERIFIED` if it differs. */
 class TreeReader {
@@ -98,7 +99,12 @@ class TreeReader {
     if (!equalBytes(file.read(FORMAT_LINE.length), FORMAT_LINE))
       inputError(file.path, `it is not a ${TREE_FILE} as it is written beside a result`);
     this.header = this.#frame(headerCodec(format));
-    if (!equalBytes(resultRoot({ base: { format, summary: seal.base }, list: this.header.list }), seal.root))
+    if (
+      !equalBytes(
+        resultRoot({ base: { format, summary: seal.base }, list: this.header.list }),
+        resultRootOf(seal),
+      )
+    )
       this.refuse();
   }
 

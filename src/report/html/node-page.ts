@@ -2,6 +2,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
+import { resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Differences } from '../model/differences.js';
 import type { nameOutcome } from '../model/outcome-details.js';
@@ -45,7 +46,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
     overview: overviewOfSeal({
       banks: manifest.size,
       signers: sealed.seal.executors.length,
-      root: toHex(sealed.seal.root),
+      root: toHex(resultRootOf(sealed.seal)),
       proven: sealed.seal.evidence.map((evidence) => ({
         bank: manifest.banks[evidence.accused]!.id,
         fault: evidenceInWords(evidenceName(evidence)),
@@ -68,7 +69,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
 
 /** Summarises a result from its seal. A bank counts as silent if its records are not among the inputs. */
 function summaryOf(manifest: Manifest, { seal, inputs, outcome }: NamedResult['sealed']): ResultSummary {
-  const { totals } = seal;
+  const totals = totalsOf(seal);
   const accused = new Set(seal.evidence.map((evidence) => evidence.accused));
   const stateOf = (bank: number): BankState =>
     accused.has(bank) ? 'faulty' : inputs.includes(bank) ? 'agreed' : 'silent';

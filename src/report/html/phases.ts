@@ -55,6 +55,9 @@ const STEPS: Readonly<Record<string, StepInfo>> = {
   'compact-seal': { phase: 'result', meaning: 'the seal, without what its receiver has signed itself' },
   'history-response': { phase: 'result', meaning: 'sealed epochs for a bank that asked for them' },
   pruned: { phase: 'result', meaning: 'checkpoints, in the place of sealed epochs that are not kept' },
+  'resolution-vote': { phase: 'result', meaning: 'an executor’s vote for the reconcile function’s output' },
+  'resolution-request': { phase: 'result', meaning: 'a bank asks for such votes, or for an output' },
+  'resolution-output': { phase: 'result', meaning: 'the reconcile function’s output' },
   timeout: { phase: 'view', meaning: 'a bank gives up on a leader' },
   'proposal-notice': {
     phase: 'proof',

@@ -1,3 +1,4 @@
+import { parameterValues } from '../../consortium/manifest/parameters.js';
 import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Differences } from '../model/differences.js';
@@ -61,7 +62,7 @@ export function pageDetails(
     timeline,
     parameters: {
       ...options,
-      ...parameters,
+      ...parameterValues(parameters),
       disclosureRateLimit: parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema),
       schema: `${schema.name} ${schema.version}`,
       schemaDigest: toHex(schema.digest),

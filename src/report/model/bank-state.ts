@@ -2,6 +2,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { ConflictTable } from '../../data/conflict/conflict.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { BankState } from './report.js';
 
 /**
@@ -27,7 +28,7 @@ export function bankStates(
     if (!known) return 'silent';
     if (!sealed) return honest.includes(bank) || record.lateSenders.has(bank) ? 'behind' : 'silent';
     if (!sealed.outcome) return 'behind';
-    const same = equalBytes(sealed.outcome.root, sealed.seal.root);
+    const same = equalBytes(sealed.outcome.root, resultRootOf(sealed.seal));
     return outliers.has(bank) || !same ? 'divergent' : 'agreed';
   });
 }

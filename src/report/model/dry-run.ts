@@ -8,12 +8,16 @@ import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from '.
  * Runs one epoch among honest banks, as `reconcile` does, and returns the full report that the command line prints.
  * @throws `OPTION_INVALID`, `TOO_MANY_FAULTS`
  */
-export async function dryRun(options: DatasetsOptions): Promise<ReconcileOutcome> {
+export async function dryRun(
+  options: DatasetsOptions,
+  onError?: (error: Error) => void,
+): Promise<ReconcileOutcome> {
   expectKnownOptions(options, DATASETS_OPTIONS);
   const setup = await setUpReconcile(options);
   const startedAt = wallClock();
   const { consortium, record } = await runLocally(setup, setup.banks, {
     clock: wallClock,
+    onError,
     onProgress: (progress) => setup.onProgress?.(describeProgress(progress)),
   });
   const finished = {

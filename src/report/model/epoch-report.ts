@@ -7,6 +7,8 @@ import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
+import { resolutionOf, resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
+import { uncertifiedInWords } from '../text/resolution-words.js';
 import { oprfReport } from './oprf-report.js';
 import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
@@ -25,8 +27,12 @@ export function epochReport(
   const sealed = honest.flatMap((bank) => record.sealed[bank] ?? []);
   const outcome = outcomeOf(record, honest);
   const roots = new Set(sealed.map(({ seal }) => toHex(seal.root)));
-  const seal = sealed[0]?.seal;
-  const totals = seal?.totals ?? { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+  const first = sealed.find(({ outcome }) => outcome) ?? sealed[0];
+  const seal = first?.seal;
+  const resolution = seal && resolutionOf(manifest, seal).resolution;
+  const totals = seal
+    ? totalsOf(seal)
+    : { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
   const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
   const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
@@ -36,7 +42,10 @@ export function epochReport(
     epoch: record.epoch,
     records: total,
     agreement: record.complete && roots.size === 1,
-    resultRoot: seal ? toHex(seal.root) : '',
+    resultRoot: seal ? toHex(resultRootOf(seal)) : '',
+    ...(resolution && {
+      resolution: { ...resolution, problem: uncertifiedInWords(manifest, first), error: null },
+    }),
     rounds: Math.max(0, ...delays),
     roundsToSeal: seal && sealed.length === honest.length ? Math.max(...sealDelays) : null,
     views: record.views,

@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../data/maps.js';
+import { LEFT_BY_FUNCTION } from '../../data/outcome/decide.js';
 import { REDACTED, redactKey, redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -48,8 +49,8 @@ export class Redactor {
       pairs.map(([name, text]) => [name, redactValue(this.#field(name), text)]);
     return {
       ...this.relabel(each),
-      // An exception from a custom rule may quote any value that the rule was given.
-      reason: each.reason.replace(/ failed: .*/s, ' failed'),
+      // The reconcile function may quote any value that it was given.
+      reason: each.reason.startsWith(LEFT_BY_FUNCTION) ? LEFT_BY_FUNCTION : each.reason,
       ...(each.keyText && { keyText: this.key(each.keyText) }),
       ...(each.agreed && { agreed: redactValue(field, each.agreed) }),
       ...(each.agreedRecord && { agreedRecord: record(each.agreedRecord) }),

@@ -4,6 +4,7 @@
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { Totals } from '../../data/outcome/outcome.js';
 import type { BarrierRecord } from '../../protocol/local/epoch-record.js';
+import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
@@ -180,6 +181,14 @@ export interface EpochReport {
    * records stay closed, or if the banks agree that it does not exist. It is 0 if no honest bank has the result, and for naive broadcast.
    */
   readonly reconcileCalls: number;
+  /**
+   * The state of a custom reconcile function's output, if one was needed. Without a certificate, `problem` says what the function
+   * did at each bank. `error` is the message of its error in a simulation's last epoch.
+   */
+  readonly resolution?: ResolutionSummary & {
+    readonly problem: string | null;
+    readonly error: string | null;
+  };
   /**
    * `rawRecords` counts the records that left their bank in a form that another bank can read, once per bank
    * and key. `ofRecords` counts the records in all datasets.

@@ -1,4 +1,5 @@
 // The summary of a dry run that `reconcile` and `simulate` print.
+
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
 import {
   BYZANTINE_STATE_NOTE,
@@ -56,6 +57,7 @@ import { overviewOfDryRun } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
+import { resolutionInWords } from '../text/resolution-words.js';
 import { overviewLines } from './overview-lines.js';
 
 /**
@@ -335,8 +337,10 @@ function roundFacts({ agreement, protocol, rounds, roundsToSeal, views }: Report
   ]);
 }
 
-const rootFacts = ({ resultRoot }: Report): Fact[] =>
-  resultRoot === '' ? [] : [['Result root', resultRoot]];
+const rootFacts = ({ resultRoot, resolution }: Report): Fact[] => [
+  ['Result root', resultRoot || null],
+  ['Function', resolution && (resolution.problem ?? resolutionInWords(resolution))],
+];
 
 const timeFact = ({ durationMs }: Report): Fact => ['Run time', duration(durationMs)];
 

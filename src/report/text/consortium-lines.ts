@@ -1,5 +1,6 @@
 import { newKeyReason, type Shareholders } from '../../consortium/dkg/resharing-rules.js';
 import { oprfThreshold } from '../../consortium/manifest/oprf-terms.js';
+import { parameterValues } from '../../consortium/manifest/parameters.js';
 import { defaultDisclosureRateLimit } from '../../consortium/manifest/payload-size.js';
 import { type PrivacyTerms, privacyNotice, profileOf } from '../../consortium/manifest/profile.js';
 import { emptyStartReason, type TableTerms } from '../../consortium/reconfiguration/inheritance.js';
@@ -36,7 +37,7 @@ export function consortiumLines(
       : 'none: no table is reconciled';
   const disclosureRateLimit = parameters.disclosureRateLimit ?? defaultDisclosureRateLimit(schema);
   const settings = Object.entries(
-    isTable(schema) ? { ...parameters, disclosureRateLimit } : { delta: parameters.delta },
+    isTable(schema) ? { ...parameterValues(parameters), disclosureRateLimit } : { delta: parameters.delta },
   );
   const facts: Fact[] = [
     ['Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`],

@@ -12,6 +12,7 @@ import { type Fact, labelledLines } from './facts.js';
 import { counted, grouped } from './numbers.js';
 import type { Paint } from './paint.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
+import { resolutionInWords } from './resolution-words.js';
 
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';
@@ -70,6 +71,7 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
     ...(seal.run && { run: seal.run }),
     value: seal.value,
     resultRoot: seal.resultRoot,
+    resolution: seal.resolution,
     parent: seal.parent,
     next: seal.next,
     totals: seal.totals,
@@ -101,6 +103,7 @@ export function sealLines(
     ['Epoch', grouped(seal.epoch)],
     ['Run', seal.run ? runInWords(seal.run) : undefined],
     ['Result', seal.resultRoot],
+    ['Function', seal.resolution && resolutionInWords(seal.resolution)],
     ['Keys', keysInWords(seal)],
     ['Inputs', listedNames(seal.inputs)],
     ['Decided by', listedNames(seal.signers)],

@@ -68,6 +68,12 @@ import {
   swappedSum,
 } from './strategies/openings.js';
 import { badServer, budgetThief, falseOprfElement, oldKey } from './strategies/oprf.js';
+import {
+  doubleSignResolution,
+  forgeResolution,
+  poisonRecord,
+  withholdResolution,
+} from './strategies/resolution.js';
 import { staleRun } from './strategies/runs.js';
 import { falseRowCommitment, forgeProof, forgeStats, withholdProof } from './strategies/statistics.js';
 import { drip, falseHistory } from './strategies/sync.js';
@@ -160,6 +166,10 @@ const BUILT_IN = {
   'false-sum': falseSum,
   'swapped-sum': swappedSum,
   'slandered-opening': slanderedOpening,
+  'withhold-resolution': withholdResolution,
+  'double-sign-resolution': doubleSignResolution,
+  'forge-resolution': forgeResolution,
+  'poison-record': poisonRecord,
 };
 
 /**

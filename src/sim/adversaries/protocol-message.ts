@@ -58,6 +58,9 @@ export type ProtocolMessageType =
   | 'base-request'
   | 'base-part'
   | 'compact-seal'
+  | 'resolution-vote'
+  | 'resolution-request'
+  | 'resolution-output'
   | 'proof';
 
 /**

@@ -7,10 +7,10 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { BankKeys, Consortium } from '../../protocol/local/consortium.js';
 import type { DryRunProofs } from '../../protocol/local/proof-host.js';
-import type { ResultRules } from '../../protocol/local/result-rules.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { NetworkModel } from '../../virtual/network.js';
 import type { CrashPoint } from '../../virtual/process.js';
+import type { CallRequest, DelayedAnswer } from '../../virtual/shared-call.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { ProcessorMeter } from '../metrics/processor-meter.js';
@@ -70,7 +70,9 @@ export interface SimulatedOprfOptions extends OprfLimits {
 }
 
 /** The options of a {@link SimulatedConsortium}. */
-export interface SimulatedConsortiumOptions extends ResultRules {
+export interface SimulatedConsortiumOptions {
+  /** Calls the reconcile function that `parameters` names, at one bank. */
+  readonly callFunction?: ((request: CallRequest, bank: number) => DelayedAnswer) | undefined;
   /** The schema of all records. */
   readonly schema: Schema;
   /** The name and the dataset of each bank, before any adversary alters it. */

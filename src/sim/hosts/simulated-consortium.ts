@@ -7,6 +7,7 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { memoryBases, siblingBases } from '../../data/base/base-store.js';
 import { oprfElementBytes } from '../../data/oprf/wire-record.js';
+import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { recordsRoot } from '../../data/records/records-root.js';
 import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
@@ -25,7 +26,6 @@ import {
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
-import { reconcileFunctionOf } from '../../protocol/local/result-rules.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
@@ -130,7 +130,7 @@ export class SimulatedConsortium {
       profile: manifest.profile,
       provenRows: manifest.proofs?.maxRows,
       maxDifferences: differenceLimit(manifest),
-      decides: options.reconcile ? 'host' : options.decide || options.functions ? 'functions' : 'schema',
+      functionTimeLimitMs: manifest.parameters.reconcileFunction?.timeLimitMs,
       privacy: privacyFacts(options, manifest),
       skipsRecomputation: options.skipsRecomputation,
       honest: this.#honest(),
@@ -181,7 +181,6 @@ export class SimulatedConsortium {
       });
     this.#beginEpoch(banks.map(({ dataset }) => dataset));
     this.#read = createMessageReader(manifest.size);
-    const reconcile = reconcileFunctionOf(options);
     const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     const createBases = siblingBases(manifest, meter?.shared);
     const startsLater = this.#runs.length > 0 || this.#fetchesFirst;
@@ -197,10 +196,12 @@ export class SimulatedConsortium {
         mayCrash: () => this.#crashesEnabled,
         dataset: startsLater || this.#sittingOut.includes(index) ? null : this.#current.datasets[index]!,
         reconcile: (request) => {
-          const outcome = meter ? meter.charge(index, () => reconcile(request)) : reconcile(request);
+          const compute = () => reconcileOutcome(request);
+          const outcome = meter ? meter.charge(index, compute) : compute();
           this.checker.onComputed(index, outcome);
           return outcome;
         },
+        callFunction: (request) => options.callFunction!(request, index),
         prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
         measure: meter && measureWith(meter),
         onOutput: (from, output) => this.#onOutput(from, output),
@@ -254,6 +255,11 @@ export class SimulatedConsortium {
    * options.
    */
   runEpoch(datasets?: readonly Dataset[]): EpochRecord {
+    return this.startEpoch(datasets)();
+  }
+
+  /** Like {@link runEpoch}, but stops early once `isPaused` holds. Returns the function that runs the rest. */
+  startEpoch(datasets?: readonly Dataset[], isPaused = () => false): () => EpochRecord {
     if (datasets) this.#beginEpoch(datasets);
     else if (this.#fetchesFirst) this.#fetchInheritedBase();
     this.#gather();
@@ -266,15 +272,24 @@ export class SimulatedConsortium {
     this.#scheduleRuns();
     const { network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
     const began = this.#world.now;
-    const provingMs = this.consortium.manifest.proofs?.provingTime ?? 0;
-    const limit = began + patience * (network.deltaMs + provingMs) + healedAtMs(network);
+    const { provingTime, parameters } = this.consortium.manifest;
+    const functionMs = parameters.reconcileFunction?.timeLimitMs ?? 0;
+    const limit = began + patience * (network.deltaMs + provingTime) + functionMs + healedAtMs(network);
     const until = (): boolean => {
       this.#crashesEnabled = this.#world.now < crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
-    this.#runWorld({ until, maxTimeMs: limit });
-    const tookMs = this.#world.now - began;
+    this.#runWorld({ until: () => until() || isPaused(), maxTimeMs: limit });
+    const hasPaused = isPaused();
+    return () => {
+      if (hasPaused) this.#runWorld({ until, maxTimeMs: limit });
+      return this.#endEpoch(this.#world.now - began, limit);
+    };
+  }
+
+  #endEpoch(tookMs: number, limit: number): EpochRecord {
+    const { network } = this.options;
     this.#stopBanks(Infinity);
     this.#crashesEnabled = false;
     if (this.#isOver()) this.#followSeal(limit);

@@ -67,6 +67,8 @@ export function signaturesIn(message: Message): SentSignature[] {
       return [signed(message.epoch, message.phase, slotKey(message.slot), message.signature)];
     case 'result':
       return [signed(message.epoch, 'result', '', message.signature)];
+    case 'resolution-vote':
+      return message.vote ? [signed(message.epoch, 'resolution', '', message.vote.signature)] : [];
     case 'slices':
       return [signed(message.epoch, 'slices', slotKey(message.slot), message.dispersal.signature)];
     case 'acknowledgement':

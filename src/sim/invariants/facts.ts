@@ -55,12 +55,8 @@ export interface CheckerFacts {
     /** Returns the longest delay of any message so far, in milliseconds. */
     readonly slowestMs: () => number;
   };
-  /**
-   * The source of decisions on disputed keys. The default, `schema`, is fully checked. With the host's
-   * `functions`, decisions on disputed keys are not checked. With `host`, which computes the whole result, no
-   * row is checked.
-   */
-  readonly decides?: 'schema' | 'functions' | 'host';
+  /** The time limit of the manifest's reconcile function, if it names one. The values of disputed keys are then its own. */
+  readonly functionTimeLimitMs?: number | undefined;
 }
 
 /** Reports a violation: the name of the guarantee, and what happened. */

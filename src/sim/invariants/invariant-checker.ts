@@ -12,6 +12,7 @@ import type { Dispersal } from '../../crypto/slices/dispersal.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
+import { resultRoot } from '../../data/outcome/result-tree.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import type { Output } from '../../protocol/wire/effects.js';
@@ -44,6 +45,9 @@ interface EndedEpoch {
   readonly disclosures: DisclosureChecker;
   readonly checkRecords: () => void;
 }
+
+/** The things of which an epoch has only one. */
+type Decision = 'value' | 'root' | 'resolution';
 
 /** The limit on reported violations. A broken run can violate a guarantee once for every record. */
 const MAX_VIOLATIONS = 100;
@@ -100,8 +104,8 @@ export class InvariantChecker {
   readonly #equivocations: EquivocationChecker;
   readonly #recoveries: RecoveryChecker;
   readonly #schedule: ScheduleChecker;
-  /** The agreed value and the result root (hex) that an honest bank first reported in each epoch. */
-  readonly #decided = new Map<number, { value?: string; root?: string }>();
+  /** The agreed value and the roots (hex) that an honest bank first reported in each epoch. */
+  readonly #decided = new Map<number, Partial<Record<Decision, string>>>();
   /** The banks that are down in this epoch. */
   #absent: ReadonlySet<number> = new Set();
   readonly #accountability: AccountabilityChecker;
@@ -217,6 +221,7 @@ export class InvariantChecker {
     this.#onAccusation(bank, output);
     if (output.type === 'skipped') checkCheckpoint(this.facts, this.#seals, bank, output.chain, this.#alarm);
     if (output.type === 'sealed') this.#schedule.onSealed(bank, output.seal);
+    if (output.type === 'sealed') this.#checkResolution(bank, output);
     if (output.type === 'sealed' && !this.#seals.has(output.epoch)) {
       this.#seals.set(output.epoch, output.seal);
       this.#bases?.onSeal(output.seal);
@@ -319,8 +324,7 @@ export class InvariantChecker {
       if (this.facts.timely) checkInputs(this.facts, epoch.inputs, this.#outliers, this.#alarm);
       this.#checkResults(epoch, truth);
     }
-    const isJudged = this.#requests.size > 0 && this.facts.decides !== 'host';
-    if (seal) this.#bases?.endEpoch(seal, isJudged ? truth : null);
+    if (seal) this.#bases?.endEpoch(seal, this.#requests.size > 0 ? truth : null);
     disclosures.check(epoch, truth);
     this.#previous?.checkRecords();
     this.#ended = {
@@ -357,14 +361,31 @@ export class InvariantChecker {
       before.disclosures.onOpened(bank, output.keyDigest, before.agreed.has(bank));
   }
 
+  /**
+   * Checks that a seal has one certified resolution at most, and that a bank holds no value of a reconcile function without a
+   * certificate. A bank signs receipts for the root of the result that it holds.
+   */
+  #checkResolution(bank: number, { epoch, seal, outcome }: Extract<Output, { type: 'sealed' }>): void {
+    const { resolution } = seal;
+    if (resolution) this.#checkDecided(bank, epoch, 'resolution', resolution.claim.root);
+    if (resolution && resolution.signers.length <= 2 * this.facts.faults)
+      this.#alarm(
+        'integrity',
+        `${this.#name(bank)} accepted a resolution of ${resolution.signers.length} banks`,
+      );
+    if (this.facts.functionTimeLimitMs === undefined || !outcome) return;
+    if (toHex(resultRoot(outcome)) !== toHex(resolution?.claim.root ?? seal.root))
+      this.#alarm('integrity', `${this.#name(bank)} holds a result that is neither sealed nor certified`);
+  }
+
   /** Checks that a bank that learns a decision late learns the same one as the others. */
-  #checkDecided(bank: number, epoch: number, what: 'value' | 'root', bytes: Uint8Array): void {
+  #checkDecided(bank: number, epoch: number, what: Decision, bytes: Uint8Array): void {
     if (this.#noteDecided(epoch, what, bytes) !== toHex(bytes))
       this.#alarm('agreement', `${this.#name(bank)} learnt of another ${what} of epoch ${epoch}`);
   }
 
   /** Records a decision unless one is known, and returns the first one (hex). */
-  #noteDecided(epoch: number, what: 'value' | 'root', bytes: Uint8Array): string {
+  #noteDecided(epoch: number, what: Decision, bytes: Uint8Array): string {
     const known = getOrInsert(this.#decided, epoch, () => ({}));
     known[what] ??= toHex(bytes);
     return known[what];
@@ -453,7 +474,7 @@ export class InvariantChecker {
       if (request)
         for (const fault of checkStatistics(this.facts, this.#datasets, request))
           this.#alarm('result', `${this.#name(bank)} ${fault}`);
-      if (!outcome || this.facts.decides === 'host') continue;
+      if (!outcome) continue;
       if (!remaining || !haveSameBlocks(remaining.base, outcome.base))
         remaining = withoutUnanimous(truth, outcome.base);
       const rows = remaining.rows.concat(outcome.list.rows);
@@ -465,7 +486,7 @@ export class InvariantChecker {
         : [])
         this.#alarm('breaks', `${this.#name(bank)} ${fault}`);
     }
-    if (!this.facts.decides || this.facts.decides === 'schema') this.#checkSameDecisions(truth, results);
+    if (this.facts.functionTimeLimitMs === undefined) this.#checkSameDecisions(truth, results);
   }
 
   /**

@@ -50,7 +50,7 @@ export function checkRows(
         faults.push(`decided ${nameKey(key)} against the inputs`);
     } else if (!isOpenable(truth) || truth.closed) {
       if (values) open(key);
-    } else if (facts.decides !== 'functions') {
+    } else if (facts.functionTimeLimitMs === undefined) {
       if (values) faults.push(...unsupportedFields(facts, key, truth, inputs, values));
       if (opened) faults.push(...overlookedMajorities(facts, key, truth, inputs, values));
     }

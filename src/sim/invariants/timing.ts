@@ -9,7 +9,8 @@ import type { Alarm, CheckerFacts } from './facts.js';
  * bank does, and an honest leader needs at most 30Δ. After agreement a bank may still have to fetch the draft
  * (11Δ), the common records (12Δ for each of f + 1 inputs), settled records (3Δ for each of f + 1 holders)
  * and the seal (4Δ for each of f + 1 collectors), with a margin of 20Δ. If proofs are required, a view in
- * which a draft was sent may take `provingTime` longer, once.
+ * which a draft was sent may take `provingTime` longer, once. A reconcile function adds its time limit, 24Δ for its
+ * certificate and 24Δ for its output.
  */
 export class TimingChecker {
   readonly #began: number;
@@ -85,7 +86,9 @@ export class TimingChecker {
 
   /** Returns the bound on the time from agreement to the seal, in Δ. */
   #finalizationBound(): number {
-    return 11 + (12 + 3 + 4) * (this.facts.faults + 1) + 20;
+    const { faults, clock, functionTimeLimitMs } = this.facts;
+    const resolution = functionTimeLimitMs && clock ? functionTimeLimitMs / clock.deltaMs + 2 * 24 : 0;
+    return 11 + (12 + 3 + 4) * (faults + 1) + 20 + resolution;
   }
 
   #expect(bank: number, what: string, bound: number, since = this.#began): void {

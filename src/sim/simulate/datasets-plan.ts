@@ -69,6 +69,6 @@ export async function planOnDatasets(options: DatasetsPlanOptions): Promise<Simu
 
 /** Simulates one epoch on given datasets, and returns all that the files of `concordat reconcile` need. */
 export async function datasetsOutcome(options: DatasetsPlanOptions): Promise<ReconcileOutcome> {
-  const finished = runConsortium(await planOnDatasets(options));
+  const finished = await runConsortium(await planOnDatasets(options));
   return dryRunOutcome(finished, finished.report, finished.timeline);
 }

@@ -64,11 +64,8 @@ export interface GeneratedOptions extends DataOptions {
   readonly change?: number;
 }
 
-/** The options of a simulation on generated data. There is no `functions`, because the generated schema names none. */
-export interface GeneratedPlanOptions
-  extends GeneratedOptions,
-    Omit<DryRunOptions, 'functions'>,
-    NetworkOptions {
+/** The options of a simulation on generated data. */
+export interface GeneratedPlanOptions extends GeneratedOptions, DryRunOptions, NetworkOptions {
   readonly adversaries?: readonly (string | Adversary)[];
 }
 
@@ -169,7 +166,7 @@ export async function simulationReport({
   choiceOption('protocol', protocol, ['concordat', 'naive']);
   const plan = await planOnGeneratedData(options);
   // The baseline is measured unless a simulation turns it off, so none of its figures is null.
-  return protocol === 'naive' ? naiveReport(plan) : (runConsortium(plan).report as SimulationReport);
+  return protocol === 'naive' ? naiveReport(plan) : ((await runConsortium(plan)).report as SimulationReport);
 }
 
 /**

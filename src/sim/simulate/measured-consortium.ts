@@ -19,6 +19,7 @@ import {
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
 import { describeNetwork, type NetworkModel, synchronousNetwork } from '../../virtual/network.js';
+import { SharedCall } from '../../virtual/shared-call.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
 import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
@@ -120,6 +121,8 @@ export function booleanOption(option: string, value: boolean | undefined): boole
 /** A consortium that runs epoch by epoch under the invariant checker, and collects the figures for a report. */
 export class MeasuredConsortium {
   readonly consortium: SimulatedConsortium;
+  /** The call of the reconcile function, if there is one. */
+  readonly call: SharedCall | undefined;
   readonly #startedAt = wallClock();
   readonly #seed: number | Uint8Array;
   readonly #honest: readonly number[];
@@ -133,7 +136,7 @@ export class MeasuredConsortium {
   #processorMs: number[] = [];
   #delivered = 0;
 
-  /** @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other */
+  /** @throws `TOO_MANY_FAULTS` */
   constructor(private readonly options: SimulationPlan) {
     const { schema, faults, adversaries, network, suite, outages, onProgress } = options;
     const banks = options.epochs[0]!;
@@ -143,6 +146,7 @@ export class MeasuredConsortium {
     this.#honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));
     this.#recorder = new TimelineRecorder(banks.length, network.deltaMs);
     this.#meter = new ProcessorMeter(banks.length, processorClock);
+    this.call = options.reconcileFunction && new SharedCall(options.reconcileFunction);
     let oprfMessages = 0;
     this.consortium = new SimulatedConsortium({
       schema,
@@ -159,7 +163,7 @@ export class MeasuredConsortium {
       skipsRecomputation: options.skipsRecomputation,
       ...(outages && { outages }),
       parameters: options.manifestParameters,
-      ...options.rules,
+      callFunction: this.call?.request,
       proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
       oprf: options.oprfLimits && {
         ...options.oprfLimits,
@@ -182,17 +186,22 @@ export class MeasuredConsortium {
   }
 
   /**
-   * Runs the next epoch.
+   * Runs the next epoch, up to any call of the reconcile function. Returns the function that runs the rest.
    * @param banks the records of all banks. The first epoch ignores them, because it has those of the options.
    */
-  runEpoch(banks: readonly BankDataset[]): EpochRecord {
-    const { truths, baseline = true, onProgress } = this.options;
-    const { manifest } = this.consortium.consortium;
-    const truth = truths[this.#byEpoch.length] ?? null;
-    onProgress?.(this.#epochName);
+  startEpoch(banks: readonly BankDataset[]): () => EpochRecord {
+    this.options.onProgress?.(this.#epochName);
     this.#delivered = 0;
     this.#recorder.begin(this.consortium.now);
-    const last = this.consortium.runEpoch(this.#last ? banks.map(({ dataset }) => dataset) : undefined);
+    const datasets = this.#last ? banks.map(({ dataset }) => dataset) : undefined;
+    const runRest = this.consortium.startEpoch(datasets, () => Boolean(this.call?.pending));
+    return () => this.#measure(runRest());
+  }
+
+  #measure(last: EpochRecord): EpochRecord {
+    const { truths, baseline = true } = this.options;
+    const { manifest } = this.consortium.consortium;
+    const truth = truths[this.#byEpoch.length] ?? null;
     const honest = this.#present(last);
     this.#last = last;
     this.#processorMs = this.#meter.take().map(Math.round);
@@ -223,6 +232,9 @@ export class MeasuredConsortium {
     const report: Report = {
       ...plain,
       invariantsChecked: true,
+      ...(plain.resolution && {
+        resolution: { ...plain.resolution, error: this.call?.error?.message ?? null },
+      }),
       violations: [...simulation.checker.violations],
       naive: measured?.naive ?? null,
       processorTime: {
@@ -252,11 +264,15 @@ export class MeasuredConsortium {
 
 /**
  * Runs all epochs of the options, or until one does not end.
- * @throws `TOO_MANY_FAULTS`; `OPTION_INVALID` for result rules that exclude each other
+ * @throws `TOO_MANY_FAULTS`
  */
-export function runConsortium(options: SimulationPlan): FinishedSimulation {
+export async function runConsortium(options: SimulationPlan): Promise<FinishedSimulation> {
   const consortium = new MeasuredConsortium(options);
-  for (const banks of options.epochs) if (!consortium.runEpoch(banks).complete) break;
+  for (const banks of options.epochs) {
+    const runRest = consortium.startEpoch(banks);
+    await consortium.call?.finish();
+    if (!runRest().complete) break;
+  }
   return consortium.finish();
 }
 

@@ -1,6 +1,6 @@
 import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
 import { optionError } from '../../data/option-error.js';
-import type { CustomRules } from '../../data/outcome/host-rules.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
 import { resultRows } from '../../data/outcome/result.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -56,11 +56,8 @@ export interface ConsortiumSettings extends NetworkOptions {
 export interface SimulateOptions extends GeneratedOptions, ConsortiumSettings {
   /** The strategies of the Byzantine banks, assigned in turn. The seed chooses those banks. */
   readonly adversaries?: readonly (AdversaryName | Adversary)[];
-  /**
-   * A function that is asked about every disputed key before the rules of its fields.
-   * @experimental
-   */
-  readonly decide?: NonNullable<CustomRules<PaymentsSchema>['decide']>;
+  /** The function that decides disputed keys in place of the schema's rules. It is called once in each epoch. */
+  readonly reconcileFunction?: ReconcileFunction<PaymentsSchema> | undefined;
 }
 
 /**
@@ -75,16 +72,8 @@ export interface SimulateDatasetsOptions<S extends Schema = Schema> extends Cons
   readonly datasets: DatasetsByBank<NoInfer<S>>;
   /** The strategy of each Byzantine bank, by the bank's name. With more than f of them, no guarantee holds. */
   readonly adversaries?: Readonly<Record<string, AdversaryName | Adversary>>;
-  /**
-   * The rule for each field whose definition says `resolve: { function: NAME }`, by that name.
-   * @experimental
-   */
-  readonly functions?: NonNullable<CustomRules<NoInfer<S>>['functions']>;
-  /**
-   * A function that is asked about every disputed key before the rules of its fields.
-   * @experimental
-   */
-  readonly decide?: NonNullable<CustomRules<NoInfer<S>>['decide']>;
+  /** The function that decides disputed keys in place of the schema's rules. It is called once in each epoch. */
+  readonly reconcileFunction?: ReconcileFunction<NoInfer<S>> | undefined;
   /** Limits breaks and explanations to what the named honest bank would learn in a real consortium. */
   readonly reportOf?: string;
   /**
@@ -165,7 +154,7 @@ export async function simulate(
     'datasets' in options || 'schema' in options
       ? await planOnDatasets(options as DatasetsPlanOptions)
       : await planOnGeneratedData(options as GeneratedPlanOptions);
-  return simulationResult(runConsortium(plan));
+  return simulationResult(await runConsortium(plan));
 }
 
 /**
@@ -174,7 +163,7 @@ export async function simulate(
  */
 export function refuseInternalOptions(options: object): void {
   if (typeof options !== 'object' || options === null) optionError('options', 'is not an object');
-  for (const name of ['baseline', 'reconcile']) if (name in options) optionError(name, 'is not an option');
+  if ('baseline' in options) optionError('baseline', 'is not an option');
 }
 
 /** Returns the result of a simulation in which the baseline was measured, as an honest bank holds it. */

@@ -19,7 +19,8 @@ import {
  * @category Simulating
  * @stable
  */
-export interface SimulationOptions<S extends Schema = Schema> extends SimulateDatasetsOptions<S> {
+export interface SimulationOptions<S extends Schema = Schema>
+  extends Omit<SimulateDatasetsOptions<S>, 'reconcileFunction'> {
   /**
    * The periods in which an honest bank is down: from the start of epoch `from`, counted from 0, until the start of
    * epoch `until`, when it restarts and catches up. A bank that is down counts towards f. With outages, the checker
@@ -66,6 +67,8 @@ export class Simulation<S extends Schema = Schema> {
    */
   static async create<S extends Schema>(options: SimulationOptions<S>): Promise<Simulation<S>> {
     refuseInternalOptions(options);
+    if ('reconcileFunction' in options)
+      optionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
     const { outages = [], ...rest } = options;
     const plan = await planOnDatasets(rest as unknown as DatasetsPlanOptions);
     return new Simulation({ ...plan, outages: checkOutages(outages, plan) });
@@ -103,7 +106,7 @@ export class Simulation<S extends Schema = Schema> {
       banks[index] = { id, dataset };
     }
     this.#banks = banks;
-    this.#measured.runEpoch(banks);
+    this.#measured.startEpoch(banks)();
     return simulationResult(this.#measured.finish());
   }
 }

@@ -38,7 +38,7 @@ export class PointRunner {
     const rows: SweepRow[] = [];
     let earlierViolations = 0;
     for (const banks of plan.epochs) {
-      const record = consortium.runEpoch(banks);
+      const record = consortium.startEpoch(banks)();
       const { report } = consortium.finish();
       const honest = [...banks.keys()].filter((bank) => !plan.adversaries.has(bank));
       const lowerBoundBytes = lowerBounds(record, honest).reduce<number>(

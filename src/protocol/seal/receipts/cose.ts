@@ -5,6 +5,7 @@ import type { Suite } from '../../../consortium/signing/suite.js';
 import { concatBytes, equalBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
 import type { Seal } from '../seal.js';
+import { resultRootOf } from '../seal.js';
 
 /** The header labels of COSE (RFC 9052), CWT claims in headers (RFC 9597) and COSE Receipts (RFC 9942). */
 const LABEL = { alg: 1, kid: 4, claims: 15, iss: 1, sub: 2, vds: 395, vdp: 396, inclusion: -1 } as const;
@@ -81,7 +82,7 @@ export function signRoot(
   secrets: BankSecrets,
   suite: Suite,
 ): RootSignature {
-  const message = toBeSigned({ manifest, epoch: seal.header.epoch, root: seal.root }, bank);
+  const message = toBeSigned({ manifest, epoch: seal.header.epoch, root: resultRootOf(seal) }, bank);
   return { bank, signature: secrets.sign(message, suite.identity) };
 }
 

@@ -10,6 +10,7 @@ import { partitionPoint } from '../../../data/schema/integer.js';
 import { formatValue } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
 import type { Seal } from '../seal.js';
+import { resultRootOf } from '../seal.js';
 import { provenOprfOutput } from './check-receipt.js';
 import { encodeCose, isRootSigned, type RootSignature, type SealedRoot } from './cose.js';
 import {
@@ -35,8 +36,8 @@ export interface SealedResult extends Result {
  */
 function sealedTree(result: Result & Pick<SealedResult, 'seal'>): ResultTree {
   const tree = new ResultTree(result);
-  const { root, header } = result.seal;
-  if (!equalBytes(tree.root, root))
+  const { header } = result.seal;
+  if (!equalBytes(tree.root, resultRootOf(result.seal)))
     receiptError(
       'RESULT_NOT_SEALED',
       `these rows and their tree are not the result of epoch ${header.epoch}`,
@@ -76,7 +77,7 @@ export class ReceiptIssuer {
    */
   constructor(result: SealedResult, signatures: readonly RootSignature[], suite: Suite) {
     const { manifest, seal } = result;
-    this.#sealed = { manifest, epoch: seal.header.epoch, root: seal.root };
+    this.#sealed = { manifest, epoch: seal.header.epoch, root: resultRootOf(seal) };
     const taken = this.#signatures;
     for (const each of signatures)
       if (

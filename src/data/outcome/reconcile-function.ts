@@ -1,0 +1,179 @@
+/**
+ * The reconcile function: a consortium's own, possibly expensive function of all banks' disputed records. This file has
+ * its public types, and the helpers that build it from a function of one key or one field. `function-call.ts` calls it,
+ * and `protocol/finalize/resolver.ts` certifies its output.
+ */
+
+import {
+  fromFieldValue,
+  isRowObject,
+  type KeyInput,
+  type Row,
+  type RowInput,
+  type RowKey,
+  typeName,
+  unknownPropertyReason,
+} from '../schema/row.js';
+import type { Schema } from '../schema/schema-types.js';
+import { checkValue, type Value, valueError } from '../schema/value.js';
+
+/**
+ * A function that decides disputed keys in place of the schema's rules. A key is disputed if it is agreed to exist, and no
+ * version of its record has enough support to win.
+ *
+ * Each of the 3f + 1 banks that sign results calls it at most once in an epoch, after the seal, and only if a key is
+ * disputed. Its output becomes part of the result once 2f + 1 of them have signed it. Otherwise the disputed keys stay
+ * unresolved, and the next epoch tries again. It may be slow and may read other systems, but it must give equal outputs
+ * for equal inputs.
+ *
+ * Nothing constrains the values that it chooses. The function itself must make sure that f Byzantine banks cannot sway it.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export interface ReconcileFunction<S extends Schema = Schema> {
+  /** The name under which the manifest lists the function: up to 64 letters, digits, `_`, `.` and `-`. */
+  readonly name: string;
+  /** The version that the manifest lists, from 1. Raise it whenever an output may change. */
+  readonly version: number;
+  /**
+   * The time limit in milliseconds for the manifest that a dry run or a test consortium creates; ten minutes by default.
+   * A real bank follows its manifest.
+   */
+  readonly timeLimitMs?: number | undefined;
+  /**
+   * Returns at most one decision for each disputed key. The schema's rules decide the keys that it leaves out. The whole call
+   * fails if it throws, exceeds its time limit, or returns an invalid row, another key, or more than 16 MiB.
+   */
+  readonly run: (
+    input: ReconcileInput<S>,
+  ) => Iterable<KeyResolution<S>> | PromiseLike<Iterable<KeyResolution<S>>>;
+}
+
+/**
+ * The argument of a {@link ReconcileFunction}. Apart from `signal` it is the same at every bank.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export interface ReconcileInput<S extends Schema = Schema> {
+  /** The schema of the rows. */
+  readonly schema: S;
+  /** The number of the epoch. */
+  readonly epoch: number;
+  /** The fault tolerance f: at most this many of the banks are Byzantine. */
+  readonly faults: number;
+  /** For each bank whose data is in the epoch, in the manifest's order, its opened records on the disputed keys, in key order. */
+  readonly datasets: readonly { readonly bank: string; readonly records: readonly Row<S>[] }[];
+  /** The same records, grouped by key. */
+  readonly disputes: readonly DisputedKey<S>[];
+  /** The rows that the epoch has agreed without the function. They are read on demand, and only until the call ends. */
+  readonly agreed: Iterable<Row<S>> & { get(key: KeyInput<S>): Row<S> | undefined };
+  /** Aborts when the output is no longer needed: the time is over, other banks have certified theirs, or the bank closes. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A disputed key, with the versions of its record that were opened.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export interface DisputedKey<S extends Schema = Schema> {
+  /** The key fields. */
+  readonly key: RowKey<S>;
+  /** The opened versions by descending support, each with the names of the banks that hold it. */
+  readonly versions: readonly { readonly row: Row<S>; readonly banks: readonly string[] }[];
+  /** For each field, one value for each bank of `versions`, without nulls, in ascending order. Decimals are ordered as numbers. */
+  readonly sorted: { readonly [Name in keyof Row<S>]: readonly NonNullable<Row<S>[Name]>[] };
+  /** The banks that hold the key in a version that was not opened. Their values are unknown. */
+  readonly withheld: readonly string[];
+}
+
+/**
+ * The decision of a {@link ReconcileFunction} on one disputed key.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export type KeyResolution<S extends Schema = Schema> =
+  /** The key has this row. The schema's rules decide the fields that it leaves out. Texts are not normalised again. */
+  | { readonly row: KeyInput<S> & Partial<RowInput<S>> }
+  /**
+   * The key stays unresolved. The reason is part of the output, so it must be the same at every bank; breaks show its first
+   * 200 characters. An `error` stays at this bank, and reaches its `onError`.
+   */
+  | { readonly key: KeyInput<S>; readonly unresolved: string; readonly error?: unknown };
+
+/**
+ * Builds `run` of a {@link ReconcileFunction} from a function of one key, which is called for one key after the other. It
+ * returns values by field name, or undefined to leave the key to the schema's rules. If it throws or returns an invalid value,
+ * only that key stays unresolved. If it never returns, the whole call fails.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export function perKey<S extends Schema = Schema>(
+  decide: (
+    dispute: DisputedKey<S>,
+    input: ReconcileInput<S>,
+  ) => Partial<RowInput<S>> | undefined | PromiseLike<Partial<RowInput<S>> | undefined>,
+): ReconcileFunction<S>['run'] {
+  return async (input) => {
+    const resolutions: KeyResolution<S>[] = [];
+    for (const dispute of input.disputes) {
+      input.signal.throwIfAborted();
+      const key = { ...dispute.key } as KeyInput<S>;
+      try {
+        const fields = await decide(dispute, input);
+        if (fields === undefined) continue;
+        readPartialRow(input.schema, fields);
+        resolutions.push({ row: { ...fields, ...key } });
+      } catch (error) {
+        resolutions.push({ key, unresolved: 'it failed for this key', error });
+      }
+    }
+    return resolutions;
+  };
+}
+
+/**
+ * Like {@link perKey}, for a function that decides one field. Its first argument is that field's `sorted` values. The
+ * schema's rules decide the other fields, and this one if the function returns undefined.
+ *
+ * @category The reconcile function
+ * @stable
+ */
+export function perField<S extends Schema, Name extends keyof Row<S> & string>(
+  field: Name,
+  decide: (
+    values: readonly NonNullable<Row<S>[Name]>[],
+    input: ReconcileInput<S>,
+    dispute: DisputedKey<S>,
+  ) => Row<S>[Name] | undefined | PromiseLike<Row<S>[Name] | undefined>,
+): ReconcileFunction<S>['run'] {
+  return perKey<S>(async (dispute, input) => {
+    const values = dispute.sorted[field] ?? valueError(field, unknownPropertyReason(input.schema, field));
+    return { [field]: await decide(values, input, dispute) } as Partial<RowInput<S>>;
+  });
+}
+
+/**
+ * Reads the fields that a reconcile function has given, in schema order, with undefined for the others.
+ * @throws `ValueError`
+ * @internal
+ */
+export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
+  if (!isRowObject(row))
+    valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
+  const given = new Map(Object.entries(row));
+  for (const name of given.keys())
+    if (!schema.fields.some((field) => field.name === name))
+      valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
+  return schema.fields.map((field) => {
+    if (given.get(field.name) === undefined) return undefined;
+    const value = fromFieldValue(field, given.get(field.name), false);
+    checkValue(field, value);
+    return value;
+  });
+}

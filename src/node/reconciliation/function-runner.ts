@@ -1,0 +1,132 @@
+/**
+ * Calls a node's reconcile function when its bank asks for that, and tells the operator of every failure. The function of a
+ * module runs in a child process, which is killed when its output is no longer needed. A program's closure runs in this one.
+ */
+
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { encode } from '../../crypto/encoding/encoding.js';
+import { type CallResult, callFunction } from '../../data/outcome/function-call.js';
+import { schemaCodec } from '../../data/schema/schema.js';
+import { findFunction } from '../../protocol/local/find-function.js';
+import type { MachineInput } from '../../protocol/machine/effects.js';
+import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import { uncertifiedInWords } from '../../report/text/resolution-words.js';
+import { inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { replaceFile, SECRET_FILE } from '../../system/output.js';
+import { Subprocess } from '../../system/subprocess.js';
+import { builtProgram } from '../../system/thread.js';
+import { type CallRequest, FAILURE_WORDS, functionError } from '../../virtual/shared-call.js';
+import { bankError } from '../service/bank-error.js';
+import type { NodeSetup, ServiceCalls } from '../service/job.js';
+import type { FunctionRequest } from './function-process.js';
+
+/** The file in the state folder with the errors of the last failed call. They may quote records, so the log has only its name. */
+const ERROR_FILE = 'function-errors.txt';
+/** The time for loading a module when the configuration is checked. */
+const LOAD_MS = 60_000;
+
+/** Sends a request to a new child process, which gets neither the keystore's password nor the token's PIN. */
+async function askChild(request: FunctionRequest, signal: AbortSignal): Promise<CallResult> {
+  const { CONCORDAT_PASSWORD: _password, CONCORDAT_PIN: _pin, ...env } = process.env;
+  const child = new Subprocess<FunctionRequest, CallResult>(
+    builtProgram('node/reconciliation/function-process.js'),
+    env,
+  );
+  signal.addEventListener('abort', () => void child.close());
+  const end = await child.request(request).finally(() => child.close());
+  if (end.type === 'reply') return end.reply;
+  const reason = end.type === 'exited' ? `ended with ${end.status}: ${end.stderr}` : 'gave no answer';
+  return { answer: 'error', errors: [new Error(`its process ${reason}`)] };
+}
+
+/**
+ * Checks that a node has the reconcile function that a manifest names, if it names one.
+ * @param closures the program's functions, which take the place of the module
+ * @throws `OPTION_INVALID`, `INPUT_UNREADABLE`
+ */
+export async function expectFunction(
+  { parameters }: Manifest,
+  closures: NodeSetup['reconcileFunction'],
+  module: string,
+): Promise<void> {
+  const terms = parameters.reconcileFunction;
+  if (!terms) return;
+  if (closures) return void findFunction(closures, terms);
+  if (!existsSync(module))
+    inputError(module, `it is not there, but the manifest names the function ${terms.name}@${terms.version}`);
+  const [error] = (await askChild({ module, terms }, AbortSignal.timeout(LOAD_MS))).errors;
+  if (error) inputError(module, (error as Error).message, {}, { cause: error });
+}
+
+/** The calls of one session. At most one is under way. */
+export class FunctionRunner {
+  #running: AbortController | null = null;
+  /** The errors of the call that the bank is about to report as failed. */
+  #errors: readonly unknown[] = [];
+
+  /** @param bases the path of the bank's store of bases */
+  constructor(
+    private readonly manifest: Manifest,
+    private readonly closures: NodeSetup['reconcileFunction'],
+    private readonly bases: string,
+    private readonly service: ServiceCalls,
+  ) {}
+
+  /** Observes an output of the bank. The end of a call that it asks for is passed to `answer`, unless it comes too late. */
+  onOutput(event: Output, answer: (input: MachineInput) => void): void {
+    if (event.type === 'call-function') void this.#call(event, answer);
+    if (event.type === 'function-failed') this.#reportFailure(event.epoch, event.failure, this.#errors);
+    if (event.type === 'sealed') this.#reportUncertified(event);
+    if (event.type === 'function-failed' || event.type === 'sealed' || event.type === 'skipped') this.stop();
+  }
+
+  /** Ends the call that is under way. */
+  stop(): void {
+    this.#running?.abort();
+    this.#running = null;
+    this.#errors = [];
+  }
+
+  async #call(request: CallRequest, answer: (input: MachineInput) => void): Promise<void> {
+    const { epoch, call } = request;
+    this.#running = new AbortController();
+    const { signal } = this.#running;
+    this.service.log.write('info', 'reconcile function called', { epoch, keys: call.keys.length });
+    const result = await this.#run(request, signal).catch(
+      (error): CallResult => ({ answer: 'error', errors: [error] }),
+    );
+    if (signal.aborted) return;
+    if (typeof result.answer === 'string') this.#errors = result.errors;
+    else if (result.errors.length > 0) this.#reportFailure(epoch, 'key', result.errors);
+    answer({ type: 'function-answer', epoch, answer: result.answer });
+  }
+
+  async #run({ call, base }: CallRequest, signal: AbortSignal): Promise<CallResult> {
+    const { manifest, closures, bases } = this;
+    const terms = manifest.parameters.reconcileFunction!;
+    if (closures) return callFunction(findFunction(closures, terms), call, base, signal);
+    const schema = encode(schemaCodec, manifest.schema);
+    const task = { call, schema, isPrivate: manifest.oprf !== null, bases, root: base.summary.root };
+    return askChild({ module: this.service.config.reconcileFunction, terms, task }, signal);
+  }
+
+  #reportFailure(epoch: number, failure: keyof typeof FAILURE_WORDS, errors: readonly unknown[]): void {
+    const { config, log, attempt, report } = this.service;
+    const file = errors.length > 0 ? join(config.directory, ERROR_FILE) : undefined;
+    const text = errors.map((error) => `epoch ${epoch}: ${inspect(error)}\n`);
+    if (file) void attempt('errors not written', () => replaceFile(file, text, { mode: SECRET_FILE }));
+    log.alert('error', 'reconcile function failed', { epoch, reason: `it ${FAILURE_WORDS[failure]}`, file });
+    report(functionError(epoch, failure, errors));
+  }
+
+  #reportUncertified(sealed: SealedOutput): void {
+    const { epoch } = sealed;
+    const reason = uncertifiedInWords(this.manifest, sealed);
+    if (!reason) return;
+    this.service.log.alert('error', 'disputed keys unresolved', { epoch, reason });
+    this.service.report(bankError({ code: 'RESOLUTION_UNCERTIFIED', epoch }, `epoch ${epoch}: ${reason}`));
+  }
+}

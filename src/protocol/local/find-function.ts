@@ -1,0 +1,39 @@
+/** Checks the option `reconcileFunction`, for dry runs and for real banks. */
+
+import {
+  DEFAULT_TIME_LIMIT_MS,
+  type FunctionTerms,
+  functionTermsFault,
+} from '../../consortium/manifest/parameters.js';
+import { optionError } from '../../data/option-error.js';
+import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
+
+/**
+ * Returns the terms under which a new manifest would name a function.
+ * @throws `OPTION_INVALID` if the value is no reconcile function
+ */
+export function termsOfFunction(given: ReconcileFunction): FunctionTerms {
+  if (typeof given?.run !== 'function') optionError('reconcileFunction', 'must be { name, version, run }');
+  const { name, version, timeLimitMs = DEFAULT_TIME_LIMIT_MS } = given;
+  const fault = functionTermsFault({ name, version, timeLimitMs });
+  return fault ? optionError('reconcileFunction', fault) : { name, version, timeLimitMs };
+}
+
+/**
+ * Returns the function that a manifest names, out of one or a list.
+ * @throws `OPTION_INVALID`
+ */
+export function findFunction(
+  given: ReconcileFunction | readonly ReconcileFunction[],
+  { name, version }: FunctionTerms,
+): ReconcileFunction {
+  const all = [given].flat();
+  const names = all.map(termsOfFunction).map((each) => `${each.name}@${each.version}`);
+  return (
+    all[names.indexOf(`${name}@${version}`)] ??
+    optionError(
+      'reconcileFunction',
+      `has ${names.join(', ') || 'none'}, but the manifest names ${name}@${version}`,
+    )
+  );
+}

@@ -1,0 +1,93 @@
+/** Calls the reconcile function for all banks of a dry run or a simulation. */
+
+import { ConcordatError } from '../crypto/encoding/error.js';
+import { type CallResult, callFunction } from '../data/outcome/function-call.js';
+import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
+import { termsOfFunction } from '../protocol/local/find-function.js';
+import type { Output } from '../protocol/wire/effects.js';
+
+/** A bank's request to call the function. */
+export type CallRequest = Extract<Output, { type: 'call-function' }>;
+
+/** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */
+export interface DelayedAnswer {
+  readonly after: number;
+  take(): CallResult['answer'];
+}
+
+/** The error of a dry run whose reconcile function failed as a whole. Its `cause` is the function's error, if it threw one. */
+export type FunctionError = {
+  /** The reconcile function threw, exceeded its time limit, or returned an invalid output. */
+  readonly code: 'FUNCTION_FAILED';
+  readonly epoch: number;
+  readonly failure: string;
+};
+
+/** The words for each reason why a bank's reconcile function gave no usable output. */
+export const FAILURE_WORDS = {
+  error: 'threw an error',
+  invalid: 'returned an invalid output',
+  'time-limit': 'exceeded its time limit',
+  restart: 'was interrupted by a restart',
+  'no-data': 'was not called, because the bank lacks the data or may not sign',
+  differs: 'returned another output than the certified one',
+  key: 'failed for some keys, which stay unresolved',
+} as const;
+
+/** Returns the error for a call that has failed, with the first of its errors as the cause. */
+export function functionError(
+  epoch: number,
+  failure: keyof typeof FAILURE_WORDS,
+  [cause]: readonly unknown[] = [],
+) {
+  const reason = cause instanceof Error ? `: ${cause.message}` : '';
+  const message = `the reconcile function of epoch ${epoch} ${FAILURE_WORDS[failure]}${reason}`;
+  return new ConcordatError<FunctionError>({ code: 'FUNCTION_FAILED', epoch, failure }, message, { cause });
+}
+
+/**
+ * One call in each epoch, whose answer all banks get, because all have the same input. It takes no virtual time, so the
+ * virtual network must stand still from the first request until {@link SharedCall.finish} has resolved.
+ */
+export class SharedCall {
+  /** The request that has yet to be carried out, or null. */
+  pending: CallRequest | null = null;
+  #last: { readonly epoch: number; readonly result: CallResult } | null = null;
+
+  constructor(private readonly reconcileFunction: ReconcileFunction) {}
+
+  /** The error of the last call, for the whole call or for some keys, or null. */
+  get error(): ConcordatError<FunctionError> | null {
+    if (!this.#last) return null;
+    const { epoch, result } = this.#last;
+    if (typeof result.answer === 'string') return functionError(epoch, result.answer, result.errors);
+    return result.errors.length > 0 ? functionError(epoch, 'key', result.errors) : null;
+  }
+
+  /** Takes a bank's request. A bank that has fallen an epoch behind gets no answer of its own. */
+  readonly request = (request: CallRequest): DelayedAnswer => {
+    if (request.epoch > (this.#last?.epoch ?? -1)) this.pending ??= request;
+    return {
+      after: 0,
+      take: () => (this.#last?.epoch === request.epoch ? this.#last.result.answer : 'no-data'),
+    };
+  };
+
+  /** Makes the pending call, if there is one. The time limit is in real time. */
+  async finish(signal?: AbortSignal): Promise<void> {
+    if (!this.pending) return;
+    const { epoch, call, base } = this.pending;
+    const stop = new AbortController();
+    const abort = (): void => stop.abort();
+    const timer = setTimeout(abort, termsOfFunction(this.reconcileFunction).timeLimitMs);
+    signal?.addEventListener('abort', abort);
+    const result = await new Promise<CallResult>((resolve) => {
+      stop.signal.addEventListener('abort', () => resolve({ answer: 'time-limit', errors: [] }));
+      void callFunction(this.reconcileFunction, call, base, stop.signal).then(resolve);
+    });
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
+    this.pending = null;
+    this.#last = { epoch, result };
+  }
+}
