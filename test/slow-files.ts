@@ -25,6 +25,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/sync/history-sync.test.ts',
   'test/consortium/consensus/view-change.test.ts',
   'test/node/runs.test.ts',
+  'test/node/service/function-module.test.ts',
+  'test/testing/reconcile-function.test.ts',
   'test/matching/node/processes.test.ts',
   'test/matching/node/open-bank.test.ts',
   'test/matching/node/features.test.ts',

@@ -99,6 +99,7 @@ export class FunctionRunner {
       (error): CallResult => ({ answer: 'error', errors: [error] }),
     );
     if (signal.aborted) return;
+    this.service.log.write('info', 'reconcile function ended', { epoch });
     if (typeof result.answer === 'string') this.#errors = result.errors;
     else if (result.errors.length > 0) this.#reportFailure(epoch, 'key', result.errors);
     answer({ type: 'function-answer', epoch, answer: result.answer });

@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { vi } from 'vitest';
 import { manifestDocument, readManifest } from '../../../src/consortium/manifest/documents.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
-import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
+import { DEFAULT_PARAMETERS, type FunctionTerms } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   assembleManifest,
@@ -60,6 +60,7 @@ export function founded(
   keys: readonly ReturnType<typeof newKeys>[],
   schema = SCHEMA,
   delta = 1000,
+  reconcileFunction?: FunctionTerms,
 ): Manifest {
   const banks = keys.map(({ published }) => published);
   const proposal = proposeManifest(
@@ -68,7 +69,7 @@ export function founded(
       profile: 'shared',
       faults: maxFaults(keys.length),
       schema,
-      parameters: { ...DEFAULT_PARAMETERS, delta },
+      parameters: { ...DEFAULT_PARAMETERS, delta, ...(reconcileFunction && { reconcileFunction }) },
       banks,
     },
     suite.bls,
