@@ -56,6 +56,27 @@ describe('the handles', () => {
     expect(existsSync('/simulated')).toBe(false);
   });
 
+  it('name the rows that no bank holds', async () => {
+    const balance = { type: 'decimal', scale: 2, resolve: 'trimmed-mean' } as const;
+    await using consortium = await createTestConsortium({
+      schema: defineSchema({
+        name: 'means',
+        version: 1,
+        key: ['account'],
+        absence: 'vote',
+        fields: { account: { type: 'integer' }, balance },
+      }),
+      banks: BANKS,
+      records: (bank) => rowsWith(`${BANKS.indexOf(bank)}.00`),
+      parameters: { statistics: 'none' },
+    });
+    const { north, south } = consortium.banks;
+    await Promise.all([north.requestEpoch(), south.requestEpoch()]);
+    const result = (await north.results().next()).value!;
+    expect(await all(result.rows)).toEqual(rowsWith('1.50'));
+    expect(result.composedKeys).toEqual([{ account: 1n }]);
+  });
+
   it('run the log and decisions without a table, also under a new manifest', async () => {
     const consortium = await create({ schema: undefined, records: undefined, machine });
     const { banks } = consortium;

@@ -78,7 +78,6 @@ const SCHEMAS: Area = {
     DATASET_OPRF_REQUIRED:
       'Run the `private` profile with a node or `openBank`, which obtain the outputs from the other banks.',
     DATASET_NOT_PLAIN: 'Use the dataset that you made from your rows, and let the node add the outputs.',
-    CLAIM_BANK_TWICE: 'Pass at most one value of a field for each bank.',
     STATISTICS_OUT_OF_RANGE: REPORT_BUG,
     STATISTICS_NOT_SCALAR: REPORT_BUG,
   },

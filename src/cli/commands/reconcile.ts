@@ -358,6 +358,10 @@ function terminalText(
 ): string {
   const paint = stdoutPaint();
   const notices = noticeLines(tables);
+  if (outcome.composed)
+    notices.unshift(
+      `no bank holds ${counted(outcome.composed, 'agreed row')}: see "composed" in explain.jsonl`,
+    );
   const purposes = FILE_PURPOSES.filter(([name]) => name !== 'rejects.csv' || tables.badRows.length > 0);
   const written = isSound(outcome.report)
     ? [out, ...purposes.map(([name, purpose]) => `  ${name.padEnd(15)} ${purpose}`)]

@@ -27,7 +27,7 @@ export interface FieldSettings {
     | Exclude<NormaliseStep, { readonly map: unknown }>
     | { readonly map: Readonly<Record<string, string>> }
   )[];
-  /** The rule that decides the field if banks dispute it. The default is `majority`. */
+  /** The rule that decides the field if banks dispute it. The default is `majority`. `{ with }` ties it to another field. */
   readonly resolve?: ResolveRule;
   /** The largest difference that is no break, as text: in the field's unit, in days, or in milliseconds. */
   readonly tolerance?: string;

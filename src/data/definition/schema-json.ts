@@ -50,11 +50,12 @@ const common = {
     v.union(
       [
         v.picklist(['majority', 'median', 'trimmed-mean']),
+        v.strictObject({ with: v.string() }),
         v.strictObject({ latest: v.string() }),
         v.strictObject({ authority: strings }),
         v.strictObject({ function: v.string() }),
       ],
-      'is none of majority, median, trimmed-mean, { latest }, { authority }, { function }',
+      'is none of majority, median, trimmed-mean, { with }, { latest }, { authority }, { function }',
     ),
     'majority',
   ),

@@ -3,7 +3,7 @@ import type { ConflictRow } from '../conflict/conflict.js';
 import { existenceBound, settledBound } from '../conflict/key-class.js';
 import type { Entry } from '../records/dataset.js';
 import { listedNames } from '../resolve/bank-names.js';
-import { agree } from '../resolve/field-claims.js';
+import { agree, areClose } from '../resolve/field-claims.js';
 import { isAbstention, mayAbstain, trustedBanks } from '../schema/field.js';
 import type { Value } from '../schema/value.js';
 import type { KeyDecision } from './decide.js';
@@ -64,8 +64,8 @@ export interface Break {
 }
 
 /**
- * Numbers that differ from the agreed value by no more than the field's tolerance, and are therefore not a
- * break.
+ * Numbers that differ from the agreed value and from each other by no more than the field's tolerance, and are
+ * therefore not a break.
  */
 export interface ToleratedDifference {
   /** The key's id under the sketch key of the agreed draft. */
@@ -95,7 +95,7 @@ export interface RowFindings {
 
 /**
  * Returns the breaks and tolerated differences of a row. If two inputs differ there is at least one break,
- * with three exceptions: numbers within the field's tolerance of the agreed value, empty fields that are
+ * with three exceptions: numbers within the field's tolerance of each other, empty fields that are
  * abstentions, and missing keys if absence is an abstention.
  */
 export function differencesIn(request: ReconcileRequest, row: ConflictRow, result: RowDecision): RowFindings {
@@ -234,8 +234,10 @@ class RowComparison {
     this.#reportMissing();
   }
 
-  #add({ field, about, state, reason, agreed, dissenters, sides }: OwnMembers): void {
+  #add({ field, about, state, reason: cause, agreed, dissenters, sides }: OwnMembers): void {
     const { id, entry, holders, support } = this.#common;
+    const isComposed = this.result.type === 'decided' && this.result.decision.isComposed;
+    const reason = isComposed && state === 'divergent' ? `${cause}; no bank holds the agreed row` : cause;
     this.breaks.push({ id, entry, field, about, state, reason, agreed, holders, dissenters, sides, support });
   }
 
@@ -276,8 +278,15 @@ class RowComparison {
       return;
     }
     const near = named('near');
-    if (near.length > 0) this.tolerated.push({ id: row.id, field: field.name, banks: near });
+    // Numbers on both sides of the agreed one can be twice the tolerance apart, and Byzantine banks can steer a median there.
+    const nearValues = this.#records.flatMap((entry, version) =>
+      held[version] === 'near' ? [{ value: entry!.values[f]! }] : [],
+    );
+    const isTolerated = areClose(nearValues, field.tolerance);
+    if (near.length > 0 && isTolerated) this.tolerated.push({ id: row.id, field: field.name, banks: near });
     const dissenters = named('other');
+    const apart = `${listedNames(near)} are within tolerance of the agreed value, but not of each other`;
+    if (dissenters.length === 0 && !isTolerated) report('divergent', apart, []);
     if (dissenters.length === 0) return;
     const abstentions = named('empty').length;
     const claim = abstentions === 0 ? '' : `, ${abstentions} claim none`;

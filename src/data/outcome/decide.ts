@@ -1,11 +1,12 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
 import type { ConflictRow } from '../conflict/conflict.js';
+import { getOrInsert } from '../maps.js';
 import { keyElementOf } from '../oprf/wire-record.js';
 import type { Entry } from '../records/dataset.js';
-import { canonicalClaims, unresolved } from '../resolve/field-claims.js';
+import { canonicalClaims, decided, unresolved } from '../resolve/field-claims.js';
 import { type FieldClaim, majority, type Resolution, resolveField } from '../resolve/resolve.js';
-import { type Field, isAbstention } from '../schema/field.js';
+import { datedBy, type Field, groupOf, isAbstention } from '../schema/field.js';
 import { checkValue, type Value } from '../schema/value.js';
 import {
   askFieldRule,
@@ -47,6 +48,8 @@ export interface KeyDecision {
   readonly oprfElement?: Uint8Array;
   /** The values in schema order, with `undefined` for an unresolved field. */
   readonly values: readonly (Value | undefined)[];
+  /** Whether the row is composed: no opened version has all of its decided values. */
+  readonly isComposed: boolean;
   /** The decision on each decided field. */
   readonly fields: readonly FieldDecision[];
   /** The fields that remain unresolved. */
@@ -91,10 +94,11 @@ export function decideFields(
   const values: (Value | undefined)[] = [];
   const fields: FieldDecision[] = [];
   const openFields: { field: string; reason: string }[] = [];
+  const dispute: Dispute = { request, row, open, rules, resolved: new Map() };
   request.schema.fields.forEach((field, f) => {
     const resolution = request.schema.keyIndexes.includes(f)
       ? resolveKeyField(request, row, first.values[f]!)
-      : validateResolution(field, resolve({ request, row, open, rules }, f, answer));
+      : validateResolution(field, resolve(dispute, f, answer));
     if (resolution.state === 'decided') {
       const names = (inputs: readonly number[]): string[] => inputs.map((input) => request.banks[input]!);
       values.push(resolution.value);
@@ -111,7 +115,17 @@ export function decideFields(
       openFields.push({ field: field.name, reason: resolution.reason + suffix });
     }
   });
-  return { keyDigest: first.keyDigest, ...keyElementOf(first), values, fields, unresolved: openFields };
+  const isComposed = !open.some((entry) =>
+    entry?.values.every((own, f) => values[f] === undefined || own === values[f]),
+  );
+  return {
+    keyDigest: first.keyDigest,
+    ...keyElementOf(first),
+    values,
+    isComposed,
+    fields,
+    unresolved: openFields,
+  };
 }
 
 /**
@@ -140,34 +154,79 @@ function versionsOfMajorityKey(row: ConflictRow, versions: readonly (Entry | nul
 /** The inputs for resolving the fields of one disputed row. */
 interface Dispute extends OpenedKey {
   readonly rules: CustomRules;
+  /** The results of {@link resolveGroup}, by the index of the group's first field. */
+  readonly resolved: Map<number, Resolution>;
 }
 
+/** The indexes of fields that are decided as one value. The first has the rule. */
+type Group = readonly [number, ...number[]];
+
+/**
+ * Resolves field `f` by the function's answer, or else as a part of its group.
+ *
+ * If the group's rule does not decide, or the function answers only for other fields of the group, the field is still
+ * decided if all opened versions agree on it. No mixture of versions can come of that.
+ */
 function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Resolution {
-  const { request, row, open, rules } = dispute;
-  const field = request.schema.fields[f]!;
+  const { fields } = dispute.request.schema;
+  const field = fields[f]!;
   if (typeof answer === 'string') return unresolved(answer);
-  const claims = claimsOf(dispute, f);
   if (answer?.has(field.name))
-    return resolveToAnswer('function', field, answer.get(field.name), canonicalClaims(claims));
+    return resolveToAnswer('function', field, answer.get(field.name), claimsOf(dispute, [f]));
+  const group = groupOf(fields, f);
+  if (group.length === 1) return resolveDate(dispute, f, answer) ?? resolveGroup(dispute, group);
+  const whole = group.some((g) => answer?.has(fields[g]!.name))
+    ? unresolved('the function decided only some of them')
+    : resolveGroup(dispute, group);
+  if (whole.state === 'decided' && whole.tied !== undefined)
+    return f === group[0] ? whole : { ...whole, value: dispute.open[whole.tied]!.values[f]! };
+  // A group that is decided without tied values is one on which all banks abstain.
+  if (whole.state === 'decided' || claimsOf(dispute, [f]).length <= 1) return applyRule(dispute, [f]);
+  return unresolved(`${group.map((g) => fields[g]!.name).join(', ')} are decided together: ${whole.reason}`);
+}
+
+/**
+ * Resolves a field that dates others under `latest` to the date with which their value won, or the newest such date.
+ * Returns null if there is none, or if the schema gives the field a rule other than `majority` or `latest` by itself.
+ */
+function resolveDate(dispute: Dispute, f: number, answer?: Exclude<KeyAnswer, string>): Resolution | null {
+  const { fields } = dispute.request.schema;
+  const date = fields[f]!;
+  if (date.resolve !== 'majority' && datedBy(date) !== date.name) return null;
+  let newest: { instant: bigint; margin: number } | null = null;
+  for (const [g, field] of fields.entries()) {
+    if (g === f || datedBy(field) !== date.name || answer?.has(field.name)) continue;
+    const winner = resolveGroup(dispute, groupOf(fields, g));
+    if (winner.state !== 'decided' || winner.instant === undefined) continue;
+    if (!newest || winner.instant > newest.instant)
+      newest = { instant: winner.instant, margin: winner.margin };
+  }
+  return newest && decided('latest', newest.instant, newest.margin, claimsOf(dispute, [f]), date);
+}
+
+/** Applies the rule of a whole group, at most once for each key. */
+const resolveGroup = (dispute: Dispute, group: Group): Resolution =>
+  getOrInsert(dispute.resolved, group[0], () => applyRule(dispute, group));
+
+function applyRule(dispute: Dispute, group: Group): Resolution {
+  const { request, row, open, rules } = dispute;
+  const field = request.schema.fields[group[0]]!;
+  const claims = claimsOf(dispute, group);
   const versionOf = (input: number): Entry | null => open[(row.column[input] ?? 0) - 1] ?? null;
   const withholds = (input: number): boolean => (row.column[input] ?? 0) > 0 && versionOf(input) === null;
   const withheld = row.column.filter((_, input) => withholds(input)).length;
   if (claims.length === 0 && field.empty === 'abstain') return resolveUnclaimed(withheld, request.faults);
   const { resolve: rule, tolerance } = field;
   if (typeof rule === 'object' && 'function' in rule)
-    return askFieldRule(rule.function, rules.functions, dispute, field, canonicalClaims(claims));
-  return resolveField({ resolve: rule, tolerance }, claims, {
+    return askFieldRule(rule.function, rules.functions, dispute, field, claims);
+  const date = request.schema.fields.findIndex(({ name }) => name === datedBy(field));
+  return resolveField(rule, claims, {
+    tolerance,
     faults: request.faults,
     bankIds: request.banks,
     withheld,
     withholds,
-    instants: (name) => {
-      const at = request.schema.fields.findIndex((other) => other.name === name);
-      return (input) => {
-        const instant = versionOf(input)?.values[at];
-        return typeof instant === 'bigint' ? instant : null;
-      };
-    },
+    instants: (input) => (versionOf(input)?.values[date] ?? null) as bigint | null,
   });
 }
 
@@ -178,32 +237,22 @@ function resolve(dispute: Dispute, f: number, answer: KeyAnswer | undefined): Re
  */
 const resolveUnclaimed = (withheld: number, faults: number): Resolution =>
   withheld <= faults
-    ? {
-        state: 'decided',
-        value: null,
-        rule: 'abstain',
-        supporters: [],
-        dissenters: [],
-        margin: faults - withheld,
-      }
+    ? decided('abstain', null, faults - withheld, [], { tolerance: null })
     : unresolved(`no opened version claims a value, and ${withheld} holders are withheld`);
 
 /**
- * Groups the inputs by their value of one field, regardless of their other fields. An empty field is a claim
- * unless the schema treats it as an abstention.
+ * Returns the canonical claims about a group, regardless of the inputs' other fields. An input makes no claim if its
+ * first field is an abstention. `tied` is the index in `open` of the first version with the same tied values.
  */
-function claimsOf({ request: { schema }, row, open }: Dispute, field: number): FieldClaim[] {
-  const claims = new Map<Value, number[]>();
-  row.column.forEach((version, input) => {
+function claimsOf({ request: { schema }, row, open }: Dispute, [f, ...others]: Group): FieldClaim[] {
+  const tiedOf = ({ values }: Entry): number =>
+    open.findIndex((entry) => entry && others.every((g) => entry.values[g] === values[g]));
+  const claims = row.column.flatMap((version, input) => {
     const entry = open[version - 1];
-    if (!entry) return;
-    const value = entry.values[field]!;
-    if (isAbstention(schema.fields[field]!, value)) return;
-    const banks = claims.get(value);
-    if (banks) banks.push(input);
-    else claims.set(value, [input]);
+    if (!entry || isAbstention(schema.fields[f]!, entry.values[f])) return [];
+    return [{ value: entry.values[f]!, banks: [input], ...(others.length > 0 && { tied: tiedOf(entry) }) }];
   });
-  return [...claims].map(([value, banks]) => ({ value, banks }));
+  return canonicalClaims(claims);
 }
 
 /**

@@ -71,6 +71,8 @@ export interface ExplainedDecision extends FieldDecision {
    * is unknown.
    */
   readonly hidden?: readonly string[];
+  /** Set if the key's row is composed: no opened version has all of its decided values. */
+  readonly isComposed?: true;
 }
 
 /**
@@ -304,7 +306,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow, rules: CustomRul
 function explain(request: ContestedRequest, row: ConflictRow, result: RowDecision): ExplainedDecision[] {
   if (result.type === 'settled') return explainSettled(request, row, result.winner);
   if (result.type !== 'decided') return [];
-  const { keyDigest, fields } = result.decision;
+  const { keyDigest, fields, isComposed } = result.decision;
   const { versions } = request;
   const hidden = banksWithVersion(request, row, (v) => v !== 0 && !versions.get(row)?.[v - 1]);
   const { keyIndexes } = request.schema;
@@ -313,6 +315,7 @@ function explain(request: ContestedRequest, row: ConflictRow, result: RowDecisio
     keyDigest,
     class: 'disputed',
     hidden: keyIndexes.includes(f) ? [] : hidden,
+    ...(isComposed && { isComposed }),
   }));
 }
 

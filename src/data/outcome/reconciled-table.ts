@@ -120,6 +120,11 @@ export interface ReconciledTable<S extends Schema = Schema> {
   readonly rows: Row<S>[];
   /** The rows that were agreed to exist, but lack some fields. Each missing field is an `unresolved` break. */
   readonly partialRows: PartialRow<S>[];
+  /**
+   * The keys of the composed rows, whole or partial. Such a row equals no version that a bank disclosed, because its
+   * fields come from several banks or were computed. The seal does not cover this list.
+   */
+  readonly composedKeys: RowKey<S>[];
   /** The differences between the banks. Those whose key is unknown come last. */
   readonly breaks: Break<S>[];
   /** The explanation of each agreed value in the rows on which banks differed. */
@@ -148,9 +153,13 @@ export function reconciledTable<S extends Schema>(
     const key = keys.size > 0 && toHex(keyDigest);
     if (key && keys.has(key)) agreed.set(key, values);
   }
+  const composed = outcome.explanations
+    .filter(({ field, isComposed }) => isComposed && field === schema.key[0])
+    .map(({ keyDigest }) => agreed.get(toHex(keyDigest)) as readonly Value[]);
   const table: ReconciledTable = {
     rows: toRows(schema, complete),
     partialRows: toRows(schema, partial),
+    composedKeys: composed.sort((a, b) => compareKeys(schema, a, b)).map((values) => toKey(schema, values)),
     breaks: outcome.breaks
       .toSorted((a, b) => compareEntries(schema, a.entry, b.entry))
       .map((each) => toBreak(schema, each, agreed)),

@@ -1,5 +1,5 @@
 import { listedNames } from './bank-names.js';
-import { canonicalClaims, decided, type Resolver, unresolved } from './field-claims.js';
+import { decided, type Resolver, unresolved } from './field-claims.js';
 
 /**
  * Returns a rule that takes the value of the first listed bank that claims one. The resolution's `rule` names
@@ -16,11 +16,10 @@ import { canonicalClaims, decided, type Resolver, unresolved } from './field-cla
  * @param banks the names of the banks, most trusted first
  */
 export function authority(banks: readonly string[]): Resolver {
-  return (given, context) => {
-    const claims = canonicalClaims(given);
+  return (claims, context) => {
     for (const name of banks) {
       const claim = claims.find((one) => one.banks.some((bank) => context.bankIds[bank] === name));
-      if (claim) return decided(`authority: ${name}`, claim.value, 0, claims, context);
+      if (claim) return decided(`authority: ${name}`, claim.value, 0, claims, context, claim.tied);
       if (context.withholds?.(context.bankIds.indexOf(name)))
         return unresolved(`${name} holds it, but its version is withheld`);
     }

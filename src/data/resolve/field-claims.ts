@@ -1,10 +1,18 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Value } from '../schema/value.js';
 
-/** One value of a field, and the banks that claim it. */
-export interface FieldClaim {
-  /** The claimed value, or null for an empty field. */
+/** A value that a rule can decide for. */
+export interface Candidate {
+  /** The value, or null for an empty field. */
   readonly value: Value;
+  /**
+   * A number that stands for the values of the fields that are tied to this one, such as an amount's currency.
+   * Candidates support each other only if it is equal. It is undefined if no field is tied.
+   */
+  readonly tied?: number | undefined;
+}
+
+/** One value of a field, and the banks that claim it. */
+export interface FieldClaim extends Candidate {
   /** The input indexes of the banks. */
   readonly banks: readonly number[];
 }
@@ -41,6 +49,10 @@ export type Resolution =
   | {
       readonly state: 'decided';
       readonly value: Value;
+      /** The decided values of the tied fields, as in {@link Candidate}. */
+      readonly tied?: number | undefined;
+      /** The date of the value. Only `latest` sets it. */
+      readonly instant?: bigint;
       /** The rule that decided. */
       readonly rule: string;
       /**
@@ -60,17 +72,10 @@ export type Resolution =
     };
 
 /**
- * A rule that resolves one field of a disputed record. It must be deterministic and independent of the order
- * of the claims, because every bank must compute the same result.
+ * A rule that resolves one field of a disputed record from its {@link canonicalClaims}. It must be deterministic,
+ * because every bank must compute the same result.
  */
 export type Resolver = (claims: readonly FieldClaim[], context: ResolveContext) => Resolution;
-
-/** The error that {@link canonicalClaims} throws if a bank claims two values. */
-export type ClaimError = {
-  /** A bank claims two values of one field. */
-  readonly code: 'CLAIM_BANK_TWICE';
-  readonly bank: number;
-};
 
 /** Returns the sort rank of a value's type. */
 const TYPE_ORDER = ['boolean', 'bigint', 'string'];
@@ -87,31 +92,19 @@ export function compareValues(a: Value, b: Value): number {
 }
 
 /**
- * Returns the claims in canonical form: claims of equal values are merged, claims without banks are dropped,
- * the banks of each claim ascend, and the claims are sorted by {@link compareValues}.
- * @throws `CLAIM_BANK_TWICE` if a bank claims two values, which would give it two votes
+ * Returns the claims in canonical form: equal claims are merged, the banks of each claim ascend, and the claims are
+ * sorted by {@link compareValues} and then by `tied`. No bank may be in two claims.
  */
 export function canonicalClaims(claims: readonly FieldClaim[]): FieldClaim[] {
-  const values = new Map<Value, Set<number>>();
-  const seen = new Map<number, Value>();
-  for (const { value, banks } of claims)
-    for (const bank of banks) {
-      if (seen.has(bank) && seen.get(bank) !== value)
-        throw new ConcordatError<ClaimError>(
-          { code: 'CLAIM_BANK_TWICE', bank },
-          `bank ${bank} claims two values of one field`,
-        );
-      seen.set(bank, value);
-      values.set(value, (values.get(value) ?? new Set()).add(bank));
-    }
-  return [...values]
-    .map(([value, banks]) => ({ value, banks: [...banks].sort((a, b) => a - b) }))
-    .sort((a, b) => compareValues(a.value, b.value));
+  const merged: (Candidate & { banks: number[] })[] = [];
+  for (const claim of claims) {
+    const same = merged.find((other) => supports(other, claim, null));
+    if (same) same.banks.push(...claim.banks);
+    else merged.push({ ...claim, banks: [...claim.banks] });
+  }
+  for (const { banks } of merged) banks.sort((a, b) => a - b);
+  return merged.sort((a, b) => compareValues(a.value, b.value) || (a.tied ?? 0) - (b.tied ?? 0));
 }
-
-/** Returns the number of banks that make a claim. */
-export const countClaimants = (claims: readonly FieldClaim[]): number =>
-  claims.reduce((sum, { banks }) => sum + banks.length, 0);
 
 /**
  * Returns whether two values support each other: they are equal, or are numbers at most `tolerance` apart.
@@ -121,31 +114,47 @@ export function agree(a: Value, b: Value, tolerance: bigint | null): boolean {
   return a - b <= tolerance && b - a <= tolerance;
 }
 
-/** Returns the ascending indexes of the banks whose claim supports `value`. */
+/** Returns whether the values of two candidates {@link agree}, and their tied fields are equal. */
+export const supports = (a: Candidate, b: Candidate, tolerance: bigint | null): boolean =>
+  a.tied === b.tied && agree(a.value, b.value, tolerance);
+
+/** Returns whether every two of the candidates support each other. */
+export const areClose = (candidates: readonly Candidate[], tolerance: bigint | null): boolean =>
+  candidates.every((a) => candidates.every((b) => supports(a, b, tolerance)));
+
+/**
+ * Returns the canonical claims that a vote may elect: those that f + 1 banks make exactly, or all of them if all
+ * versions are opened and within tolerance of each other. Otherwise a Byzantine bank could win by claiming the middle
+ * between two honest values, where it has the support of both.
+ */
+export function electable(claims: readonly FieldClaim[], context: ResolveContext): readonly FieldClaim[] {
+  if (context.withheld === 0 && areClose(claims, context.tolerance)) return claims;
+  return claims.filter(({ banks }) => banks.length > context.faults);
+}
+
+/** Returns the ascending indexes of the banks whose claim supports a candidate. */
 export const supportersOf = (
-  value: Value,
+  candidate: Candidate,
   claims: readonly FieldClaim[],
   tolerance: bigint | null,
-): number[] =>
-  claims
-    .filter((claim) => agree(claim.value, value, tolerance))
-    .flatMap(({ banks }) => banks)
-    .sort((a, b) => a - b);
+): number[] => banksOf(claims.filter((claim) => supports(claim, candidate, tolerance)));
 
-/** Returns a decision for `value`, with its supporters and dissenters. */
+/** Returns the ascending indexes of the banks that make the claims. */
+export const banksOf = (claims: readonly FieldClaim[]): number[] =>
+  claims.flatMap(({ banks }) => banks).sort((a, b) => a - b);
+
+/** Returns a decision for `value` and the tied values `tied`, with its supporters and dissenters. */
 export function decided(
   rule: string,
   value: Value,
   margin: number,
   claims: readonly FieldClaim[],
   { tolerance }: Pick<ResolveContext, 'tolerance'>,
-): Resolution {
-  const supporters = supportersOf(value, claims, tolerance);
-  const dissenters = claims
-    .filter((claim) => !agree(claim.value, value, tolerance))
-    .flatMap(({ banks }) => banks)
-    .sort((a, b) => a - b);
-  return { state: 'decided', value, rule, supporters, dissenters, margin };
+  tied?: number,
+): Extract<Resolution, { state: 'decided' }> {
+  const supporters = supportersOf({ value, tied }, claims, tolerance);
+  const dissenters = banksOf(claims.filter((claim) => !supports(claim, { value, tied }, tolerance)));
+  return { state: 'decided', value, tied, rule, supporters, dissenters, margin };
 }
 
 /** Returns an unresolved result with the given reason. */

@@ -1,7 +1,7 @@
 import {
-  canonicalClaims,
-  countClaimants,
+  banksOf,
   decided,
+  electable,
   type FieldClaim,
   type Resolver,
   supportersOf,
@@ -28,35 +28,41 @@ export const majorityBound = (holders: number, faults: number): number =>
  * turn a minority into a majority of the opened ones. Withholding therefore achieves no more than claiming a
  * unique value.
  *
- * With a tolerance t, a bank supports every claimed number within t of its own. The decided number is thus
- * within t of an honest bank's, although a Byzantine bank may have claimed it. If several candidates have a
+ * With a tolerance t, a bank supports every claimed number within t of its own, but only an {@link electable} number
+ * can win. The decided number is thus an honest bank's, or is within t of every holder's. The price is that one distant
+ * or withheld version leaves the field unresolved if no f + 1 banks agree exactly. If several candidates have a
  * majority, the one with the most supporters wins, then the one that most banks claim exactly, then the
  * smallest. Null (an empty optional field) is an ordinary value, and is not within tolerance of any number.
  *
  * The margin is the number of supporters beyond the bound.
  */
-export const majority: Resolver = (given, context) => {
-  const claims = canonicalClaims(given);
-  const holders = countClaimants(claims) + context.withheld;
-  const best = bestSupported(claims, context.tolerance);
+export const majority: Resolver = (claims, context) => {
+  const holders = banksOf(claims).length + context.withheld;
+  const best = bestSupported(claims, claims, context.tolerance);
   if (!best) return unresolved('nobody claims a value');
   const bound = majorityBound(holders, context.faults);
   if (best.support < bound)
     return unresolved(`best value has ${best.support} of ${holders} votes, ${bound} decide`);
-  return decided('majority', best.claim.value, best.support - bound, claims, context);
+  const winner = bestSupported(electable(claims, context), claims, context.tolerance);
+  if (!winner || winner.support < bound)
+    return unresolved(
+      `not all values are within tolerance, and none with ${bound} votes is held exactly by ${context.faults + 1} banks`,
+    );
+  return decided('majority', winner.claim.value, winner.support - bound, claims, context, winner.claim.tied);
 };
 
 /**
- * Returns the claim with the most support, then the most exact claimants, then the smallest value. The claims
+ * Returns the candidate with the most support, then the most exact claimants, then the smallest value. The claims
  * must be canonical.
  */
 function bestSupported(
+  candidates: readonly FieldClaim[],
   claims: readonly FieldClaim[],
   tolerance: bigint | null,
 ): { readonly claim: FieldClaim; readonly support: number } | null {
   let best: { claim: FieldClaim; support: number } | null = null;
-  for (const claim of claims) {
-    const support = supportersOf(claim.value, claims, tolerance).length;
+  for (const claim of candidates) {
+    const support = supportersOf(claim, claims, tolerance).length;
     const better =
       !best ||
       support > best.support ||

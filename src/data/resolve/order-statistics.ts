@@ -1,12 +1,4 @@
-import {
-  canonicalClaims,
-  countClaimants,
-  decided,
-  type Resolution,
-  type ResolveContext,
-  type Resolver,
-  unresolved,
-} from './field-claims.js';
+import { canonicalClaims, decided, type Resolution, type Resolver, unresolved } from './field-claims.js';
 import { majority } from './majority.js';
 
 /**
@@ -19,32 +11,32 @@ import { majority } from './majority.js';
  * A withheld version contributes no number, and counts against null as in `majority`. The opened numbers are
  * still at least 2f + 1 with at most f Byzantine ones, which is all that the argument at {@link median}
  * needs. Withholding can narrow the honest range, but cannot move the result outside it.
+ *
+ * Numbers with different tied fields, such as amounts in two currencies, cannot be compared. A majority of the
+ * numbers' holders then decides the tied fields, and only the numbers of that majority count.
  */
 function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: number) => bigint): Resolver {
-  return (given, context): Resolution => {
-    const claims = canonicalClaims(given);
-    const sorted: bigint[] = [];
-    for (const { value, banks } of claims) {
-      if (value === null) continue;
-      if (typeof value !== 'bigint') return unresolved(`${rule} needs numbers`);
-      for (let i = 0; i < banks.length; i++) sorted.push(value);
+  return (claims, context): Resolution => {
+    const numbers = claims.filter(({ value }) => value !== null);
+    if (numbers.some(({ value }) => typeof value !== 'bigint')) return unresolved(`${rule} needs numbers`);
+    const absence = numbers.length < claims.length ? majority(claims, context) : null;
+    if (absence?.state === 'decided' && absence.value === null) return absence;
+    let tied = numbers[0]?.tied;
+    if (numbers.some((claim) => claim.tied !== tied)) {
+      const vote = majority(canonicalClaims(numbers.map((claim) => ({ ...claim, value: null }))), context);
+      if (vote.state === 'unresolved') return vote;
+      tied = vote.tied;
     }
-    if (sorted.length < countClaimants(claims)) {
-      const absence = majority(claims, context);
-      if (absence.state === 'decided' && absence.value === null) return absence;
-    }
-    const bound = minNumbers(context);
+    const sorted = numbers.flatMap((claim) =>
+      claim.tied === tied ? claim.banks.map(() => claim.value as bigint) : [],
+    );
+    // With fewer numbers, half of them could be Byzantine.
+    const bound = 2 * context.faults + 1;
     if (sorted.length < bound)
       return unresolved(`${rule} needs ${bound} numbers, ${sorted.length} are claimed`);
-    return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context);
+    return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context, tied);
   };
 }
-
-/**
- * Returns 2f + 1, the fewest claimed numbers from which a rule decides. With fewer, half of them could be
- * Byzantine.
- */
-const minNumbers = ({ faults }: ResolveContext): number => 2 * faults + 1;
 
 /**
  * Decides for the median of the claimed numbers. With an even count it takes the lower middle number, so the

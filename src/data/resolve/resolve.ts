@@ -14,38 +14,22 @@ import { median, trimmedMean } from './order-statistics.js';
 export type { FieldClaim, Resolution, ResolveContext, Resolver } from './field-claims.js';
 export { authority, latest, majority, median, trimmedMean };
 
-/** The information, besides the claims, that is needed to resolve the fields of one record. */
-export interface ResolveEnvironment extends Omit<ResolveContext, 'tolerance' | 'instants'> {
-  /**
-   * Takes the name of a date field, and returns a function from a bank's index to its value in that field, or
-   * null if it has none.
-   */
-  readonly instants: (field: string) => (bank: number) => bigint | null;
-}
-
 /**
- * Resolves one field with the built-in rule that its schema specifies. Fields are resolved separately, so that two
- * banks with different errors in one record do not leave all of it unresolved. The decided record may
- * therefore be one that no bank holds.
+ * Resolves one field, together with the fields that are tied to it, by the built-in rule that its schema specifies.
+ * Other fields are resolved separately, so that two banks with different errors in one record do not leave all of it
+ * unresolved. A tied field that is resolved without its group is a matter of majority.
  *
  * The caller must check that a decided value is valid for the field.
- *
- * @throws `CLAIM_BANK_TWICE` if a bank claims two values
  */
 export function resolveField(
-  field: {
-    readonly resolve: Exclude<ResolveRule, { readonly function: string }>;
-    readonly tolerance: bigint | null;
-  },
+  resolve: Exclude<ResolveRule, { readonly function: string }>,
   claims: readonly FieldClaim[],
-  environment: ResolveEnvironment,
+  context: ResolveContext,
 ): Resolution {
-  const { resolve, tolerance } = field;
-  const { instants, ...shared } = environment;
-  const context: ResolveContext = { ...shared, tolerance };
   if (resolve === 'majority') return majority(claims, context);
   if (resolve === 'median') return median(claims, context);
   if (resolve === 'trimmed-mean') return trimmedMean(claims, context);
-  if ('latest' in resolve) return latest(claims, { ...context, instants: instants(resolve.latest) });
+  if ('with' in resolve) return majority(claims, context);
+  if ('latest' in resolve) return latest(claims, context);
   return authority(resolve.authority)(claims, context);
 }

@@ -2,6 +2,7 @@ import { utf8 } from '../../crypto/encoding/bytes.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from './date-format.js';
 import {
+  datedBy,
   FIELD_NAME,
   type Field,
   isOrdered,
@@ -18,6 +19,7 @@ import {
   MAX_STEPS,
   MAX_STRING_BYTES,
   type NormaliseStep,
+  tiedTo,
 } from './field.js';
 import { columnKey } from './normalise.js';
 
@@ -170,6 +172,14 @@ function resolveIssue(field: Field, byName: ReadonlyMap<string, Field>): FieldIs
   if (resolve === 'majority') return null;
   if (typeof resolve === 'string')
     return isOrdered(type) ? null : issue('resolve', `"${resolve}" has no meaning for a ${type}`);
+  if ('with' in resolve) {
+    const first = byName.get(resolve.with);
+    if (!first || tiedTo(first) !== null)
+      return issue('resolve.with', `${JSON.stringify(resolve.with)} is not a field with a rule of its own`);
+    if (datedBy(first) === field.name)
+      return issue('resolve', 'the date of `latest` follows its value without being tied: remove this rule');
+    return tolerance === null ? null : issue('tolerance', 'a tied field has no tolerance');
+  }
   if ('latest' in resolve) {
     const dated = byName.get(resolve.latest);
     if (!dated) return issue('resolve.latest', `${JSON.stringify(resolve.latest)} is not a field`);

@@ -94,14 +94,17 @@ const ruleCodec: Codec<ResolveRule> = mapped(
     latest: { latest: string };
     authority: { authority: readonly string[] };
     function: { function: string };
+    with: { with: string };
   }>({
     named: struct({ rule: oneOf(['majority', 'median', 'trimmed-mean'], 'rule') }),
     latest: struct({ latest: name }),
     authority: struct({ authority: list(name, MAX_AUTHORITIES, 'authority') }),
     function: struct({ function: name }),
+    with: struct({ with: name }),
   }),
   (rule) => {
     if (typeof rule === 'string') return { type: 'named', rule } as const;
+    if ('with' in rule) return { type: 'with', with: rule.with } as const;
     if ('latest' in rule) return { type: 'latest', latest: rule.latest } as const;
     return 'authority' in rule
       ? ({ type: 'authority', authority: rule.authority } as const)
@@ -109,6 +112,7 @@ const ruleCodec: Codec<ResolveRule> = mapped(
   },
   (rule) => {
     if (rule.type === 'named') return rule.rule;
+    if (rule.type === 'with') return { with: rule.with };
     if (rule.type === 'latest') return { latest: rule.latest };
     return rule.type === 'authority' ? { authority: rule.authority } : { function: rule.function };
   },

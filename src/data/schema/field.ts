@@ -84,10 +84,15 @@ export type ResolveRule =
   | 'majority'
   | 'median'
   | 'trimmed-mean'
-  /** The newest value that at least f + 1 banks vouch for, dated by the field named here. */
+  /** The newest value that at least f + 1 banks vouch for, dated by the field named here, which gets that date. */
   | { readonly latest: string }
   /** The value of the first of these banks that claims one, most trusted first. */
   | { readonly authority: readonly string[] }
+  /**
+   * Ties the field to the one named here, such as a currency to its amount. They form a group, which the rule of the
+   * named field decides as one value.
+   */
+  | { readonly with: string }
   /** The name under which the host passes the function. */
   | { readonly function: string };
 
@@ -201,6 +206,21 @@ export const MAX_AUTHORITIES = 256;
 /** Returns the banks that a field's `authority` rule names, or none if it has another rule. */
 export const trustedBanks = ({ resolve }: Pick<Field, 'resolve'>): readonly string[] =>
   typeof resolve === 'object' && 'authority' in resolve ? resolve.authority : [];
+
+/** Returns the name of the field to which a field is tied, or null if it has a rule of its own. */
+export const tiedTo = ({ resolve }: Pick<Field, 'resolve'>): string | null =>
+  typeof resolve === 'object' && 'with' in resolve ? resolve.with : null;
+
+/** Returns the name of the date in a field's `latest` rule, or null if it has another rule. */
+export const datedBy = ({ resolve }: Pick<Field, 'resolve'>): string | null =>
+  typeof resolve === 'object' && 'latest' in resolve ? resolve.latest : null;
+
+/** Returns the indexes of the fields in the group of field `f`, which may be alone. The one with the rule is first. */
+export function groupOf(fields: readonly Field[], f: number): [number, ...number[]] {
+  const first = tiedTo(fields[f]!) ?? fields[f]!.name;
+  const tied = fields.flatMap((field, g) => (tiedTo(field) === first ? [g] : []));
+  return [fields.findIndex(({ name }) => name === first), ...tied];
+}
 
 /** Returns whether a value is an abstention: a null in a field that is declared with `empty: 'abstain'`. */
 export const isAbstention = ({ empty }: Pick<Field, 'empty'>, value: unknown): boolean =>

@@ -18,7 +18,7 @@ import {
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { utf8Length } from '../../crypto/encoding/io.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES } from './field.js';
+import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES, tiedTo } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
 import { fieldCodec } from './field-codec.js';
 import { partitionCodec, partitionProblem } from './key-range.js';
@@ -182,6 +182,9 @@ function checkKey({ key, fields }: SchemaBody): number[] {
     // Records with different keys are different records, so a key field never has a conflict to resolve.
     if (field.resolve !== 'majority') schemaError(`fields.${name}.resolve`, 'a key field is never resolved');
     if (field.tolerance !== null) schemaError(`fields.${name}.tolerance`, 'a key field has no tolerance');
+    const tied = fields.find((other) => tiedTo(other) === name);
+    if (tied)
+      schemaError(`fields.${tied.name}.resolve.with`, `"${name}" is a key field, which is never resolved`);
     return index;
   });
 }

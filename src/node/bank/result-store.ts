@@ -80,7 +80,7 @@ export class ResultStore {
     asInput(join(folder, 'seal.json'), () => checkSeal(manifest, seal, this.setup.suite));
     const sealed = { epoch, seal: sealDocument(manifest, seal), manifest: manifestDocument(manifest) };
     const rowless = { rows: null, changes: null, changesSince: null, partialRows: null };
-    const withoutRows = { ...sealed, ...rowless, breaks: null, explanations: null };
+    const withoutRows = { ...sealed, ...rowless, composedKeys: null, breaks: null, explanations: null };
     if (state !== 'complete') return { ...withoutRows, state };
     const { schema } = manifest;
     expectSchema(this.schema, manifest, epoch);

@@ -177,6 +177,8 @@ export interface EpochWithoutRows extends EpochResultBase {
   /** Null. */
   readonly partialRows: null;
   /** Null. */
+  readonly composedKeys: null;
+  /** Null. */
   readonly breaks: null;
   /** Null. */
   readonly explanations: null;

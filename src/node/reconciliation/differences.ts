@@ -17,7 +17,7 @@ export function typedDifferences(schema: Schema, outcome: ReportedOutcome, isUnm
   const table = reconciledTable(schema, outcome, outcome.contested);
   const isRedacted = hasSensitive(schema) && !isUnmasked;
   const { breaks, explanations } = isRedacted ? redact(schema, table) : table;
-  return { isRedacted, breaks, explanations };
+  return { isRedacted, composedKeys: table.composedKeys, breaks, explanations };
 }
 
 /** Leaves out every value, record and key that contains a sensitive field. */

@@ -38,29 +38,35 @@ export function* rejectsCsv(
  */
 export function* explainJsonl(schema: Schema, explanations: readonly NamedExplanation[]): Generator<string> {
   const sorted = sortedExplanations(schema, explanations);
-  for (const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } of sorted) {
+  for (const each of sorted) {
+    const { key, field, value, rule, supporters, dissenters, margin, class: keyClass, hidden } = each;
     const declared = schema.fields.find(({ name }) => name === field);
     const shown = declared && typeof value === 'bigint' ? formatValue(declared, value) : value;
-    yield `${JSON.stringify({ key, field, value: shown, rule, supporters, dissenters, margin, class: keyClass, hidden: hidden?.length ? hidden : undefined })}\n`;
+    yield `${JSON.stringify({ key, field, value: shown, rule, supporters, dissenters, margin, class: keyClass, hidden: hidden?.length ? hidden : undefined, composed: each.isComposed })}\n`;
   }
 }
 
 /** A field of a disputed key on which the holders differed, and the decision on it. */
-export interface ContestedField extends Omit<FieldDecision, 'value'> {
-  readonly key: string;
+export interface ContestedField
+  extends Omit<FieldDecision, 'value'>,
+    Pick<NamedExplanation, 'key' | 'isComposed'> {
   /** The decided value as in reconciled.csv. */
   readonly value: string;
 }
 
 /**
- * Returns the decided fields of disputed keys on which some bank dissented, in the order of explain.jsonl.
+ * Returns the decided fields of disputed keys on which some bank dissented, and those of composed rows, in the order of
+ * explain.jsonl.
  */
 export function contestedFields(schema: Schema, explanations: readonly NamedExplanation[]): ContestedField[] {
-  const contested = explanations.filter((each) => each.class === 'disputed' && each.dissenters.length > 0);
-  return sortedExplanations(schema, contested).map((each) => {
-    const { key, field, value, rule, supporters, dissenters, margin } = each;
-    const declared = schema.fields.find(({ name }) => name === field)!;
-    return { key, field, value: formatValue(declared, value), rule, supporters, dissenters, margin };
+  const contested = explanations.filter((each) =>
+    each.isComposed
+      ? !schema.key.includes(each.field)
+      : each.class === 'disputed' && each.dissenters.length > 0,
+  );
+  return sortedExplanations(schema, contested).map(({ class: _, hidden, ...each }) => {
+    const declared = schema.fields.find(({ name }) => name === each.field)!;
+    return { ...each, value: formatValue(declared, each.value) };
   });
 }
 

@@ -55,6 +55,8 @@ export interface Differences {
   readonly rows: number;
   /** The number of rows in which every field is decided. */
   readonly rowsAgreed: number;
+  /** The number of composed rows, which equal no opened version. */
+  readonly composed: number;
   /** The number of values that differ from the agreed ones within tolerance. */
   readonly tolerated: number;
   /**
@@ -89,6 +91,7 @@ export function differencesOf({
   breaks,
   tolerated,
   rowCounts,
+  composed = 0,
   unopened = [],
   similarKeys = [],
   notCompared = [],
@@ -108,6 +111,7 @@ export function differencesOf({
     decided: [...keysIn('divergent')].filter((id) => !open.has(id)).length,
     rows: rowCounts.all,
     rowsAgreed: rowCounts.complete,
+    composed,
     tolerated: tolerated.reduce((sum, { banks }) => sum + banks.length, 0),
     unopened,
     unvouchedOf: holdersOf(breaks.filter(({ state }) => state === 'unvouched')),

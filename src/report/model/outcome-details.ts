@@ -47,6 +47,8 @@ export interface OutcomeDetails {
   readonly schema: Schema;
   /** The number of reconciled rows, and of those in which every field is decided; 0 without agreement. */
   readonly rowCounts: { readonly all: number; readonly complete: number };
+  /** The number of composed rows, which equal no opened version. */
+  readonly composed?: number;
   /** The differences between the inputs and the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
   /**
@@ -115,6 +117,7 @@ export function nameOutcome(
   const named = {
     schema,
     rowCounts: { all, complete: all - partial },
+    composed: visible.explanations.filter((each) => each.isComposed && each.field === schema.key[0]).length,
     breaks: visible.breaks.map((each) => nameBreak(schema, each, rowOf)),
     patterns: breakPatterns(schema, visible.breaks),
     similarKeys: findSimilarKeys(schema, held),

@@ -108,12 +108,14 @@ export const rowsInWords = (report: Pick<ResultSummary, 'keys'>, differences: Di
  * Returns the text that follows the count of fully agreed rows and accounts for the other keys, such as `, 1
  * in part, of 9 keys`.
  */
-export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, { rowsAgreed, rows }: Differences): string {
+export function restOfRows({ keys }: Pick<ResultSummary, 'keys'>, differences: Differences): string {
+  const { rowsAgreed, rows, composed } = differences;
   const partly = rows - rowsAgreed;
   const partlyAgreed = partly === 0 ? '' : `, ${grouped(partly)} in part`;
   const gone = keys.total - rows - Math.max(0, openKeys({ keys }) - partly);
   const goneInWords = gone > 0 ? `; ${grouped(gone)} agreed not to exist` : '';
-  return `${partlyAgreed}, of ${counted(keys.total, 'key')}${goneInWords}`;
+  const composedInWords = composed > 0 ? `; ${grouped(composed)} composed` : '';
+  return `${partlyAgreed}, of ${counted(keys.total, 'key')}${goneInWords}${composedInWords}`;
 }
 
 /** Describes the open keys, or returns null if there are none. */

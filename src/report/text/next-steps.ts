@@ -44,6 +44,10 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
     return ['Nothing: the table is complete, and you hold nothing else'];
   if (differences.byBank.length > 0 || differences.unvouchedOf.length > 0)
     return [`Nothing: ${reportOf === null ? 'only attackers differ' : 'you do not differ'} from the result`];
+  if (differences.divergent > 0)
+    return [
+      `Look into ${counted(differences.divergent, 'key')} on which banks differ, in ${findings.breaksLocation}`,
+    ];
   return ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
 

@@ -3,6 +3,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Break, Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
+import { isAbstention } from '../../data/schema/field.js';
 import type { Value } from '../../data/schema/value.js';
 import type { CheckerFacts } from './facts.js';
 import {
@@ -96,6 +97,16 @@ function differs({ facts, values }: RowUnderCheck, f: number, own: readonly Valu
   return agreed !== undefined && !isNear(own[f]!, agreed, tolerance);
 }
 
+/** Describes each field in which two honest inputs differ by more than the tolerance, for a row without a break. */
+function honestDifferences(subject: RowUnderCheck): string[] {
+  const records = subject.row.column.map((_, place) => valuesOf(subject, place));
+  return subject.facts.schema.fields.flatMap((field, f) => {
+    const claimed = records.flatMap((own) => (own && !isAbstention(field, own[f]) ? [own[f]!] : []));
+    const areNear = claimed.every((a) => claimed.every((b) => isNear(a, b, field.tolerance)));
+    return areNear ? [] : [`reports no break although honest inputs differ in ${field.name}`];
+  });
+}
+
 /** Describes each difference that no break reports. */
 function unreportedDifferences(subject: RowUnderCheck): string[] {
   const { facts, request, row, values, breaks } = subject;
@@ -107,6 +118,7 @@ function unreportedDifferences(subject: RowUnderCheck): string[] {
   const isOpen = closed || (exists !== false && !values);
   if (isOpen && breaks.length === 0) faults.push('reports no break for an undecided key');
   if (isOpen) return faults;
+  if (breaks.length === 0) faults.push(...honestDifferences(subject));
   const voted = facts.schema.absence === 'vote';
   row.column.forEach((version, place) => {
     const bank = request.banks[place]!;

@@ -3,7 +3,7 @@ import type { Base, BaseRow } from '../../data/base/base.js';
 import type { OutcomeRow } from '../../data/outcome/outcome.js';
 import { compareDigests, searchKey } from '../../data/records/key-order.js';
 import { DIGEST } from '../../data/records/record-store.js';
-import type { Field } from '../../data/schema/field.js';
+import { datedBy, type Field, groupOf, isAbstention } from '../../data/schema/field.js';
 import { decodeRecord, MAX_RECORD_BYTES } from '../../data/schema/record.js';
 import type { Value } from '../../data/schema/value.js';
 import { type CheckerFacts, nameKey } from './facts.js';
@@ -17,7 +17,15 @@ interface Claim {
   readonly bank: number;
   readonly honest: boolean;
   readonly value: Value | undefined;
+  readonly record: readonly Value[] | undefined;
 }
+
+/** The value of a claim whose tied fields are not the decided ones. It supports nothing, as no field has an empty text. */
+const OTHER_GROUP = '';
+
+/** Returns whether a field dates another one under `latest`, and so may get the date of that field's winner. */
+const isDate = (fields: readonly Field[], field: Field): boolean =>
+  fields.some((other) => other !== field && datedBy(other) === field.name);
 
 /**
  * Checks the rows of one bank's result, and returns a description of each error.
@@ -69,11 +77,24 @@ function unsupportedFields(
 ): string[] {
   return schema.fields.flatMap((field, f) => {
     const value = values[f];
-    const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));
-    const isKey = schema.keyIndexes.includes(f);
-    const right = isKey
+    const [first, ...tied] = groupOf(schema.fields, f);
+    const isFirstClaimed = values[first] !== undefined && !isAbstention(schema.fields[first]!, values[first]);
+    // The check of a group's first field covers the tied ones.
+    if (f !== first && isFirstClaimed) return [];
+    const decidedTied = f === first ? tied.filter((g) => values[g] !== undefined) : [];
+    const hasOtherTied = ({ record }: Claim): boolean =>
+      decidedTied.some(
+        (g) => record && record[g] !== values[g] && !isAbstention(schema.fields[g]!, record[g]),
+      );
+    const claims = claimsOf(honest, truth, inputs, f)
+      .filter((claim) => !abstains(field, claim))
+      .map((claim) => (hasOtherTied(claim) ? { ...claim, value: OTHER_GROUP } : claim));
+    const isAsNew = ({ honest, value: own }: Claim) =>
+      honest && typeof own === 'bigint' && own >= (value as bigint);
+    const isVouchedDate = isDate(schema.fields, field) && value !== null && claims.some(isAsNew);
+    const right = schema.keyIndexes.includes(f)
       ? claims.some(({ value: own }) => own === value)
-      : value === undefined || isSupported(field, value, claims, faults, ids);
+      : value === undefined || isVouchedDate || isSupported(field, value, claims, faults, ids);
     return right ? [] : [`decided field ${field.name} of ${nameKey(key)} with a value that no rule allows`];
   });
 }
@@ -89,16 +110,18 @@ function isSupported(
   const agrees = (own: Value | undefined): boolean => isNear(own, value, tolerance);
   // If empty fields abstain, the result may be empty only when at most f honest banks claim a value.
   if (empty === 'abstain' && value === null) return honest.length <= faults;
-  if (resolve === 'majority') {
+  // A tolerance elects only an honest value, or one that is near all of them.
+  const isElectable = honest.includes(value) || (honest.length > 0 && honest.every(agrees));
+  if (resolve === 'majority' || (typeof resolve === 'object' && 'with' in resolve)) {
     const support = claims.filter(({ value: own }) => own === undefined || agrees(own)).length;
-    return 2 * support > claims.length && support > faults && honest.some(agrees);
+    return 2 * support > claims.length && support > faults && isElectable;
   }
   if (resolve === 'median' || resolve === 'trimmed-mean') {
     if (value === null) return honest.includes(null);
     const below = honest.some((own) => typeof own === 'bigint' && own <= (value as bigint));
     return below && honest.some((own) => typeof own === 'bigint' && own >= (value as bigint));
   }
-  if ('latest' in resolve) return honest.some(agrees);
+  if ('latest' in resolve) return isElectable;
   if ('authority' in resolve) {
     const authoritative = resolve.authority.flatMap((id) => claims.filter(({ bank }) => ids[bank] === id))[0];
     return (
@@ -125,8 +148,13 @@ function overlookedMajorities(
   if (!values && hasOprfOutputs && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} undecided although its versions were opened`];
   return schema.fields.flatMap((field, f) => {
-    if (field.resolve !== 'majority' || schema.keyIndexes.includes(f)) return [];
+    if (field.resolve !== 'majority' || schema.keyIndexes.includes(f) || isDate(schema.fields, field))
+      return [];
     const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));
+    const records = claims.flatMap((claim) => (claim.honest ? [claim.record!] : []));
+    // Honest banks that differ in a tied field do not vote together.
+    if (groupOf(schema.fields, f).some((g) => g !== f && records.some((own) => own[g] !== records[0]![g])))
+      return [];
     const support = new Map<Value, number>();
     for (const { honest: isHonest, value } of claims)
       if (isHonest) support.set(value as Value, (support.get(value as Value) ?? 0) + 1);
@@ -150,8 +178,8 @@ function claimsOf(
   return inputs.flatMap((bank, place) => {
     const version = held[place] ?? null;
     if (version === null) return [];
-    const value = entries.get(version)?.values[f];
-    return [{ bank, honest: honest.includes(bank), value }];
+    const record = entries.get(version)?.values;
+    return [{ bank, honest: honest.includes(bank), value: record?.[f], record }];
   });
 }
 

@@ -68,10 +68,12 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   }
   const fields: ProposedSchema['fields'] = {};
   const mayIdentify = new Map<string, Column[]>();
+  const currencies: string[] = [];
   for (const [header, columns] of byHeader) {
     const fieldKey = fieldName(header, fields);
     const field = fieldOf(columns, samples, askAbout(`fields.${fieldKey}`));
     fields[fieldKey] = field;
+    if (field.type === 'string' && isCurrency(fieldKey, columns)) currencies.push(fieldKey);
     if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
       mayIdentify.set(fieldKey, columns);
   }
@@ -85,6 +87,12 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
     askAbout('key')(
       `As an integer, ${fieldKey} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
     );
+  for (const [currency, amount] of amountsOf(currencies, fields, key)) {
+    fields[currency]!.resolve = { with: amount };
+    askAbout(`fields.${currency}`)(
+      `Is this the currency of ${amount}, as proposed? Both are then decided as one value. Give other amounts in this currency the same "resolve".`,
+    );
+  }
   askAbout('absence')(
     'Does a bank that lacks a record say nothing about it ("abstain", as proposed), or that it should not exist ("vote")?',
   );
@@ -100,6 +108,33 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
       );
   }
   return { questions, ...schema, dialects: Object.fromEntries(dialects) };
+}
+
+/** Returns whether a field is named like a currency, or has only codes of ISO 4217. */
+function isCurrency(name: string, columns: readonly Column[]): boolean {
+  const known = new Set(Intl.supportedValuesOf('currency'));
+  const codes = columns.flatMap(({ texts }) => texts.map((text) => text.trim())).filter(Boolean);
+  return /currency|ccy/.test(name) || (codes.length > 0 && codes.every((code) => known.has(code)));
+}
+
+/** Pairs each currency outside the key with the nearest unpaired decimal or, if there is none, integer. */
+function amountsOf(
+  currencies: readonly string[],
+  fields: ProposedSchema['fields'],
+  key: readonly string[],
+): Map<string, string> {
+  const names = Object.keys(fields).filter((name) => !key.includes(name));
+  const amounts = new Map<string, string>();
+  for (const currency of currencies.filter((name) => names.includes(name))) {
+    const distance = (name: string): number => Math.abs(names.indexOf(name) - names.indexOf(currency));
+    const free = names
+      .filter((name) => ![...amounts.values()].includes(name))
+      .sort((a, b) => distance(a) - distance(b));
+    const nearest = (type: string) => free.find((name) => fields[name]!.type === type);
+    const amount = nearest('decimal') ?? nearest('integer');
+    if (amount) amounts.set(currency, amount);
+  }
+  return amounts;
 }
 
 /**

@@ -1,9 +1,10 @@
+import { canonicalClaims } from '../../../src/data/resolve/field-claims.js';
 import type { FieldClaim, ResolveContext, Resolver } from '../../../src/data/resolve/resolve.js';
 import type { Value } from '../../../src/data/schema/value.js';
 
-/** Returns the claims of banks 0, 1, …, one for each value. */
+/** Returns the canonical claims of banks 0, 1, …, one for each value. */
 export const claim = (...values: Value[]): FieldClaim[] =>
-  values.map((value, bank) => ({ value, banks: [bank] }));
+  canonicalClaims(values.map((value, bank) => ({ value, banks: [bank] })));
 
 export const context = (faults: number, more: Partial<ResolveContext> = {}): ResolveContext => ({
   faults,

@@ -8,6 +8,7 @@ describe('latest', () => {
     expect(latest(claim('old', 'new', 'old', 'new', 'newest'), dated(1, 1n, 5n, 2n, 4n, 9n))).toEqual({
       state: 'decided',
       value: 'new',
+      instant: 4n,
       rule: 'latest',
       supporters: [1, 3],
       dissenters: [0, 2, 4],
@@ -53,7 +54,9 @@ describe('latest', () => {
   it('takes null, and numbers within tolerance, as values', () => {
     expect(decidedBy(latest, claim(null, null, 1n, 1n), dated(1, 7n, 7n, 6n, 6n))).toBe(null);
     const near = { ...dated(1, 7n, 8n, 9n, 1n, 1n), tolerance: 1n };
-    expect(decidedBy(latest, claim(10n, 11n, 12n, 50n, 50n), near)).toBe(11n);
+    expect(decidedBy(latest, claim(10n, 10n, 11n, 50n, 50n), near)).toBe(10n);
+    expect(decidedBy(latest, claim(11n, 10n), near)).toBe(10n);
+    expect(decidedBy(latest, claim(10n, 11n, 12n, 50n, 50n), near)).toBe(50n);
   });
 
   it('is a value an honest bank dates as new, and no older than what f + 1 honest banks date', () => {

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { canonicalClaims, compareValues } from '../../../src/data/resolve/field-claims.js';
 import { authority, latest, majority, median, trimmedMean } from '../../../src/data/resolve/resolve.js';
 import type { Value } from '../../../src/data/schema/value.js';
@@ -11,8 +10,7 @@ describe('claims', () => {
     const canonical = canonicalClaims([
       { value: 'b', banks: [4, 1] },
       { value: 'a', banks: [3] },
-      { value: 'c', banks: [] },
-      { value: 'b', banks: [2, 4] },
+      { value: 'b', banks: [2] },
       { value: null, banks: [0] },
     ]);
     expect(canonical).toEqual([
@@ -20,18 +18,6 @@ describe('claims', () => {
       { value: 'a', banks: [3] },
       { value: 'b', banks: [1, 2, 4] },
     ]);
-  });
-
-  it('of two values by one bank are refused by every rule', () => {
-    const twice = [...claim(1n, 2n), { value: 3n, banks: [0] }];
-    for (const rule of [majority, median, trimmedMean, latest, authority(['bank-0'])]) {
-      try {
-        rule(twice, context(0));
-        expect.unreachable();
-      } catch (error) {
-        expect(isConcordatError(error, 'CLAIM_BANK_TWICE')).toBe(true);
-      }
-    }
   });
 
   it('sort by kind, then numbers by size and text by code unit', () => {
@@ -80,6 +66,17 @@ describe('majority', () => {
     expect(decidedBy(majority, claim(10n, 11n, 11n), near)).toBe(11n);
     expect(decidedBy(majority, claim(11n, 10n), context(0, { tolerance: 1n }))).toBe(10n);
     expect(decidedBy(majority, claim(10n, 12n, 14n), near)).toBe(undefined);
+  });
+
+  it('elects a number that at most f banks hold only if all versions are opened and close', () => {
+    const near = context(1, { tolerance: 5n });
+    expect(decidedBy(majority, claim(100n, 100n, 110n, 105n), near)).toBe(100n);
+    expect(decidedBy(majority, claim(100n, 101n, 102n, 105n), near)).toBe(100n);
+    expect(decidedBy(majority, claim(100n, 101n, 102n), { ...near, withheld: 1 })).toBe(undefined);
+    expect(majority(claim(100n, 101n, 110n, 105n), near)).toEqual({
+      state: 'unresolved',
+      reason: 'not all values are within tolerance, and none with 3 votes is held exactly by 2 banks',
+    });
   });
 
   it('does not chain: numbers far apart are not joined by those between', () => {
@@ -133,8 +130,9 @@ describe('majority', () => {
           const all = said.map(([value], bank) => ({ value, banks: [bank] }));
           const open = all.filter((_, bank) => said[bank]![1]);
           const withheld = all.length - open.length;
-          const value = decidedBy(majority, open, context(faults, { withheld }));
-          if (value !== undefined) expect(decidedBy(majority, all, context(faults))).toBe(value);
+          const value = decidedBy(majority, canonicalClaims(open), context(faults, { withheld }));
+          if (value !== undefined)
+            expect(decidedBy(majority, canonicalClaims(all), context(faults))).toBe(value);
         },
       ),
       { numRuns: 300 },
@@ -341,14 +339,14 @@ it('no rule depends on the order of claims or of the banks in them', () => {
       fc.infiniteStream(fc.nat()),
       (said, faults, tolerance, order) => {
         const given = { ...context(faults, { tolerance }), instants: (bank: number) => BigInt(bank % 3) };
-        const shuffled = claim(...said)
+        const shuffled = said
+          .map((value, bank) => ({ value, banks: [bank] }))
           .map((one) => [order.next().value!, one] as const)
           .sort(([a], [b]) => a - b)
           .map(([, one]) => one);
         for (const rule of rules) {
           const once = rule(claim(...said), given);
-          expect(rule(shuffled, given)).toEqual(once);
-          expect(rule(canonicalClaims(shuffled).reverse(), given)).toEqual(once);
+          expect(rule(canonicalClaims(shuffled), given)).toEqual(once);
           if (once.state === 'unresolved') continue;
           const banks = [...once.supporters, ...once.dissenters].sort((a, b) => a - b);
           expect(banks).toEqual(said.map((_, bank) => bank));

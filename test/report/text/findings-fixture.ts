@@ -20,6 +20,7 @@ export const differences = (changes: Partial<Differences> = {}): Differences => 
   decided: 0,
   rows: 9,
   rowsAgreed: 9,
+  composed: 0,
   tolerated: 0,
   unopened: [],
   unvouchedOf: [],

@@ -8,6 +8,7 @@ import { authoritiesOf } from '../../../src/data/conflict/key-class.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
+import { mayAbstain } from '../../../src/data/schema/field.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
@@ -58,7 +59,13 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
       entry.keyDigest.subarray(0, 8),
       held(entry).map((own) => own?.digest.subarray(0, 16) ?? null),
     ]),
-    { faults, absence: schema.absence, authorities: authoritiesOf(schema, ids), disclosure: { rateLimit } },
+    {
+      faults,
+      absence: schema.absence,
+      abstains: mayAbstain(schema),
+      authorities: authoritiesOf(schema, ids),
+      disclosure: { rateLimit },
+    },
   );
   const plan = planDisclosures(table, { faults, rateLimit });
   const versions = new Map<(typeof table.rows)[number], (Entry | null)[]>();

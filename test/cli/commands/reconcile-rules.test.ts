@@ -1,0 +1,47 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { concordat } from '../built.js';
+
+const cwd = mkdtempSync(`${tmpdir()}/concordat-rules-`);
+afterAll(() => rmSync(cwd, { recursive: true }));
+const read = (name: string): string => readFileSync(join(cwd, 'out', name), 'utf8');
+
+function reconcile(fields: object, header: string, rows: readonly string[]) {
+  const schema = {
+    name: 'loans',
+    version: 1,
+    absence: 'vote',
+    key: ['id'],
+    fields: { id: { type: 'string' }, ...fields },
+  };
+  writeFileSync(join(cwd, 'schema.json'), JSON.stringify(schema));
+  for (const [i, row] of rows.entries()) writeFileSync(join(cwd, `b${i}.csv`), `id,${header}\nL1,${row}\n`);
+  return concordat(cwd, 'reconcile', '--schema', 'schema.json', ...rows.map((_, i) => `b${i}.csv`));
+}
+
+it('marks a composed row in the summary, the files and the page', async () => {
+  const fields = {
+    amount: { type: 'decimal', scale: 2, resolve: { authority: ['b0'] } },
+    unit: { type: 'string' },
+  };
+  const { stdout } = await reconcile(fields, 'amount,unit', [
+    '511.29,EUR',
+    '1000,BGN',
+    '1000,BGN',
+    '1000,BGN',
+  ]);
+  expect(stdout).toMatch(/Notices +no bank holds 1 agreed row/);
+  expect(stdout).toContain('1 agreed, of 1 key; 1 composed');
+  expect(read('explain.jsonl')).toMatch(/"value":"511.29".*"composed":true/);
+  expect(read('breaks.csv')).toContain('no bank holds the agreed row');
+  expect(read('report.html')).toContain('<code>L1</code> <b>composed: no bank holds this row</b>');
+});
+
+it('points to a break in which no single bank is wrong', async () => {
+  const fields = { amount: { type: 'integer', resolve: 'median', tolerance: '5' } };
+  const { stdout } = await reconcile(fields, 'amount', ['100', '110', '110', '105']);
+  expect(stdout).toMatch(/Next +Look into 1 key on which banks differ, in breaks.csv/);
+  expect(stdout).not.toMatch(/composed|no breaks/);
+});
