@@ -50,10 +50,11 @@ const common = {
     v.union(
       [
         v.picklist(['majority', 'median', 'trimmed-mean']),
+        v.strictObject({ with: v.string() }),
         v.strictObject({ latest: v.string() }),
         v.strictObject({ authority: strings }),
       ],
-      'is none of majority, median, trimmed-mean, { latest }, { authority }; a function of your own goes into reconcileFunction',
+      'is none of majority, median, trimmed-mean, { with }, { latest }, { authority }; a function of your own goes into reconcileFunction',
     ),
     'majority',
   ),

@@ -70,6 +70,8 @@ export interface ExplainedDecision extends FieldDecision {
    * is unknown.
    */
   readonly hidden?: readonly string[];
+  /** Set if the key's row is composed: no opened version has all of its decided values. */
+  readonly isComposed?: true;
 }
 
 /**
@@ -302,7 +304,7 @@ function decideRow(request: ReconcileRequest, row: ConflictRow): RowDecision {
 function explain(request: ContestedRequest, row: ConflictRow, result: RowDecision): ExplainedDecision[] {
   if (result.type === 'settled') return explainSettled(request, row, result.winner);
   if (result.type !== 'decided') return [];
-  const { keyDigest, fields } = result.decision;
+  const { keyDigest, fields, isComposed } = result.decision;
   const { versions } = request;
   const hidden = banksWithVersion(request, row, (v) => v !== 0 && !versions.get(row)?.[v - 1]);
   const { keyIndexes } = request.schema;
@@ -311,6 +313,7 @@ function explain(request: ContestedRequest, row: ConflictRow, result: RowDecisio
     keyDigest,
     class: 'disputed',
     hidden: keyIndexes.includes(f) ? [] : hidden,
+    ...(isComposed && { isComposed }),
   }));
 }
 

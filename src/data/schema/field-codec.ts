@@ -93,18 +93,22 @@ const ruleCodec: Codec<ResolveRule> = mapped(
     named: { rule: NamedRule };
     latest: { latest: string };
     authority: { authority: readonly string[] };
+    with: { with: string };
   }>({
     named: struct({ rule: oneOf(['majority', 'median', 'trimmed-mean'], 'rule') }),
     latest: struct({ latest: name }),
     authority: struct({ authority: list(name, MAX_AUTHORITIES, 'authority') }),
+    with: struct({ with: name }),
   }),
   (rule) => {
     if (typeof rule === 'string') return { type: 'named', rule } as const;
+    if ('with' in rule) return { type: 'with', with: rule.with } as const;
     if ('latest' in rule) return { type: 'latest', latest: rule.latest } as const;
     return { type: 'authority', authority: rule.authority } as const;
   },
   (rule) => {
     if (rule.type === 'named') return rule.rule;
+    if (rule.type === 'with') return { with: rule.with };
     return rule.type === 'latest' ? { latest: rule.latest } : { authority: rule.authority };
   },
 );
