@@ -102,6 +102,10 @@ const pbkdf2Shape = v.strictObject({
 });
 
 const keystoreShape = v.strictObject({
+  /**
+   * The three modules: `kdf` derives a key from the password, `checksum` detects a wrong one, and `cipher`
+   * holds the secret.
+   */
   crypto: v.strictObject({
     kdf: v.variant('function', [scryptShape, pbkdf2Shape]),
     checksum: v.strictObject({
@@ -115,10 +119,15 @@ const keystoreShape = v.strictObject({
       message: lowerHex(1, MAX_SECRET_BYTES),
     }),
   }),
+  /** A human-readable description, possibly empty. */
   description: v.optional(v.pipe(v.string(), v.maxLength(MAX_DESCRIPTION)), ''),
+  /** The BLS public key of the secret, 48 bytes. */
   pubkey: v.optional(lowerHex(48)),
+  /** The EIP-2334 derivation path of the secret, or empty. */
   path: v.pipe(v.string(), v.maxLength(256)),
+  /** A version 4 UUID of the file. */
   uuid: v.pipe(v.string(), v.uuid()),
+  /** The version of the format. */
   version: v.literal(4),
 });
 
@@ -136,56 +145,7 @@ export interface OpeningLimits {
  * An EIP-2335 keystore as JSON: scrypt with r = 8 and p = 1, or PBKDF2 with HMAC-SHA-256; AES-128 in counter mode;
  * SHA-256. Bytes are lower-case hexadecimal.
  */
-export interface Keystore {
-  /**
-   * The three modules: `kdf` derives a key from the password, `checksum` detects a wrong one, and `cipher`
-   * holds the secret.
-   */
-  readonly crypto: {
-    readonly kdf:
-      | {
-          readonly function: 'scrypt';
-          readonly params: {
-            readonly dklen: 32;
-            readonly n: number;
-            readonly p: 1;
-            readonly r: 8;
-            readonly salt: string;
-          };
-          readonly message: '';
-        }
-      | {
-          readonly function: 'pbkdf2';
-          readonly params: {
-            readonly dklen: 32;
-            readonly c: number;
-            readonly prf: 'hmac-sha256';
-            readonly salt: string;
-          };
-          readonly message: '';
-        };
-    readonly checksum: {
-      readonly function: 'sha256';
-      readonly params: Readonly<Record<never, never>>;
-      readonly message: string;
-    };
-    readonly cipher: {
-      readonly function: 'aes-128-ctr';
-      readonly params: { readonly iv: string };
-      readonly message: string;
-    };
-  };
-  /** A human-readable description, possibly empty. */
-  readonly description: string;
-  /** The BLS public key of the secret, 48 bytes. */
-  readonly pubkey?: string | undefined;
-  /** The EIP-2334 derivation path of the secret, or empty. */
-  readonly path: string;
-  /** A version 4 UUID of the file. */
-  readonly uuid: string;
-  /** The version of the format. */
-  readonly version: 4;
-}
+export type Keystore = v.InferOutput<typeof keystoreShape>;
 
 type Kdf = Keystore['crypto']['kdf'];
 
