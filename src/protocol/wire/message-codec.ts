@@ -85,47 +85,8 @@ const signature64 = fixed(64, 'signature');
 const signature96 = fixed(96, 'signature');
 const incarnation = fixed(INCARNATION_LENGTH, 'incarnation');
 
-/** The message types in the order of their type bytes, which is also the order of the union below. */
-const TYPES = [
-  'new-view',
-  'commitment',
-  'sketch-request',
-  'sketch',
-  'draft',
-  'slices',
-  'forward',
-  'inclusion-request',
-  'refusal',
-  'acknowledgement',
-  'proposal',
-  'reproposal',
-  'proposal-notice',
-  'signed-statement',
-  'vote',
-  'certificate',
-  'timeout',
-  'want',
-  'draft-copy',
-  'fetch',
-  'records',
-  'release',
-  'release-request',
-  'common-sketch-request',
-  'common-sketch',
-  'result',
-  'seal',
-  'evidence',
-  'history-request',
-  'history-response',
-  'compact-seal',
-  'proof',
-  'pruned',
-  'base-request',
-  'base-part',
-  'resolution-vote',
-  'resolution-request',
-  'resolution-output',
-] as const satisfies readonly MessageType[];
+/** The message types in the order of their type bytes, which is the same for every number of banks. */
+const TYPES = Object.keys(bodyCodecs(1)) as readonly MessageType[];
 
 /** Returns the type of an encoded message from its first byte, or `unknown` if that byte is not a type. */
 export function messageTypeOf(encoded: Uint8Array): MessageType | 'unknown' {
@@ -134,6 +95,11 @@ export function messageTypeOf(encoded: Uint8Array): MessageType | 'unknown' {
 
 /** Returns the strict codec of all messages in a consortium of `banks` banks. The first byte is the type. */
 export function messageCodec(banks: number): Codec<Message> {
+  return union<MessageTypes>(bodyCodecs(banks));
+}
+
+/** Returns the codec of each message type's body, in the order of the type bytes. */
+function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]> } {
   const certificate = certificateCodec(banks);
   const draft = draftCodec(banks);
   const { slice, envelope } = sliceCodecs(banks);
@@ -201,7 +167,7 @@ export function messageCodec(banks: number): Codec<Message> {
     id: fixed(8, 'key id'),
     record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
   });
-  return union<MessageTypes>({
+  return {
     'new-view': newView,
     commitment: struct<CommitmentMessage>({
       commitment: signedCommitmentCodec,
@@ -329,5 +295,5 @@ export function messageCodec(banks: number): Codec<Message> {
     'resolution-vote': resolutionVoteCodec,
     'resolution-request': resolutionRequestCodec,
     'resolution-output': resolutionOutputCodec,
-  });
+  };
 }
