@@ -259,19 +259,6 @@ export class Epoch implements ConsensusApplication {
         return this.#onNewView(from, message);
       case 'forward':
         return this.#onForward(from, message);
-      case 'commitment':
-      case 'sketch-request':
-      case 'sketch':
-      case 'draft':
-      case 'slices':
-      case 'proof':
-      case 'inclusion-request':
-      case 'refusal':
-      case 'acknowledgement':
-      case 'proposal':
-      case 'reproposal':
-        invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
-        return this.#state.view.handle(from, message);
       case 'proposal-notice':
         return this.#proposals.check(message, this.view) ? null : 'proposal-notice-invalid';
       case 'signed-statement':
@@ -308,6 +295,9 @@ export class Epoch implements ConsensusApplication {
         return this.#onSeal(this.#finalizer.completeSeal(message));
       case 'seal':
         return this.#onSeal(message.seal);
+      default:
+        invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
+        return this.#state.view.handle(from, message);
     }
   }
 
