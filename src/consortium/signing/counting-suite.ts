@@ -1,4 +1,3 @@
-import type { Bls } from '../../crypto/bls/bls.js';
 import type { Suite } from './suite.js';
 
 /** Counts of a bank's signature operations. Verifying an aggregate counts once. */
@@ -19,11 +18,11 @@ export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
     work.verifications++;
     return result;
   };
-  const { bls, vrf, identity, dispersal, ristretto } = suite;
+  const { bls, vrf, identity } = suite;
   return {
-    ristretto,
+    ...suite,
     bls: {
-      ...methodsOf(bls),
+      ...bls,
       sign: (secret, message) => signed(bls.sign(secret, message)),
       verify: (key, message, signature) => checked(bls.verify(key, message, signature)),
       fastAggregateVerify: (keys, message, signature) =>
@@ -31,34 +30,13 @@ export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
       aggregateVerify: (keys, messages, signature) => checked(bls.aggregateVerify(keys, messages, signature)),
     },
     vrf: {
-      suite: vrf.suite,
-      publicKey: (secret) => vrf.publicKey(secret),
+      ...vrf,
       prove: (secret, alpha) => signed(vrf.prove(secret, alpha)),
-      proofToHash: (proof) => vrf.proofToHash(proof),
       verify: (key, alpha, proof) => checked(vrf.verify(key, alpha, proof)),
     },
     identity: {
       sign: (secret, message) => signed(identity.sign(secret, message)),
       verify: (key, message, signature) => checked(identity.verify(key, message, signature)),
     },
-    dispersal,
-  };
-}
-
-/** Copies a BLS backend into a plain object, so that single methods can be replaced. */
-export function methodsOf(bls: Bls): Bls {
-  return {
-    name: bls.name,
-    ...(bls.fallback === undefined ? {} : { fallback: bls.fallback }),
-    publicKey: (secret) => bls.publicKey(secret),
-    sign: (secret, message) => bls.sign(secret, message),
-    provePossession: (secret) => bls.provePossession(secret),
-    proveKey: (key, possession) => bls.proveKey(key, possession),
-    proveKeys: (batch) => bls.proveKeys(batch),
-    verify: (key, message, signature) => bls.verify(key, message, signature),
-    aggregate: (signatures) => bls.aggregate(signatures),
-    fastAggregateVerify: (keys, message, signature) => bls.fastAggregateVerify(keys, message, signature),
-    aggregateVerify: (keys, messages, signature) => bls.aggregateVerify(keys, messages, signature),
-    verifyBatch: (keys, messages, signatures) => bls.verifyBatch(keys, messages, signatures),
   };
 }

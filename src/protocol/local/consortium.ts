@@ -12,7 +12,6 @@ import {
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
 import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
-import { methodsOf } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { type Bls, ProvenKey, proveEach } from '../../crypto/bls/bls.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
@@ -77,7 +76,7 @@ function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
   const proveKey: Bls['proveKey'] = (key, possession) =>
     own.find(({ bytes }) => equalBytes(bytes, key)) ?? suite.bls.proveKey(key, possession);
   const proveKeys: Bls['proveKeys'] = (batch) => proveEach(batch, proveKey);
-  return { ...suite, bls: { ...methodsOf(suite.bls), proveKey, proveKeys } };
+  return { ...suite, bls: { ...suite.bls, proveKey, proveKeys } };
 }
 
 /** The options of {@link createConsortium}. */

@@ -1,4 +1,3 @@
-import { methodsOf } from '../../consortium/signing/counting-suite.js';
 import type { DispersalScheme, Suite } from '../../consortium/signing/suite.js';
 import type { ProvenKey } from '../../crypto/bls/bls.js';
 import { toHex, uint64 } from '../../crypto/encoding/bytes.js';
@@ -23,15 +22,15 @@ export function memoisedSuite(suite: Suite, shared: SharedWork = (_, work) => wo
     const key = operation + toHex(hash('simulation', ...parts));
     return shared(key, () => getOrInsert(known, key, compute) as T);
   };
-  const { bls, vrf, identity, dispersal, ristretto } = suite;
+  const { bls, vrf, identity, dispersal } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
   const bytesOf = (key: ProvenKey): Uint8Array => {
     return getOrInsert(keyBytes, key, () => key.bytes);
   };
   return {
-    ristretto,
+    ...suite,
     bls: {
-      ...methodsOf(bls),
+      ...bls,
       verify: (key, message, signature) =>
         once('bls', [bytesOf(key), message, signature], () => bls.verify(key, message, signature)),
       aggregate: (signatures) => once('sum', signatures, () => bls.aggregate(signatures)).slice(),
@@ -45,14 +44,11 @@ export function memoisedSuite(suite: Suite, shared: SharedWork = (_, work) => wo
         ),
     },
     vrf: {
-      suite: vrf.suite,
-      publicKey: (secret) => vrf.publicKey(secret),
-      prove: (secret, alpha) => vrf.prove(secret, alpha),
-      proofToHash: (proof) => vrf.proofToHash(proof),
+      ...vrf,
       verify: (key, alpha, proof) => once('vrf', [key, alpha, proof], () => vrf.verify(key, alpha, proof)),
     },
     identity: {
-      sign: (secret, message) => identity.sign(secret, message),
+      ...identity,
       verify: (key, message, signature) =>
         once('identity', [key, message, signature], () => identity.verify(key, message, signature)),
     },

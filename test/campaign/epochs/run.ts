@@ -1,5 +1,4 @@
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
-import { methodsOf } from '../../../src/consortium/signing/counting-suite.js';
 import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { type Bls, type ProvenKey, proveEach } from '../../../src/crypto/bls/bls.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -292,5 +291,5 @@ function provingOnce(bls: Bls): Bls {
     known.set(name, proven);
     return proven;
   };
-  return { ...methodsOf(bls), proveKey, proveKeys: (batch) => proveEach(batch, proveKey) };
+  return { ...bls, proveKey, proveKeys: (batch) => proveEach(batch, proveKey) };
 }

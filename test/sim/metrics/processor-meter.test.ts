@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { methodsOf } from '../../../src/consortium/signing/counting-suite.js';
 import { BaseWriter } from '../../../src/data/base/base-writer.js';
 import { summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { paintFor } from '../../../src/report/text/paint.js';
@@ -26,7 +25,7 @@ function withVerificationsOf(ms: number) {
     suite: {
       ...plan.suite,
       bls: {
-        ...methodsOf(bls),
+        ...bls,
         verify: (...all) => counted(bls.verify(...all)),
         fastAggregateVerify: (...all) => counted(bls.fastAggregateVerify(...all)),
         aggregateVerify: (...all) => counted(bls.aggregateVerify(...all)),
