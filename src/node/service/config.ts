@@ -113,14 +113,7 @@ export const configSchema = strictSection({
   unmaskedBreaks: v.optional(flag, false),
   maxSurplusRows: v.optional(integerIn(0)),
   successors: v.optional(text, 'successors'),
-  transport: v.optional(
-    v.picklist(['tls', 'custom'], ({ input }) =>
-      input === 'nats'
-        ? 'must be tls or custom, because NATS is no longer supported'
-        : 'must be one of tls, custom',
-    ),
-    'tls',
-  ),
+  transport: v.optional(oneOf(['tls', 'custom']), 'tls'),
   listen: v.optional(address),
   peers: v.optional(v.record(text, address, 'must be an object of addresses by bank'), {}),
   data: v.optional(
@@ -185,13 +178,6 @@ export const formatProblem = ({ file, line, column, member, reason }: ConfigProb
     `${formatPosition(file, line, column)}: ${member || (line === null ? 'the object' : 'the file')}: ${reason}`,
   );
 
-/** The former names of members, with their current names. */
-const RENAMED_MEMBERS: ReadonlyMap<unknown, string> = new Map([
-  ['tagAhead', 'oprfPrefetch'],
-  ['taggingMs', 'oprfWaitMs'],
-  ['tagThreads', 'oprfThreads'],
-]);
-
 /**
  * A JSON file, or an object in its place, that is validated against a schema. It collects all problems, so that they can be fixed in one
  * go.
@@ -213,11 +199,7 @@ export class CheckedFile<T extends v.ObjectEntries> {
     const { issues = [], output } = v.safeParse(schema, json);
     const valid: Record<string, unknown> = typeof output === 'object' ? { ...output } : {};
     for (const { path = [], message, type } of issues) {
-      const newName = type === 'never' && RENAMED_MEMBERS.get(path.at(-1)?.key);
-      this.report(
-        formatJsonPath(path.map(({ key }) => key)),
-        newName ? `was renamed to ${newName}` : message,
-      );
+      this.report(formatJsonPath(path.map(({ key }) => key)), message);
       if (type !== 'never') delete valid[String(path[0]?.key)];
     }
     this.valid = valid as typeof this.valid;

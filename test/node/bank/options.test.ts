@@ -49,9 +49,9 @@ describe('openBank refuses', () => {
     );
   });
 
-  it('a configuration that asks for NATS', async () => {
-    world.alter('a/node.json', { transport: 'nats', listen: undefined });
-    const reason = expect.stringContaining('NATS is no longer supported');
+  it('a configuration that asks for an unknown transport', async () => {
+    world.alter('a/node.json', { transport: 'udp', listen: undefined });
+    const reason = expect.stringContaining('must be one of tls, custom');
     await expect(world.open('a')).rejects.toMatchObject({
       detail: { code: 'CONFIG_INVALID', problems: [{ member: 'transport', reason }] },
     });

@@ -364,16 +364,6 @@ describe('node check', () => {
     expect(readdirSync(world.at('a/state'))).toEqual([]);
   });
 
-  it('gives the new name of a member that was renamed', async () => {
-    await world.configure({ tagThreads: 2, epochs: { tagAhead: 'never', taggingMs: 0 } });
-    const { problems } = await inspectNode(world.at('a/node.json'), { log: 'new' });
-    expect(problems.map(({ member, reason }) => `${member} ${reason}`)).toEqual([
-      'tagThreads was renamed to oprfThreads',
-      'epochs.tagAhead was renamed to oprfPrefetch',
-      'epochs.taggingMs was renamed to oprfWaitMs',
-    ]);
-  });
-
   it('refuses an old export, and files that are open to others', async () => {
     await world.configure({ data: { source: 'data.csv', maxAgeSeconds: 60 } });
     utimesSync(world.at('a/data.csv'), 1, 1);
