@@ -128,13 +128,8 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
 
     proveKeys: (batch) => ProvenKey.proveAll(batch, weightedSum),
 
-    verify(key, message, signature) {
-      try {
-        return blst.verify(message, pointOf(key), decodeSignature(signature));
-      } catch {
-        return false;
-      }
-    },
+    verify: (key, message, signature) =>
+      holds(() => blst.verify(message, pointOf(key), decodeSignature(signature))),
 
     aggregate(signatures) {
       if (!Array.isArray(signatures) || signatures.length === 0)
@@ -155,20 +150,16 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
 
     fastAggregateVerify(keys, message, signature) {
       if (!Array.isArray(keys) || keys.length === 0) return false;
-      try {
-        return blst.fastAggregateVerify(message, Array.from(keys, pointOf), decodeSignature(signature));
-      } catch {
-        return false;
-      }
+      return holds(() =>
+        blst.fastAggregateVerify(message, Array.from(keys, pointOf), decodeSignature(signature)),
+      );
     },
 
     aggregateVerify(keys, messages, signature) {
       if (!haveSameLength(keys, messages)) return false;
-      try {
-        return blst.aggregateVerify([...messages], Array.from(keys, pointOf), decodeSignature(signature));
-      } catch {
-        return false;
-      }
+      return holds(() =>
+        blst.aggregateVerify([...messages], Array.from(keys, pointOf), decodeSignature(signature)),
+      );
     },
 
     verifyBatch(keys, messages, signatures) {
@@ -176,7 +167,7 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
       const distinct = distinctMessages(messages);
       // Check the lengths here too, because `aggregateWithRandomness` decodes the signatures itself.
       if (distinct === null || Array.from(signatures).some((each) => each?.length !== 96)) return false;
-      try {
+      return holds(() => {
         const sets = distinct.map(({ message, indices }) => ({
           msg: message,
           ...blst.aggregateWithRandomness(
@@ -184,9 +175,16 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
           ),
         }));
         return blst.verifyMultipleAggregateSignatures(sets);
-      } catch {
-        return false;
-      }
+      });
     },
   };
+}
+
+/** Runs a verification. Malformed input makes blst throw, which counts as a failed verification. */
+function holds(verify: () => boolean): boolean {
+  try {
+    return verify();
+  } catch {
+    return false;
+  }
 }
