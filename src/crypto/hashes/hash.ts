@@ -159,8 +159,6 @@ export const HASH_DOMAINS = [
    * One part: the id of blinded elements. Two: the consortium and an OPRF request or reply, which is signed.
    */
   'tag-message',
-  /** The checksum of the counts of evaluations that an OPRF server has granted. */
-  'tag-counts',
   /** A Groth16 verification key. */
   'proof-key',
   /**
