@@ -12,7 +12,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { choiceOption, expectKnownOptions } from '../../data/option-error.js';
-import { type Authenticator, countedAuthenticator, identityAuthenticator } from './engine/authenticator.js';
+import { type Authenticator, countingAuthenticator, identityAuthenticator } from './engine/authenticator.js';
 import type { EngineError, EngineFactory } from './engine/engine.js';
 import { isCertified } from './linear/checkpoints.js';
 import { votersOf } from './linear/context.js';
@@ -119,9 +119,10 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
   },
   pbft: {
     create(options, ms) {
-      const authenticator = countedAuthenticator(signerFor(options, 'pbft/1', options.secrets));
+      const engineWork = { signatures: 0, verifications: 0 };
+      const authenticator = countingAuthenticator(signerFor(options, 'pbft/1', options.secrets), engineWork);
       const times = Object.fromEntries(PBFT_TIMEOUTS.map((name) => [name, ms(PBFT_DEFAULTS[name])]));
-      return { engine: pbft({ authenticator, ...times }), engineWork: authenticator };
+      return { engine: pbft({ authenticator, ...times }), engineWork };
     },
     checkpointVerifier: (keys) => (checkpoint) =>
       isSignedByQuorum(new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1')), checkpoint),

@@ -7,7 +7,7 @@ import type { Transport } from '../../host/transport/transport.js';
 import { randomBytes } from '../../system/random.js';
 import { monotonicTime } from '../../system/time.js';
 import type { SubmissionStatus, SubmitOptions } from '../core/client/submission.js';
-import { type Authenticator, countedAuthenticator } from '../core/engine/authenticator.js';
+import { type Authenticator, countingAuthenticator } from '../core/engine/authenticator.js';
 import {
   type HostEffects,
   HostedReplica,
@@ -69,8 +69,10 @@ export class ReplicaHost {
   readonly #hosted: HostedReplica;
   readonly #host: Host<HostInput, HostEffects>;
   readonly #metrics = new ReplicationMetrics();
+  /** The signature operations of this host, under all its manifests. */
+  readonly #ownWork = { signatures: 0, verifications: 0 };
   /** The sources of signature counts, for all manifests since the host was opened. */
-  readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [];
+  readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [this.#ownWork];
   /** The links under the manifest in force. */
   #transport: Transport;
   /** Each successor to which the replica may still move, by its id. */
@@ -243,9 +245,8 @@ export class ReplicaHost {
     authenticator,
     engineWork,
   }: Pick<ReplicaHostOptions, 'authenticator' | 'engineWork'>): Authenticator {
-    const counted = countedAuthenticator(authenticator);
-    this.#work.push(counted, ...(engineWork ? [engineWork] : []));
-    return counted;
+    if (engineWork) this.#work.push(engineWork);
+    return countingAuthenticator(authenticator, this.#ownWork);
   }
 
   async #listen({

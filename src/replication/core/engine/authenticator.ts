@@ -1,4 +1,5 @@
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
+import type { SignatureCounts } from '../../../consortium/signing/counting-suite.js';
 import type { IdentityScheme } from '../../../consortium/signing/suite.js';
 import { utf8 } from '../../../crypto/encoding/bytes.js';
 import { hash } from '../../../crypto/hashes/hash.js';
@@ -48,29 +49,16 @@ export function identityAuthenticator(options: {
   };
 }
 
-/** Wraps an authenticator to count its signatures and verifications. */
-export function countedAuthenticator(authenticator: Authenticator): Authenticator & {
-  /** The number of signatures made so far. */
-  readonly signatures: number;
-  /** The number of signatures verified so far. */
-  readonly verifications: number;
-} {
-  let signatures = 0;
-  let verifications = 0;
+/** Wraps an authenticator so that it adds its signatures and verifications to `work`. */
+export function countingAuthenticator(authenticator: Authenticator, work: SignatureCounts): Authenticator {
   return {
     sign: (statement) => {
-      signatures++;
+      work.signatures++;
       return authenticator.sign(statement);
     },
     verify: (replica, statement, signature) => {
-      verifications++;
+      work.verifications++;
       return authenticator.verify(replica, statement, signature);
-    },
-    get signatures() {
-      return signatures;
-    },
-    get verifications() {
-      return verifications;
     },
   };
 }

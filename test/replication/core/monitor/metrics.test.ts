@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { countedAuthenticator } from '../../../../src/replication/core/engine/authenticator.js';
+import { countingAuthenticator } from '../../../../src/replication/core/engine/authenticator.js';
 import type { ReplicaOutput, ReplicaStatus } from '../../../../src/replication/core/log/replica.js';
 import { healthOf, ReplicationMetrics } from '../../../../src/replication/core/monitor/metrics.js';
 import { measureReplica } from '../../../../src/replication/node/replica-metrics.js';
@@ -112,11 +112,12 @@ describe('the metrics of a replica', () => {
   });
 
   it('count signatures without changing them', () => {
-    const counted = countedAuthenticator(AUTHENTICATORS[1]!);
+    const work = { signatures: 0, verifications: 0 };
+    const counted = countingAuthenticator(AUTHENTICATORS[1]!, work);
     const statement = Uint8Array.of(1);
     expect(counted.verify(1, statement, counted.sign(statement))).toBe(true);
     expect(counted.verify(0, statement, counted.sign(statement))).toBe(false);
-    expect([counted.signatures, counted.verifications]).toEqual([2, 2]);
+    expect(work).toEqual({ signatures: 2, verifications: 2 });
   });
 });
 
