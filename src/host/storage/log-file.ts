@@ -216,8 +216,7 @@ export class LogFile {
     const chain = new FrameChain(MAGIC);
     for (let offset = await LogFile.#readHeader(path, file, end, chain, this.identity); offset < end; ) {
       const record = await readFrame(path, file, end, chain, offset);
-      if (!record)
-        throwLogError({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
+      if (!record) throwNoRecord(path, offset);
       if (offset >= from) yield record;
       chain.advance(record);
       offset += HEAD + record.length + TAIL;
@@ -231,16 +230,8 @@ export class LogFile {
    */
   async read(offset: number): Promise<Uint8Array> {
     const { path } = this;
-    const read = async (position: number, length: number): Promise<Uint8Array> => {
-      const bytes = new Uint8Array(length);
-      const got = await fileOperation(path, 'read', () => this.file.read(bytes, position));
-      return got === length
-        ? bytes
-        : throwLogError(
-            { code: 'LOG_CORRUPT', path, offset, reason: 'length' },
-            `no record at byte ${offset}`,
-          );
-    };
+    const read = async (position: number, length: number): Promise<Uint8Array> =>
+      (await readExactly(path, this.file, position, length)) ?? throwNoRecord(path, offset);
     const length = new DataView((await read(offset, HEAD)).buffer).getUint32(0);
     // Bounds the allocation, in case the length has been damaged since.
     return read(offset + HEAD, Math.min(length, this.end));
@@ -386,6 +377,16 @@ export function throwTruncated(path: string, offset: number, how: string): never
   );
 }
 
+function throwNoRecord(path: string, offset: number): never {
+  throwLogError({ code: 'LOG_CORRUPT', path, offset, reason: 'length' }, `no record at byte ${offset}`);
+}
+
+/** Reads `length` bytes, or returns null if the file ends before them. */
+async function readExactly(path: string, file: OpenFile, position: number, length: number) {
+  const bytes = new Uint8Array(length);
+  return (await fileOperation(path, 'read', () => file.read(bytes, position))) === length ? bytes : null;
+}
+
 /** Returns the record in the frame at `offset`, or null at the end of the file or at a torn last frame. */
 async function readFrame(
   path: string,
@@ -399,11 +400,8 @@ async function readFrame(
       { code: 'LOG_CORRUPT', path, offset, reason },
       `the record at byte ${offset} is damaged; ${RECOVERY_ADVICE}`,
     );
-  const read = async (position: number, length: number): Promise<Uint8Array> => {
-    const bytes = new Uint8Array(length);
-    const got = await fileOperation(path, 'read', () => file.read(bytes, position));
-    return got === length ? bytes : corrupt('the file became shorter while it was read');
-  };
+  const read = async (position: number, length: number): Promise<Uint8Array> =>
+    (await readExactly(path, file, position, length)) ?? corrupt('the file became shorter while it was read');
   if (size - offset < HEAD) return null;
   const length = chain.lengthIn(await read(offset, HEAD));
   if (length === null) return (await isZeroFrom(path, file, offset, size)) ? null : corrupt('length');
