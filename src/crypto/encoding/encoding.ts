@@ -21,8 +21,8 @@ export interface Codec<T> {
   read(reader: Reader): T;
 }
 
-/** The value type of a codec. */
-export type Decoded<C> = C extends Codec<infer T> ? T : never;
+/** The value type of a codec for objects, so that the codec is the only place that lists their members. */
+export type Decoded<C> = C extends Codec<infer T> ? Readonly<T> : never;
 
 const expectCodec = <C>(codec: Codec<C>, argument: string): Codec<C> =>
   typeof codec === 'object' && typeof codec?.write === 'function' && typeof codec.read === 'function'

@@ -1,7 +1,7 @@
 // Leader election for callers' protocols, on the schedule that Concordat's own epochs follow.
 import { expectList } from '../encoding/argument.js';
 import { copyBytes, equalBytes, toHex, uint64 } from '../encoding/bytes.js';
-import { encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
+import { type Decoded, encode, fixed, list, struct, u16, u53 } from '../encoding/encoding.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { firstSchedule, nextSchedule } from '../hashes/leader-schedule.js';
@@ -66,17 +66,11 @@ export interface Election {
   toBytes(): Uint8Array;
 }
 
-interface State {
-  readonly round: number;
-  readonly view: number;
-  readonly seed: Uint8Array;
-  readonly order: number[];
-  readonly publicKeys: Uint8Array[];
-}
+type State = Decoded<typeof stateCodec>;
 
 const MAX_PARTIES = 2 ** 16 - 1;
 
-const stateCodec = struct<State>({
+const stateCodec = struct({
   round: u53,
   view: u53,
   seed: fixed(32, 'seed'),

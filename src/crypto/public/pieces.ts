@@ -2,22 +2,13 @@
 // checksum of 4 bytes. The checksum only locates accidental damage: anyone can recompute it.
 import { expectList } from '../encoding/argument.js';
 import { concatBytes, equalBytes, expectAnyBytes } from '../encoding/bytes.js';
-import { type Codec, decode, encode, fixed, oneOf, struct, u16, u32 } from '../encoding/encoding.js';
+import { type Decoded, decode, encode, fixed, oneOf, struct, u16, u32 } from '../encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { findRepeat } from './arguments.js';
 
 /** The facts that all pieces of one split have in common. */
-export interface Split {
-  readonly kind: 'share' | 'fragment';
-  /** The identifier of the split, 32 bytes. */
-  readonly id: Uint8Array;
-  readonly threshold: number;
-  /** The number of pieces that were made. */
-  readonly count: number;
-  /** The length of the data that was split, in bytes. */
-  readonly length: number;
-}
+export type Split = Decoded<typeof splitCodec>;
 
 /** A piece without the facts of its split. */
 export interface Piece {
@@ -30,11 +21,14 @@ export interface Piece {
 export const MAX_PIECES = 256;
 
 /** The codec of a split. A future format gets a new kind. */
-export const splitCodec: Codec<Split> = struct<Split>({
+export const splitCodec = struct({
   kind: oneOf(['share', 'fragment'], 'kind'),
+  /** The identifier of the split, 32 bytes. */
   id: fixed(32, 'id'),
   threshold: u16,
+  /** The number of pieces that were made. */
   count: u16,
+  /** The length of the data that was split, in bytes. */
   length: u32,
 });
 
