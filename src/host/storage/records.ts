@@ -1,4 +1,4 @@
-import { type ChainState, chainCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
+import { chainCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
 import { bytes, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RECOVERY_ADVICE, throwLogError } from './log-error.js';
@@ -14,25 +14,17 @@ const entriesCodec = list(bytes(MAX_ENTRY, 'entry'), MAX_ENTRIES, 'entries');
 /**
  * The records of the `log` file: the chain state, its checkpoints, and then the entries that steps persisted.
  */
-export const logRecordCodec = union<{
-  chain: { readonly chain: ChainState };
-  step: { readonly entries: readonly Uint8Array[] };
-  checkpoints: { readonly checkpoints: readonly ChainState[] };
-}>({
+export const logRecordCodec = union({
   chain: struct({ chain: chainCodec }),
   step: struct({ entries: entriesCodec }),
   checkpoints: struct({ checkpoints: checkpointsCodec }),
 });
 
 /** The records of the `history` file: each sealed epoch, and the reasons why records were disclosed in it. */
-export const historyRecordCodec = union<{
-  sealed: { readonly epoch: number; readonly sealed: Uint8Array };
-  disclosed: { readonly entries: readonly Uint8Array[] };
-  /** The bank jumped to a checkpoint, so the next seal belongs to this epoch. */
-  skipped: { readonly epoch: number };
-}>({
+export const historyRecordCodec = union({
   sealed: struct({ epoch: u53, sealed: bytes(MAX_ENTRY, 'sealed epoch') }),
   disclosed: struct({ entries: entriesCodec }),
+  /** The bank jumped to a checkpoint, so the next seal belongs to this epoch. */
   skipped: struct({ epoch: u53 }),
 });
 

@@ -1,25 +1,30 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { bytes, decode, encode, fixed, struct, text, u16, u53 } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Decoded,
+  decode,
+  encode,
+  fixed,
+  struct,
+  text,
+  u16,
+  u53,
+} from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
 
 /** A bank's signed claim that a link key, the public key of a transport's handshake, belongs to it. */
-export interface LinkEndorsement {
-  /** The bank's index in the manifest. */
-  readonly bank: number;
-  /** The kind of link that the key is for. */
-  readonly transport: string;
-  /** The public key, in the encoding of that kind of link. */
-  readonly key: Uint8Array;
-  /** The expiry time by that bank's clock, in Unix milliseconds. */
-  readonly expires: number;
-}
+export type LinkEndorsement = Decoded<typeof bodyCodec>;
 
-const bodyCodec = struct<LinkEndorsement>({
+const bodyCodec = struct({
+  /** The bank's index in the manifest. */
   bank: u16,
+  /** The kind of link that the key is for. */
   transport: text(64, 'transport'),
+  /** The public key, in the encoding of that kind of link. */
   key: bytes(1024, 'link key'),
+  /** The expiry time by that bank's clock, in Unix milliseconds. */
   expires: u53,
 });
 const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });

@@ -1,4 +1,4 @@
-import { bytes, decode, encode, fixed, struct } from '../../crypto/encoding/encoding.js';
+import { bytes, type Decoded, decode, encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { SecureStream } from './connection-provider.js';
 import { type FrameKind, FrameReader, frameHeader, type LinkFrame } from './frames.js';
@@ -17,15 +17,11 @@ const MAX_NUMBER = 2 ** 46;
  * The frame that authenticates a bank. It is the first in each direction, and the dialer sends its hello
  * first. It is sent again when the endorsement is renewed.
  */
-export interface Hello {
-  readonly consortium: Uint8Array;
-  /** The random id of one run of a transport. Sequence numbers restart with each run. */
-  readonly incarnation: Uint8Array;
-  readonly endorsement: Uint8Array;
-}
+export type Hello = Decoded<typeof helloCodec>;
 
-const helloCodec = struct<Hello>({
+const helloCodec = struct({
   consortium: fixed(32, 'consortium'),
+  /** The random id of one run of a transport. Sequence numbers restart with each run. */
   incarnation: fixed(16, 'run'),
   endorsement: bytes(MAX_HELLO_BYTES, 'endorsement'),
 });

@@ -13,15 +13,11 @@ import { SerialQueue } from '../../system/serial-queue.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 import type { NodeOprfEvent, OprfLocation } from './types.js';
 
-const codec = union<{
-  elements: { readonly rows: Uint8Array };
-  /** A batch of inputs that is about to be sent, and so may be charged to the budget. */
-  begun: { readonly inputs: Uint8Array };
-  /** The number of records in the largest table that went into an epoch. */
-  largest: { readonly records: number };
-}>({
+const codec = union({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
+  /** A batch of inputs that is about to be sent, and so may be charged to the budget. */
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
+  /** The number of records in the largest table that went into an epoch. */
   largest: struct({ records: u53 }),
 });
 type Entry = Decoded<typeof codec>;
