@@ -1,4 +1,13 @@
-import { bytes, fixed, list, nullable, struct, u16, u32 } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Decoded,
+  fixed,
+  list,
+  nullable,
+  struct,
+  u16,
+  u32,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { commitmentsCodec } from '../manifest/oprf-terms.js';
 import { type DkgPredecessor, OFFER_LENGTH, predecessorCodec, shareholdersCodec } from './offer.js';
@@ -29,21 +38,16 @@ export const planCodec = struct<DkgPlan>({
 });
 
 /** The body of one bank's dealing. On the wire its signature follows it. */
-export interface DkgDealing {
-  /** The Feldman VSS commitments to the dealer's polynomial. */
-  readonly commitments: readonly Uint8Array[];
-  /** The ephemeral key r·G of the hashed ElGamal encryption to all banks. */
-  readonly ephemeral: Uint8Array;
-  /** A Schnorr proof that the dealer knows r. */
-  readonly proof: Uint8Array;
-  /** The encrypted share of each bank: the polynomial's value plus that bank's pad, as a scalar. */
-  readonly padded: Uint8Array[];
-}
+export type DkgDealing = Decoded<typeof dkgDealingCodec>;
 
-export const dkgDealingCodec = struct<DkgDealing>({
+export const dkgDealingCodec = struct({
+  /** The Feldman VSS commitments to the dealer's polynomial. */
   commitments: commitmentsCodec,
+  /** The ephemeral key r·G of the hashed ElGamal encryption to all banks. */
   ephemeral: fixed(32, 'ephemeral key'),
+  /** A Schnorr proof that the dealer knows r. */
   proof: fixed(64, 'proof'),
+  /** The encrypted share of each bank: the polynomial's value plus that bank's pad, as a scalar. */
   padded: list(fixed(32, 'share'), 256, 'shares'),
 });
 
@@ -64,12 +68,7 @@ export interface DkgComplaint {
  * The encoding of evidence against a dealer: its signed dealing, and a complaint if the fault is in an
  * encrypted share.
  */
-export const dkgEvidenceCodec = struct<{
-  plan: DkgPlan;
-  dealer: number;
-  dealing: Uint8Array;
-  complaint: DkgComplaint | null;
-}>({
+export const dkgEvidenceCodec = struct({
   plan: planCodec,
   dealer: u16,
   dealing: bytes(MAX_DEALING_LENGTH, 'dealing'),

@@ -6,6 +6,7 @@
 import { expectBytes, joinBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bool,
+  type Decoded,
   decode,
   encode,
   fixed,
@@ -73,18 +74,14 @@ export interface DkgContribution {
 }
 
 /** The contents of a bank's offer. */
-export interface DkgOffer {
-  /** The one-time public key to which the bank's shares are encrypted. */
-  readonly receiver: Uint8Array;
-  /** A hash commitment to the bank's part of a new public key, fixed before any other part is known. */
-  readonly partCommitment: Uint8Array;
-  /** True if the bank has a share of the old key to deal. */
-  readonly hasShare: boolean;
-}
+export type DkgOffer = Decoded<typeof offerCodec>;
 
-const offerCodec = struct<DkgOffer>({
+const offerCodec = struct({
+  /** The one-time public key to which the bank's shares are encrypted. */
   receiver: fixed(32, 'one-time key'),
+  /** A hash commitment to the bank's part of a new public key, fixed before any other part is known. */
   partCommitment: fixed(32, 'part commitment'),
+  /** True if the bank has a share of the old key to deal. */
   hasShare: bool,
 });
 
