@@ -16,6 +16,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
   type Codec,
+  type Decoded,
   encode,
   fixed,
   list,
@@ -46,24 +47,18 @@ import {
  * first part of its sketch, so any bank that holds the common records can check its column. The leader need
  * neither wait for that input nor redraft without it.
  */
-export interface NonAttester {
-  /** The index of the bank. */
-  readonly bank: number;
-  /** The digest of all its records under the sketch key, 32 bytes, from the first part of its sketch. */
-  readonly records: Uint8Array;
-  /** The digest of the symbols in that part, 32 bytes. */
-  readonly symbols: Uint8Array;
-  /** The bank's Ed25519 signature over that part, 64 bytes. */
-  readonly signature: Uint8Array;
-  /** The bank's version digests that the conflict table omits, 16 bytes each, concatenated in row order. */
-  readonly versions: Uint8Array;
-}
+export type NonAttester = Decoded<typeof nonAttesterCodec>;
 
-const nonAttesterCodec: Codec<NonAttester> = struct<NonAttester>({
+const nonAttesterCodec = struct({
+  /** The index of the bank. */
   bank: u16,
+  /** The digest of all its records under the sketch key, 32 bytes, from the first part of its sketch. */
   records: fixed(32, 'records'),
+  /** The digest of the symbols in that part, 32 bytes. */
   symbols: fixed(32, 'symbols'),
+  /** The bank's Ed25519 signature over that part, 64 bytes. */
   signature: fixed(64, 'signature'),
+  /** The bank's version digests that the conflict table omits, 16 bytes each, concatenated in row order. */
   versions: bytes(VERSION_DIGEST_LENGTH * MAX_TABLE_ROWS, 'versions'),
 });
 

@@ -2,7 +2,7 @@ import { type ChainContext, type ChainState, leaderOf } from '../../consortium/m
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Statement } from '../../consortium/signing/statement.js';
 import { concatBytes, equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
-import { encode, fixed, struct } from '../../crypto/encoding/encoding.js';
+import { type Decoded, encode, fixed, struct } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { DraftProposal } from './draft.js';
 
@@ -96,14 +96,10 @@ export function isMadeUnder(newView: VerifiedNewView, { header, saltProof }: Dra
 }
 
 /** The signed fields of a new-view message. */
-interface NewViewBody {
-  readonly seed: Uint8Array;
-  readonly proof: Uint8Array;
-  readonly saltProof: Uint8Array;
-}
+type NewViewBody = Decoded<typeof newViewBodyCodec>;
 
 /** The codec of the body of a new-view statement. */
-export const newViewBodyCodec = struct<NewViewBody>({
+export const newViewBodyCodec = struct({
   seed: fixed(32, 'seed'),
   proof: fixed(80, 'proof'),
   saltProof: fixed(80, 'salt proof'),

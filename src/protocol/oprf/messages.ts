@@ -4,7 +4,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { IdentityScheme } from '../../consortium/signing/suite.js';
 import {
   bytes,
-  type Codec,
+  type Decoded,
   decode,
   encode,
   fixed,
@@ -108,14 +108,7 @@ export interface OprfRefusal extends OprfReply {
 }
 
 /** The signed part of a message. */
-export type OprfMessageBody =
-  | ({ readonly type: 'request' } & OprfRequest)
-  | ({ readonly type: 'answer' } & OprfAnswer)
-  | ({ readonly type: 'refusal' } & OprfRefusal)
-  | ({ readonly type: 'progress' } & OprfProgress)
-  | ({ readonly type: 'acknowledgement' } & OprfReply)
-  | ({ readonly type: 'inquiry' } & OprfInquiry)
-  | ({ readonly type: 'balance' } & OprfBalance);
+export type OprfMessageBody = Decoded<typeof bodyCodec>;
 
 /** A message from a client, for which the server charges. */
 export type OprfClientMessage = Extract<OprfMessageBody, { readonly type: 'request' | 'progress' }>;
@@ -137,7 +130,7 @@ export const MAX_OPRF_MESSAGE: number = ELEMENT_LENGTH * blindedCount(OPRF_BATCH
 
 const headerFields = { client: u16, server: u16, version: u32 };
 const replyFields = { ...headerFields, left: varint, batch: fixed(32, 'batch') };
-const bodyCodec: Codec<OprfMessageBody> = union({
+const bodyCodec = union({
   request: struct<OprfRequest>({ ...headerFields, sequence: varint, blinded: elementsCodec }),
   // An answer with a missing or short proof still decodes, so that its signature is evidence against the
   // server.

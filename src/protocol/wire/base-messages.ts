@@ -1,6 +1,14 @@
 /** The two messages with which a bank fetches a base, and their bounds. `sync/base-fetcher.ts` has the algorithm. */
 
-import { bytes, type Codec, fixed, list, struct, varint } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Codec,
+  type Decoded,
+  fixed,
+  list,
+  struct,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import { MAX_LEAF_BYTES } from '../../data/base/leaf.js';
 
 /** The height of a subtree over its children. The children of a subtree of this height are leaves. */
@@ -13,43 +21,36 @@ export const MAX_SUBTREES = 1024;
 export const PART_BYTES: number = 1 << 20;
 
 /** Requests the children of subtrees of a base. It is unsigned, because all banks are entitled to the same bases. */
-export interface BaseRequestMessage {
-  /** The root of the base, 32 bytes. */
-  readonly root: Uint8Array;
-  /** The height of the subtrees, a multiple of {@link STEP_HEIGHT}. */
-  readonly height: number;
-  /** The indices of the subtrees. Subtree i begins at leaf i·2^height. */
-  readonly subtrees: readonly number[];
-}
+export type BaseRequestMessage = Decoded<typeof baseRequestCodec>;
 
 /** Answers a {@link BaseRequestMessage}. It is unsigned, because the receiver verifies it against the root. */
-export interface BasePartMessage {
+export type BasePartMessage = Decoded<typeof basePartCodec>;
+
+/** The strict codec of a request for subtrees. */
+export const baseRequestCodec = struct({
+  /** The root of the base, 32 bytes. */
+  root: fixed(32, 'base root'),
+  /** The height of the subtrees, a multiple of {@link STEP_HEIGHT}. */
+  height: varint,
+  /** The indices of the subtrees. Subtree i begins at leaf i·2^height. */
+  subtrees: list(varint, MAX_SUBTREES, 'subtrees'),
+});
+
+const childrenCodec: Codec<readonly Uint8Array[]> = list(bytes(MAX_LEAF_BYTES, 'child'), FAN_OUT, 'children');
+
+/** The strict codec of a part of a base. */
+export const basePartCodec = struct({
   /** The root of the request, 32 bytes. */
-  readonly root: Uint8Array;
+  root: fixed(32, 'base root'),
   /** The height of the request. */
-  readonly height: number;
+  height: varint,
   /** The first subtree of the request. */
-  readonly first: number;
+  first: varint,
   /**
    * The children of the leading subtrees of the request: encoded leaves at the height {@link STEP_HEIGHT}, and hashes
    * above it. The list is empty if the sender lacks the base.
    */
-  readonly children: readonly (readonly Uint8Array[])[];
-}
-
-/** The strict codec of a request for subtrees. */
-export const baseRequestCodec: Codec<BaseRequestMessage> = struct<BaseRequestMessage>({
-  root: fixed(32, 'base root'),
-  height: varint,
-  subtrees: list(varint, MAX_SUBTREES, 'subtrees'),
-});
-
-/** The strict codec of a part of a base. */
-export const basePartCodec: Codec<BasePartMessage> = struct<BasePartMessage>({
-  root: fixed(32, 'base root'),
-  height: varint,
-  first: varint,
-  children: list(list(bytes(MAX_LEAF_BYTES, 'child'), FAN_OUT, 'children'), MAX_SUBTREES, 'subtrees'),
+  children: list(childrenCodec, MAX_SUBTREES, 'subtrees'),
 });
 
 /** Returns the height at which a tree with this many leaves is a single subtree. */

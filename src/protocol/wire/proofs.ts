@@ -1,5 +1,5 @@
-import { type Slot, slotCodec } from '../../consortium/signing/slot.js';
-import { bytes, type Codec, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
+import { slotCodec } from '../../consortium/signing/slot.js';
+import { bytes, type Decoded, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
 import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
 import type { Claim } from '../../crypto/proofs/groth16.js';
 
@@ -7,27 +7,21 @@ import type { Claim } from '../../crypto/proofs/groth16.js';
  * A dealer's proof that its statistics are those of the common records plus its records in the conflict
  * table.
  */
-export interface ProofMessage {
+export type ProofMessage = Decoded<typeof proofMessageCodec>;
+
+export const proofMessageCodec = struct({
   /** The epoch of the draft. */
-  readonly epoch: number;
+  epoch: varint,
   /** The slot of the draft. */
-  readonly slot: Slot;
+  slot: slotCodec,
   /** The digest of the draft, 32 bytes. An equivocating leader may have sent the dealer a different one. */
-  readonly draft: Uint8Array;
+  draft: fixed(32, 'draft'),
   /** An encoded `StatisticsProof`. It is decoded only once the draft gives a bound on its length. */
-  readonly proof: Uint8Array;
+  proof: bytes(1 << 23, 'proof'),
   /**
    * The dealer's signature over each claim (one Groth16 proof with its public signals), 64 bytes each,
    * concatenated.
    */
-  readonly signatures: Uint8Array;
-}
-
-export const proofMessageCodec: Codec<ProofMessage> = struct<ProofMessage>({
-  epoch: varint,
-  slot: slotCodec,
-  draft: fixed(32, 'draft'),
-  proof: bytes(1 << 23, 'proof'),
   signatures: bytes(1 << 19, 'signatures'),
 });
 

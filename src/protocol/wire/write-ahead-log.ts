@@ -1,9 +1,4 @@
-import {
-  certificateCodec,
-  type QuorumCertificate,
-  type TimeoutCertificate,
-  timeoutCertificateCodec,
-} from '../../consortium/consensus/certificate.js';
+import { certificateCodec, timeoutCertificateCodec } from '../../consortium/consensus/certificate.js';
 import type { Outbox } from '../../consortium/machine/effects.js';
 import { runOfStatement } from '../../consortium/signing/run.js';
 import {
@@ -30,15 +25,10 @@ import {
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
-import { contentsCodec, type ProposalContents } from '../draft/draft.js';
-import { type Evidence, evidenceCodec } from '../evidence/format.js';
-import { type ResolutionClaim, resolutionClaimCodec } from '../seal/resolution.js';
-import {
-  type AvidFragment,
-  avidFragmentCodec,
-  type SlicesHeaderPart,
-  slicesHeaderPartCodec,
-} from '../slices/slice-header.js';
+import { contentsCodec } from '../draft/draft.js';
+import { evidenceCodec } from '../evidence/format.js';
+import { resolutionClaimCodec } from '../seal/resolution.js';
+import { avidFragmentCodec, slicesHeaderPartCodec } from '../slices/slice-header.js';
 import { outputCodec } from './resolution-messages.js';
 import { MAX_FETCH } from './statements.js';
 
@@ -63,115 +53,78 @@ export const MAX_RECONFIGURATION_LEAD = 1;
 export type LogEntry = Decoded<ReturnType<typeof logEntryCodec>>;
 
 /** One dealer's signed header and this bank's fragment, as they are logged. */
-export interface StoredFragment {
-  readonly dealer: number;
-  readonly part: SlicesHeaderPart;
-  readonly fragment: AvidFragment;
-}
+export type StoredFragment = Decoded<typeof storedFragmentCodec>;
 
-const storedFragmentCodec: Codec<StoredFragment> = struct<StoredFragment>({
+const storedFragmentCodec = struct({
   dealer: u16,
   part: slicesHeaderPartCodec,
   fragment: avidFragmentCodec,
 });
 
+const idsCodec: Codec<readonly Uint8Array[]> = list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids');
+
 /** Returns the codec of log entries in a consortium of `banks` banks. */
 export function logEntryCodec(banks: number) {
-  return union<{
+  return union({
     /** A statement was about to be signed. */
-    signed: { readonly statement: Statement };
+    signed: struct({ statement: statementCodec }),
     /** The bank's lock moved to this prepare certificate. */
-    locked: { readonly certificate: QuorumCertificate };
+    locked: struct({ certificate: certificateCodec(banks) }),
     /** The bank voted for the value with these contents, and keeps them until the seal. */
-    'draft-stored': { readonly contents: ProposalContents };
+    'draft-stored': struct({ contents: contentsCodec(banks) }),
     /**
      * The bank declared that it holds these slices under a draft, and must release them if that draft is
      * agreed.
      */
-    'slices-stored': {
-      readonly epoch: number;
-      readonly draft: Uint8Array;
-      readonly slices: readonly StoredFragment[];
-    };
-    /** The epoch's inputs were agreed. */
-    committed: { readonly certificate: QuorumCertificate };
-    /** The epoch is sealed. The bank signs nothing for earlier epochs any more. */
-    sealed: { readonly epoch: number };
-    /**
-     * Raw records with some of these key ids are about to be sent to the bank that signed this request for
-     * them.
-     */
-    disclosed: {
-      readonly to: number;
-      readonly epoch: number;
-      readonly value: Uint8Array;
-      readonly ids: readonly Uint8Array[];
-      readonly signature: Uint8Array;
-    };
-    /**
-     * Raw records with these key ids are about to be pushed to an input that lacks them according to the
-     * agreed conflict table.
-     */
-    pushed: {
-      readonly to: number;
-      readonly epoch: number;
-      readonly value: Uint8Array;
-      readonly ids: readonly Uint8Array[];
-    };
-    /** A bank was proven faulty. */
-    proven: { readonly evidence: Evidence };
-    /** An earlier log was lost. The bank signs nothing until enough other banks have answered. */
-    amnesia: object;
-    /**
-     * Recovery from amnesia is complete. The bank may have signed statements up to epoch `through`, so it
-     * signs none in those epochs.
-     */
-    abstained: { readonly through: number };
-    /**
-     * The timeout certificate with which the bank entered a view. After a restart it can still send it to
-     * banks that are behind.
-     */
-    entered: { readonly proof: TimeoutCertificate };
-    /** A seal of the chain contains evidence against this bank, so later seals need not repeat it. */
-    published: { readonly accused: number };
-    /** The reconcile function is about to be called, so a restart must not call it again. */
-    'function-called': { readonly epoch: number };
-    /** The bank is about to sign this resolution, and must serve its output. */
-    'resolution-stored': {
-      readonly epoch: number;
-      readonly claim: ResolutionClaim;
-      readonly output: Uint8Array;
-    };
-  }>({
-    signed: struct({ statement: statementCodec }),
-    locked: struct({ certificate: certificateCodec(banks) }),
-    'draft-stored': struct({ contents: contentsCodec(banks) }),
     'slices-stored': struct({
       epoch: u53,
       draft: fixed(32, 'draft'),
       slices: list(storedFragmentCodec, banks, 'slices'),
     }),
+    /** The epoch's inputs were agreed. */
     committed: struct({ certificate: certificateCodec(banks) }),
+    /** The epoch is sealed. The bank signs nothing for earlier epochs any more. */
     sealed: struct({ epoch: u53 }),
+    /**
+     * Raw records with some of these key ids are about to be sent to the bank that signed this request for
+     * them.
+     */
     disclosed: struct({
       to: u16,
       epoch: u53,
       value: fixed(32, 'value'),
-      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids'),
+      ids: idsCodec,
       signature: fixed(64, 'signature'),
     }),
+    /** A bank was proven faulty. */
     proven: struct({ evidence: evidenceCodec }),
+    /** An earlier log was lost. The bank signs nothing until enough other banks have answered. */
     amnesia: struct({}),
+    /**
+     * Recovery from amnesia is complete. The bank may have signed statements up to epoch `through`, so it
+     * signs none in those epochs.
+     */
     abstained: struct({ through: u53 }),
+    /**
+     * The timeout certificate with which the bank entered a view. After a restart it can still send it to
+     * banks that are behind.
+     */
     entered: struct({ proof: timeoutCertificateCodec(banks) }),
+    /** A seal of the chain contains evidence against this bank, so later seals need not repeat it. */
     published: struct({ accused: u16 }),
+    /**
+     * Raw records with these key ids are about to be pushed to an input that lacks them according to the
+     * agreed conflict table.
+     */
     pushed: struct({
       to: u16,
       epoch: u53,
       value: fixed(32, 'value'),
-      ids: list(fixed(KEY_ID_LENGTH, 'key id'), MAX_FETCH, 'ids'),
+      ids: idsCodec,
     }),
+    /** The reconcile function is about to be called, so a restart must not call it again. */
     'function-called': struct({ epoch: u53 }),
+    /** The bank is about to sign this resolution, and must serve its output. */
     'resolution-stored': struct({ epoch: u53, claim: resolutionClaimCodec, output: outputCodec }),
   });
 }
