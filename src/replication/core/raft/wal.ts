@@ -20,36 +20,28 @@ export interface RaftCheckpoint {
   readonly root: Uint8Array;
 }
 
-export const recordCodec = union<{
+export const recordCodec = union({
   /**
    * The hard state: the current term, and the replica voted for in it, if any. Neither is ever taken back.
    */
-  'hard-state': { readonly term: number; readonly vote: number | null };
+  'hard-state': struct({ term: u53, vote: nullable(u16) }),
   /** Replaces all entries after `previous` with these. */
-  entries: { readonly previous: number; readonly entries: readonly RaftEntry[] };
+  entries: struct({ previous: u53, entries: entriesCodec }),
   /** Sets the position after which the log begins. */
-  start: { readonly start: RaftPosition };
+  start: struct({ start: positionCodec }),
   /** The state after this entry is durable. */
-  checkpoint: RaftCheckpoint;
+  checkpoint: struct<RaftCheckpoint>({ last: positionCodec, root: fixed(32, 'root') }),
   /**
    * This checkpoint's state was requested. After a crash the store may hold that state although no
    * `checkpoint` record follows.
    */
-  fetching: RaftCheckpoint;
+  fetching: struct<RaftCheckpoint>({ last: positionCodec, root: fixed(32, 'root') }),
   /** The replica has lost its log and abstains, or has rejoined. */
-  abstains: { readonly abstains: boolean };
+  abstains: struct({ abstains: bool }),
   /**
    * The entries up to this one are committed, so a restart executes them again without waiting for a leader. The
    * record needs no sync, because any leader supplies the same fact.
    */
-  committed: { readonly index: number };
-}>({
-  'hard-state': struct({ term: u53, vote: nullable(u16) }),
-  entries: struct({ previous: u53, entries: entriesCodec }),
-  start: struct({ start: positionCodec }),
-  checkpoint: struct({ last: positionCodec, root: fixed(32, 'root') }),
-  fetching: struct({ last: positionCodec, root: fixed(32, 'root') }),
-  abstains: struct({ abstains: bool }),
   committed: struct({ index: u53 }),
 });
 
