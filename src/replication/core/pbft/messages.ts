@@ -14,7 +14,6 @@ import {
   digestCodec,
   MAX_REPLICAS,
   type PbftCertificate,
-  type PbftVote,
   type ReplicaSignature,
   signatureFields,
   voteCodec,
@@ -62,28 +61,7 @@ export interface SignedNewView extends PbftNewView {
  * A replica's progress, from which peers work out what to retransmit. It is unsigned and commits the sender
  * to nothing.
  */
-export interface PbftStatus {
-  readonly view: number;
-  /** Whether the sender has entered that view. */
-  readonly active: boolean;
-  /** Whether the sender wants the next view. */
-  readonly complains: boolean;
-  readonly stable: number;
-  readonly committed: number;
-  /**
-   * The view of the last view-change message that the sender has received from this status's receiver, or 0.
-   */
-  readonly lastViewChange: number;
-  /** Whether the sender has committed nothing lately. Votes are retransmitted only then. */
-  readonly stalled: boolean;
-  /**
-   * Whether the receiver should also resend certificates and the new-view message. Any replica could send
-   * those, so only some are asked.
-   */
-  readonly helper: boolean;
-  /** Whether the sender abstains after the loss of its log, so that nobody should wait for it as primary. */
-  readonly abstains: boolean;
-}
+export type PbftStatus = Extract<PbftMessage, { type: 'status' }>;
 
 const summaryFields = {
   stable: varint,
@@ -116,32 +94,15 @@ export const payloadCodec = bytes(MAX_PAYLOAD, 'payload');
 /** A message between PBFT replicas. */
 export type PbftMessage = Decoded<typeof messageCodec>;
 
-export const messageCodec = union<{
+export const messageCodec = union({
   /** The primary's prepare, with its payload. */
-  'pre-prepare': { readonly vote: PbftVote; readonly payload: Uint8Array };
+  'pre-prepare': struct({ vote: voteCodec, payload: payloadCodec }),
   /** A prepare, commit or checkpoint vote. */
-  vote: { readonly vote: PbftVote };
+  vote: struct({ vote: voteCodec }),
   /**
    * The sender has left all views before this one. Only the new primary is sent the proofs, from which it
    * derives the summary.
    */
-  'view-change': {
-    readonly view: number;
-    readonly signature: Uint8Array;
-    readonly proofs: SummaryProofs | null;
-  };
-  'new-view': SignedNewView;
-  status: PbftStatus;
-  /** A commit or checkpoint certificate, for a replica that missed the votes. */
-  certificate: { readonly certificate: PbftCertificate };
-  /** Requests a payload by digest. */
-  want: { readonly index: number; readonly digest: Uint8Array };
-  payload: { readonly index: number; readonly payload: Uint8Array };
-  /** A proof of equivocation. See `verifyPbftProof`. */
-  proof: { readonly proof: Uint8Array };
-}>({
-  'pre-prepare': struct({ vote: voteCodec, payload: payloadCodec }),
-  vote: struct({ vote: voteCodec }),
   'view-change': struct({
     view: varint,
     signature: signatureFields.signature,
@@ -150,18 +111,32 @@ export const messageCodec = union<{
   'new-view': signedNewViewCodec,
   status: struct({
     view: varint,
+    /** Whether the sender has entered that view. */
     active: bool,
+    /** Whether the sender wants the next view. */
     complains: bool,
     stable: varint,
     committed: varint,
+    /**
+     * The view of the last view-change message that the sender has received from this status's receiver, or 0.
+     */
     lastViewChange: varint,
+    /** Whether the sender has committed nothing lately. Votes are retransmitted only then. */
     stalled: bool,
+    /**
+     * Whether the receiver should also resend certificates and the new-view message. Any replica could send
+     * those, so only some are asked.
+     */
     helper: bool,
+    /** Whether the sender abstains after the loss of its log, so that nobody should wait for it as primary. */
     abstains: bool,
   }),
+  /** A commit or checkpoint certificate, for a replica that missed the votes. */
   certificate: struct({ certificate: certificateCodec }),
+  /** Requests a payload by digest. */
   want: struct({ index: varint, digest: digestCodec }),
   payload: struct({ index: varint, payload: payloadCodec }),
+  /** A proof of equivocation. See `verifyPbftProof`. */
   proof: struct({ proof: bytes(256, 'proof') }),
 });
 

@@ -45,24 +45,16 @@ interface StoredStatement<S> {
 
 const storedCodec = <S>(statement: Codec<S>) =>
   struct<StoredStatement<S>>({ statement, payload: nullable(payloadCodec) });
-const recordCodec = union<{
+const recordCodec = union({
   /** The replica no longer votes in any view before this one. */
-  left: { readonly view: number };
-  /** The replica has entered the view that this new-view message starts. */
-  entered: { readonly newView: SignedNewView };
-  stable: { readonly certificate: PbftCertificate };
-  accepted: StoredStatement<PbftVote>;
-  prepared: StoredStatement<PbftCertificate>;
-  decided: StoredStatement<PbftCertificate>;
-  /** The replica lost its log, and votes in no view before `before`; null while that view is unknown. */
-  abstains: { readonly before: number | null };
-}>({
   left: struct({ view: varint }),
+  /** The replica has entered the view that this new-view message starts. */
   entered: struct({ newView: signedNewViewCodec }),
   stable: struct({ certificate: certificateCodec }),
   accepted: storedCodec(voteCodec),
   prepared: storedCodec(certificateCodec),
   decided: storedCodec(certificateCodec),
+  /** The replica lost its log, and votes in no view before `before`; null while that view is unknown. */
   abstains: struct({ before: nullable(varint) }),
 });
 type PbftRecord = Decoded<typeof recordCodec>;
