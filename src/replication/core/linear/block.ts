@@ -1,6 +1,6 @@
 import type { QuorumCertificate } from '../../../consortium/consensus/certificate.js';
 import { equalBytes, uint64, utf8 } from '../../../crypto/encoding/bytes.js';
-import { bytes, list, struct, varint } from '../../../crypto/encoding/encoding.js';
+import { bytes, type Decoded, list, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
@@ -14,13 +14,7 @@ export const MAX_BLOCK = MAX_PAYLOAD;
  * The value that is decided at one height. A certified block tells a replica where the next one starts, even
  * without the earlier blocks.
  */
-export interface Block {
-  /** The view in which the block was first proposed. Round 0 of the next height is held in this view. */
-  readonly view: number;
-  /** The index of the block's first payload. */
-  readonly first: number;
-  readonly payloads: readonly Uint8Array[];
-}
+export type Block = Decoded<typeof blockCodec>;
 
 /**
  * A block with a quorum certificate. The certificate's `epoch` is the height, and its `slot.view` is the
@@ -31,8 +25,10 @@ export interface CertifiedBlock {
   readonly certificate: QuorumCertificate;
 }
 
-export const blockCodec = struct<Block>({
+export const blockCodec = struct({
+  /** The view in which the block was first proposed. Round 0 of the next height is held in this view. */
   view: varint,
+  /** The index of the block's first payload. */
   first: varint,
   payloads: list(bytes(MAX_PAYLOAD, 'payload'), MAX_PAYLOADS, 'payloads'),
 });

@@ -1,16 +1,14 @@
 import {
   certificateCodec,
-  type QuorumCertificate,
   type TimeoutCertificate,
   timeoutCertificateCodec,
   VOTE_PHASES,
-  type VotePhase,
 } from '../../../consortium/consensus/certificate.js';
-import { type Statement, statementCodec } from '../../../consortium/signing/statement.js';
+import { statementCodec } from '../../../consortium/signing/statement.js';
 import {
   bool,
   bytes,
-  type Codec,
+  type Decoded,
   fixed,
   list,
   nullable,
@@ -42,70 +40,17 @@ export interface BlockProposal extends HeightRound {
 }
 
 /** A replica's progress, sent at heartbeats. It is unsigned, so it means nothing to third parties. */
-export interface LinearStatus {
-  readonly view: number;
-  /** The highest view that the sender wants to enter. */
-  readonly wish: number;
-  /** The first height that the sender does not know to be decided. */
-  readonly height: number;
-  readonly committed: number;
-  readonly stable: number;
-  /** Whether the sender asks for everything that it lacks, including blocks that may still be in transit. */
-  readonly asks: boolean;
-  /** Whether the sender abstains after the loss of its log, so that nobody should wait for it to lead. */
-  readonly abstains: boolean;
-}
+export type LinearStatus = LinearMessage<'status'>;
 
-interface Signed {
-  readonly signature: Uint8Array;
-}
-
-type Messages = {
-  /** A proposal. Its signature is also the leader's prepare vote. */
-  proposal: BlockProposal & Signed;
-  vote: HeightRound & Signed & { readonly phase: VotePhase; readonly value: Uint8Array };
-  certificate: { readonly certificate: QuorumCertificate };
-  /**
-   * Tells the leader of `round` that the sender has given up all earlier rounds, and reports the sender's
-   * lock.
-   */
-  timeout: HeightRound & Signed & { readonly lock: CertifiedBlock | null };
-  status: LinearStatus;
-  /** Decided blocks, in order. */
-  blocks: { readonly blocks: CertifiedBlock[] };
-  /** A vote for a checkpoint that the sender has reached. */
-  checkpoint: Signed & { readonly index: number; readonly root: Uint8Array };
-  /**
-   * A certified checkpoint. `gone` says that the sender has pruned the block that the receiver needs next.
-   */
-  stable: { readonly checkpoint: Checkpoint; readonly gone: boolean };
-  proof: { readonly proof: Uint8Array };
-};
-
-type Records = {
-  /** An accepted proposal, written before the first vote for it. */
-  proposal: BlockProposal;
-  signed: { readonly statement: Statement };
-  locked: { readonly certificate: QuorumCertificate };
-  /** A decided block. `block` is null if a `proposal` record of the same height already holds it. */
-  decided: { readonly certificate: QuorumCertificate; readonly block: Block | null };
-  view: { readonly view: number; readonly wish: number };
-  stable: { readonly checkpoint: Checkpoint };
-  proven: { readonly replica: number; readonly proof: Uint8Array };
-  /** The replica lost its log, and abstains at all heights up to `through`; null while that is unknown. */
-  abstains: { readonly through: number | null };
-};
+type Messages = Decoded<ReturnType<typeof linearCodecs>['message']>;
+type Records = Decoded<ReturnType<typeof linearCodecs>['record']>;
 
 /** A message between replicas of the linear engine. */
-export type LinearMessage<T extends keyof Messages = keyof Messages> = {
-  [K in T]: { readonly type: K } & Messages[K];
-}[T];
+export type LinearMessage<T extends Messages['type'] = Messages['type']> = Extract<Messages, { type: T }>;
 /** A message that belongs to the consensus of one height. */
 export type HeightMessage = LinearMessage<'proposal' | 'vote' | 'certificate' | 'timeout'>;
 /** A record in the linear engine's write-ahead log. */
-export type LinearRecord<T extends keyof Records = keyof Records> = {
-  [K in T]: { readonly type: K } & Records[K];
-}[T];
+export type LinearRecord<T extends Records['type'] = Records['type']> = Extract<Records, { type: T }>;
 
 /** Returns the height and round that a message belongs to. */
 export function heightRoundOf(message: HeightMessage): HeightRound {
@@ -114,10 +59,7 @@ export function heightRoundOf(message: HeightMessage): HeightRound {
 }
 
 /** Returns the message and record codecs for this number of replicas. Every length is bounded. */
-export function linearCodecs(replicas: number): {
-  readonly message: Codec<LinearMessage>;
-  readonly record: Codec<LinearRecord>;
-} {
+export function linearCodecs(replicas: number) {
   const digest = fixed(32, 'digest');
   const signature = fixed(96, 'signature');
   const proof = bytes(512 + replicas, 'proof');
@@ -131,33 +73,50 @@ export function linearCodecs(replicas: number): {
     justification: nullable(timeoutCertificateCodec(replicas)),
   };
   return {
-    message: union<Messages>({
+    message: union({
+      /** A proposal. Its signature is also the leader's prepare vote. */
       proposal: struct({ ...proposal, signature }),
       vote: struct({ ...heightRound, phase: oneOf(VOTE_PHASES), value: digest, signature }),
       certificate: struct({ certificate }),
+      /**
+       * Tells the leader of `round` that the sender has given up all earlier rounds, and reports the sender's
+       * lock.
+       */
       timeout: struct({ ...heightRound, lock: nullable(certified), signature }),
       status: struct({
         view: varint,
+        /** The highest view that the sender wants to enter. */
         wish: varint,
+        /** The first height that the sender does not know to be decided. */
         height: varint,
         committed: varint,
         stable: varint,
+        /** Whether the sender asks for everything that it lacks, including blocks that may still be in transit. */
         asks: bool,
+        /** Whether the sender abstains after the loss of its log, so that nobody should wait for it to lead. */
         abstains: bool,
       }),
+      /** Decided blocks, in order. */
       blocks: struct({ blocks: list(certified, MAX_BLOCKS, 'blocks') }),
+      /** A vote for a checkpoint that the sender has reached. */
       checkpoint: struct({ index: varint, root: digest, signature }),
+      /**
+       * A certified checkpoint. `gone` says that the sender has pruned the block that the receiver needs next.
+       */
       stable: struct({ checkpoint, gone: bool }),
       proof: struct({ proof }),
     }),
-    record: union<Records>({
+    record: union({
+      /** An accepted proposal, written before the first vote for it. */
       proposal: struct(proposal),
       signed: struct({ statement: statementCodec }),
       locked: struct({ certificate }),
+      /** A decided block. `block` is null if a `proposal` record of the same height already holds it. */
       decided: struct({ certificate, block: nullable(blockCodec) }),
       view: struct({ view: varint, wish: varint }),
       stable: struct({ checkpoint }),
       proven: struct({ replica: varint, proof }),
+      /** The replica lost its log, and abstains at all heights up to `through`; null while that is unknown. */
       abstains: struct({ through: nullable(varint) }),
     }),
   };
