@@ -137,15 +137,11 @@ const RESEND_MS = 500;
 const RESEND_TIMER = 'resend';
 const ROTATION_TIMER = 'rotation';
 
-const recordCodec = union<{
-  entries: { readonly terms: DecisionTerms; readonly entries: Uint8Array[] };
-  /** The log replaces one that was lost. */
-  lost: object;
-  /** The handover from the manifest at this position is complete. */
-  handover: { readonly position: number };
-}>({
+const recordCodec = union({
   entries: struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) }),
+  /** The log replaces one that was lost. */
   lost: struct({}),
+  /** The handover from the manifest at this position is complete. */
   handover: struct({ position: u32 }),
 });
 

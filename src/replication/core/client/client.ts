@@ -36,16 +36,12 @@ import type { BatchResult } from '../operations/task.js';
 import { type BatchContents, Batcher, type BatchPart } from './batcher.js';
 import { measureSubmission, type Submission, type SubmissionStatus, submissionError } from './submission.js';
 
-const entryCodec = union<{
+const entryCodec = union({
   /** A batch is about to be sent. Its result is not logged, because the state has it. */
-  sent: { readonly signed: SignedBatch };
-  /** All numbers up to this one have been used. */
-  used: { readonly number: number };
-  /** The log was lost. Batches that it had may have any number up to `through`, which is null until known. */
-  lost: { readonly through: number | null };
-}>({
   sent: struct({ signed: signedBatchCodec }),
+  /** All numbers up to this one have been used. */
   used: struct({ number: u53 }),
+  /** The log was lost. Batches that it had may have any number up to `through`, which is null until known. */
   lost: struct({ through: nullable(u53) }),
 });
 type Entry = Decoded<typeof entryCodec>;

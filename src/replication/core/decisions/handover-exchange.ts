@@ -1,5 +1,14 @@
 import type { OutgoingMessage } from '../../../consortium/machine/effects.js';
-import { bool, bytes, encode, list, struct, text, union } from '../../../crypto/encoding/encoding.js';
+import {
+  bool,
+  bytes,
+  type Decoded,
+  encode,
+  list,
+  struct,
+  text,
+  union,
+} from '../../../crypto/encoding/encoding.js';
 import type { Decision } from './decision.js';
 import {
   Handover,
@@ -16,11 +25,7 @@ import type { DecisionTerms, DecisionVoter, QuorumRank } from './terms.js';
 const MAX_ANSWERS = 4;
 
 /** A message of one decision, with its question. */
-export interface QuestionMessage {
-  readonly id: string;
-  readonly subject: string;
-  readonly message: Uint8Array;
-}
+export type QuestionMessage = Extract<Decoded<typeof messageCodec>, { type: 'question' }>;
 
 /** A request for the locks and certificates of some decisions, and possibly for the inventory of all. */
 interface HandoverRequest {
@@ -29,11 +34,7 @@ interface HandoverRequest {
 }
 
 /** The messages between the decision hosts of two banks. */
-export const messageCodec = union<{
-  question: QuestionMessage;
-  request: HandoverRequest;
-  inventory: Inventory;
-}>({
+export const messageCodec = union({
   question: struct({
     id: text(128, 'id'),
     subject: text(4096, 'subject'),

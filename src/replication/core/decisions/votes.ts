@@ -3,6 +3,8 @@
 import { MAX_BANKS } from '../../../consortium/manifest/manifest.js';
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
 import {
+  type Codec,
+  type Decoded,
   decode,
   encode,
   fixed,
@@ -69,14 +71,7 @@ export interface ChangedVote {
 }
 
 /** The only kind of message and of log entry. Every vote in it is signed, so any bank may relay it. */
-export interface DecisionMessage {
-  /** The digest of the terms. */
-  readonly decision: Uint8Array;
-  readonly votes: readonly DecisionVote[];
-  /** A lock or a certificate, depending on the votes' round. May be empty. */
-  readonly quorum: readonly DecisionVote[];
-  readonly proofs: readonly ChangedVote[];
-}
+export type DecisionMessage = Decoded<typeof messageCodec>;
 
 export const MAX_REASON = 256;
 
@@ -90,15 +85,21 @@ const signedFields = {
 };
 const unsignedCodec = struct<Unsigned>(signedFields);
 const voteCodec = struct<DecisionVote>({ ...signedFields, signature: fixed(64, 'signature') });
-export const decisionVotesCodec = list(voteCodec, MAX_BANKS + MAX_ROUNDS, 'votes');
+export const decisionVotesCodec: Codec<readonly DecisionVote[]> = list(
+  voteCodec,
+  MAX_BANKS + MAX_ROUNDS,
+  'votes',
+);
 export const changesCodec = list(
   struct<ChangedVote>({ first: voteCodec, second: voteCodec }),
   MAX_BANKS,
   'proofs',
 );
-const messageCodec = struct<DecisionMessage>({
+const messageCodec = struct({
+  /** The digest of the terms. */
   decision: fixed(32, 'decision'),
   votes: decisionVotesCodec,
+  /** A lock or a certificate, depending on the votes' round. May be empty. */
   quorum: decisionVotesCodec,
   proofs: changesCodec,
 });

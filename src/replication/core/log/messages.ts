@@ -2,6 +2,7 @@ import { concatBytes } from '../../../crypto/encoding/bytes.js';
 import {
   bool,
   bytes,
+  type Codec,
   type Decoded,
   decode,
   encode,
@@ -15,7 +16,7 @@ import {
   union,
 } from '../../../crypto/encoding/encoding.js';
 import { MAX_MESSAGE } from '../engine/engine.js';
-import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from '../operations/operation.js';
+import { BATCH_SIZE, signedBatchCodec } from '../operations/operation.js';
 import type { ExecutorTask } from '../operations/task.js';
 import { MAX_DEPTH } from '../state/node.js';
 import { MAX_POSITIONS } from '../state/snapshot.js';
@@ -26,43 +27,43 @@ import { MAX_POSITIONS } from '../state/snapshot.js';
  */
 export type LogMessage = Decoded<typeof logMessageCodec>;
 
-const logMessageCodec = union<{
+const positionsCodec: Codec<readonly string[]> = list(
+  text(MAX_DEPTH, 'position'),
+  MAX_POSITIONS,
+  'positions',
+);
+const partsCodec: Codec<readonly Uint8Array[]> = list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts');
+
+const logMessageCodec = union({
   /** Forwards batches to the presumed leader. */
-  forward: { readonly batches: readonly SignedBatch[] };
+  forward: struct({
+    batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
+  }),
   /**
    * Requests parts of the state at checkpoint `index`, by their positions in the state tree. The `parts`
    * response repeats `requestId`.
    */
-  ask: { readonly requestId: number; readonly index: number; readonly positions: readonly string[] };
+  ask: struct({
+    requestId: u53,
+    index: u53,
+    positions: positionsCodec,
+  }),
   /**
    * The parts for the leading requested positions, as many as fit, or null if the checkpoint is no
    * longer kept.
    */
-  parts: { readonly requestId: number; readonly parts: readonly Uint8Array[] | null };
+  parts: struct({
+    requestId: u53,
+    parts: nullable(partsCodec),
+  }),
   /**
    * A batch that has waited too long at the sender. The receiver adds it to its own pending batches, so that
    * it too notices if the leader does not order it.
    */
-  relay: { readonly batch: SignedBatch };
-  /** The sender's root at checkpoint `index`. With `asks`, the receiver answers with its own. */
-  root: { readonly index: number; readonly root: Uint8Array; readonly asks: boolean };
-  /** A sign of life. With `asks`, the sender has heard from nobody for a while, and the receiver answers. */
-  ping: { readonly asks: boolean };
-}>({
-  forward: struct({
-    batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),
-  }),
-  ask: struct({
-    requestId: u53,
-    index: u53,
-    positions: list(text(MAX_DEPTH, 'position'), MAX_POSITIONS, 'positions'),
-  }),
-  parts: struct({
-    requestId: u53,
-    parts: nullable(list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts')),
-  }),
   relay: struct({ batch: signedBatchCodec }),
+  /** The sender's root at checkpoint `index`. With `asks`, the receiver answers with its own. */
   root: struct({ index: u53, root: fixed(32, 'root'), asks: bool }),
+  /** A sign of life. With `asks`, the sender has heard from nobody for a while, and the receiver answers. */
   ping: struct({ asks: bool }),
 });
 

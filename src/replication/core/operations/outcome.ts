@@ -33,12 +33,7 @@ const NOTHING = new Uint8Array(0);
 const reasonCodec = struct<{ readonly code: string }>({ code: labelCodec });
 
 const outcomesCodec = list(
-  union<{
-    done: { readonly value: Uint8Array };
-    failed: { readonly code: string };
-    denied: { readonly code: string };
-    'rolled-back': { readonly code: string };
-  }>({
+  union({
     done: struct({ value: bytes(MAX_RESULT, 'result') }),
     failed: reasonCodec,
     denied: reasonCodec,

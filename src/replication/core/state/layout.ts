@@ -6,6 +6,7 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import {
   bytes,
+  type Decoded,
   encode,
   fixed,
   list,
@@ -62,24 +63,18 @@ export const garbageCodec = list(addressCodec, 1 << 30, 'addresses');
  * A summary of a replica's state at a checkpoint. It is equal at all replicas that have executed the same
  * entries.
  */
-export interface StateHeader {
-  /** The index of the last executed entry. */
-  readonly index: number;
-  /** The number of operations ordered so far, whatever their outcome. */
-  readonly operations: number;
-  /** The root digest of the state tree. */
-  readonly state: Uint8Array;
-  /** The head of the audit log. */
-  readonly audit: Uint8Array;
-  /** The id of the next manifest if this entry closed the log, otherwise null. */
-  readonly successor: Uint8Array | null;
-}
+export type StateHeader = Decoded<typeof headerCodec>;
 
-export const headerCodec = struct<StateHeader>({
+export const headerCodec = struct({
+  /** The index of the last executed entry. */
   index: u53,
+  /** The number of operations ordered so far, whatever their outcome. */
   operations: u53,
+  /** The root digest of the state tree. */
   state: fixed(32, 'state'),
+  /** The head of the audit log. */
   audit: fixed(32, 'audit'),
+  /** The id of the next manifest if this entry closed the log, otherwise null. */
   successor: nullable(fixed(32, 'successor')),
 });
 

@@ -152,14 +152,7 @@ const itemCodec: Codec<StateItem> = {
  * The canonical encoding of a node, which is hashed and sent. It omits where nodes are stored, so equal states
  * have equal digests.
  */
-const nodeCodec = union<{
-  leaf: Pick<LeafNode, 'items'>;
-  inner: Pick<InnerNode, 'weight' | 'depth' | 'prefix'> & {
-    /** A bit for each slot that has a child. */
-    readonly present: number;
-    readonly digests: readonly Uint8Array[];
-  };
-}>({
+const nodeCodec = union({
   leaf: struct({
     items: list(itemCodec, LEAF_WEIGHT / ITEM_WEIGHT, 'items'),
   }),
@@ -167,6 +160,7 @@ const nodeCodec = union<{
     weight: varint,
     depth: varint,
     prefix: prefixCodec,
+    /** A bit for each slot that has a child. */
     present: varint,
     digests: list(fixed(32, 'digest'), SLOTS, 'digests'),
   }),

@@ -1,6 +1,6 @@
 /** A small payment system: the state machine that simulations and benchmarks replicate. */
 
-import { decode, encode, struct, text, u53 } from '../../../crypto/encoding/encoding.js';
+import { type Decoded, decode, encode, struct, text, u53 } from '../../../crypto/encoding/encoding.js';
 import type { Operation } from '../../core/operations/operation.js';
 import {
   failOperation,
@@ -10,13 +10,9 @@ import {
 } from '../../core/operations/state-machine.js';
 
 /** A transfer between two accounts. */
-export interface Payment {
-  readonly from: string;
-  readonly to: string;
-  readonly amount: number;
-}
+export type Payment = Decoded<typeof paymentCodec>;
 
-const paymentCodec = struct<Payment>({
+const paymentCodec = struct({
   from: text(32, 'from'),
   to: text(32, 'to'),
   amount: u53,
