@@ -1,6 +1,6 @@
 import {
   bytes,
-  type Codec,
+  type Decoded,
   encode,
   fixed,
   list,
@@ -20,27 +20,19 @@ const CHUNK_BYTES = 1 << 20;
 /** The maximum size of a record's length prefix. */
 const RECORD_OVERHEAD = 3;
 
-/** The bodies of the messages of naive broadcast, by type. */
-type NaiveWire = {
-  /** One chunk of the sender's dataset. `chunk` counts from 0, and `chunks` is the total number. */
-  records: { readonly chunk: number; readonly chunks: number; readonly records: readonly Uint8Array[] };
-  /** The digest of the union that the sender computed. A higher round replaces a lower one. */
-  digest: { readonly round: number; readonly digest: Uint8Array };
-};
-
 /** A message of naive broadcast. */
-export type NaiveMessage = { [K in 'records' | 'digest']: { readonly type: K } & NaiveWire[K] }[
-  | 'records'
-  | 'digest'];
+export type NaiveMessage = Decoded<typeof naiveCodec>;
 
 /** The wire encoding of {@link NaiveMessage}. */
-export const naiveCodec: Codec<NaiveMessage> = union<NaiveWire>({
-  records: struct<NaiveWire['records']>({
+export const naiveCodec = union({
+  /** One chunk of the sender's dataset. `chunk` counts from 0, and `chunks` is the total number. */
+  records: struct({
     chunk: u32,
     chunks: u32,
     records: list(bytes(MAX_RECORD_BYTES, 'record'), CHUNK_BYTES, 'records'),
   }),
-  digest: struct<NaiveWire['digest']>({ round: u32, digest: fixed(32, 'digest') }),
+  /** The digest of the union that the sender computed. A higher round replaces a lower one. */
+  digest: struct({ round: u32, digest: fixed(32, 'digest') }),
 });
 
 /**
