@@ -46,6 +46,23 @@ describe('what Byzantine banks cost the others', () => {
   });
 });
 
+it('a bank that gets itself left out of a tiny table, and begs for the large partial draft, stays within these bounds', async () => {
+  const byzantine = [
+    { bank: 1, strategies: ['bad-opening', 'beggar'], trigger: { kind: 'always' } as const },
+  ];
+  const scenario: Scenario = {
+    ...quiet,
+    seed: 5730017,
+    epochs: 2,
+    records: 1,
+    statistics: 'on',
+    byzantine,
+    compared: true,
+  };
+  const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+  expect(campaign.run(scenario).violations).toEqual([]);
+});
+
 describe('a Byzantine bank that leads first', () => {
   it.each<[string, Partial<Scenario>]>([
     ['evidence-bomb', { disputed: 0.2, epochs: 2 }],
