@@ -118,7 +118,8 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
  *
  * The work is done on the calling thread, which returns to the event loop between steps.
  *
- * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
+ * @throws `OPTION_INVALID`; `TERMS_INVALID`; `TOO_MANY_FAULTS`; a `PROFILE_…` code; `SCHEMA_INVALID` for an authority that
+ * is not among the banks; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
  * `row`, counted from 0; the reason of `options.signal`
  * @example
  * ```ts

@@ -11,6 +11,7 @@ import {
   generateMnemonic,
 } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_OPENING_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import { bankNameProblem } from '../data/resolve/bank-names.js';
 import { keystoreOpener, type UnlockOptions } from '../host/keys/keystore.js';
 import { jsonText } from '../report/text/formats.js';
 import { inputError, usageError } from '../system/errors.js';
@@ -28,8 +29,8 @@ const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8A
  */
 export function expectName(id: string, place = '--id'): string {
   const name = id.normalize('NFC');
-  if (name === '' || !name.isWellFormed() || Buffer.byteLength(name) > 64 || /[/\\\p{Cc}]/u.test(name))
-    usageError(`${place}: the name of a bank must have 1 to 64 bytes, without slashes or control characters`);
+  const problem = bankNameProblem(name);
+  if (problem) usageError(`${place}: the name of a bank ${problem}`);
   return name;
 }
 

@@ -197,9 +197,10 @@ export function defineSetupCommands(node: Command): void {
   changing('remove-bank')
     .argument('<bank>', 'the name of that bank')
     .description('Remove a bank, which need not take part.')
+    .option('--schema <schema.json>', 'the new schema, if the present one names that bank as an authority')
     .addOption(emptyStartOption())
-    .action((bank: string, flags: ChangeFlags & { emptyStart?: boolean }) =>
-      changeManifest({ type: 'remove', bank, emptyStart: flags.emptyStart }, flags),
+    .action((bank: string, flags: ChangeFlags & { emptyStart?: boolean; schema?: string }) =>
+      changeManifest({ type: 'remove', bank, emptyStart: flags.emptyStart, schema: flags.schema }, flags),
     );
   const change = changing('change')
     .description('Change the schema or other terms, with the same members.')
@@ -255,7 +256,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(`${file}: banks needs the address of each bank, unless "transport" is "custom"`);
   if (!ids.includes(bank)) usageError(`--bank must be one of the banks in ${file}: ${ids.join(', ')}`);
   const beside = (path: string): string => resolve(dirname(file), path);
-  const whole = readTableSchema(terms.schema && beside(terms.schema), ids);
+  const whole = readTableSchema(terms.schema && beside(terms.schema));
   const schema = terms.partitions === undefined ? whole : firstPartition(whole, terms, file);
   const count = terms.partitions === undefined ? null : schema.partition!.count;
   if (count) {

@@ -2,10 +2,9 @@
 // selected.
 
 import { basename } from 'node:path';
-import { utf8 } from '../crypto/encoding/bytes.js';
 import { isConcordatError, unlessRefused } from '../crypto/encoding/error.js';
 import type { Dataset } from '../data/records/dataset.js';
-import { MAX_NAME_BYTES } from '../data/schema/field.js';
+import { bankNameProblem } from '../data/resolve/bank-names.js';
 import type { Schema } from '../data/schema/schema.js';
 import { inputError, usageError } from '../system/errors.js';
 import { existsSync } from '../system/files.js';
@@ -52,19 +51,14 @@ export interface BankTables {
 
 /**
  * Derives a bank's name from each file name, without directory and extension.
- * @throws `USAGE_INVALID` if two files name the same bank, or a name has invisible characters or is too long
- * for a manifest
+ * @throws `USAGE_INVALID` if two files name the same bank, or a name is not one that a bank can have
  */
 export function bankNames(files: readonly string[]): string[] {
   const fileOf = new Map<string, string>();
   for (const file of files) {
     const bank = basename(stemOf(file)).normalize('NFC');
-    if (/[\p{Cc}\p{Cf}]/u.test(bank))
-      usageError(
-        `${file}: the bank's name has a character that cannot be seen, and would read as another bank's`,
-      );
-    if (utf8(bank).length > MAX_NAME_BYTES)
-      usageError(`${file}: the bank's name is longer than ${MAX_NAME_BYTES} bytes`);
+    const problem = bankNameProblem(bank);
+    if (problem) usageError(`${file}: the bank's name ${problem}`);
     const other = fileOf.get(bank);
     if (other !== undefined) usageError(`${file}: bank "${bank}" is already named by ${other}`);
     fileOf.set(bank, file);

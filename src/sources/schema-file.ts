@@ -1,9 +1,8 @@
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { parseSchema } from '../data/definition/schema-json.js';
-import { listedNames } from '../data/resolve/bank-names.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { inputError, usageError } from '../system/errors.js';
+import { inputError } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';
 
@@ -39,20 +38,3 @@ export function readSchemaFile(file: string): SchemaFile {
 
 /** Like {@link readSchemaFile}, but returns only the schema. */
 export const readSchema = (file: string): Schema => readSchemaFile(file).schema;
-
-/**
- * Refuses a schema that names an unknown bank as an authority. With a misspelt name, the next bank in the
- * list would silently decide, or none would.
- * @param file the schema's file, for the message
- * @throws `USAGE_INVALID`
- */
-export function expectKnownBanks(file: string, schema: Schema, banks: readonly string[]): void {
-  for (const { name, resolve } of schema.fields) {
-    if (typeof resolve === 'string' || !('authority' in resolve)) continue;
-    const unknown = resolve.authority.find((bank) => !banks.includes(bank));
-    if (unknown !== undefined)
-      usageError(
-        `${file}: fields.${name}.resolve.authority: no bank is called "${unknown}"; there are ${listedNames(banks)}`,
-      );
-  }
-}

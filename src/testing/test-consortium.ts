@@ -123,11 +123,7 @@ async function clusterOptionsOf(
     unmaskedBreaks: true,
   });
   integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
-  if (schema !== undefined && !ArrayBuffer.isView(schema?.digest))
-    optionError('schema', 'must come from defineSchema or parseSchema');
   if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
-  if (profile === 'private' && schema && kindOf(schema).defaultProfile === 'shared')
-    optionError('profile', 'cannot be private with this kind of schema');
   loadSqlite();
   return {
     banks,

@@ -155,7 +155,7 @@ describe('OPRF allowances', () => {
 
 describe('creation never falls back to shared', () => {
   it.each([
-    ['with three banks', {}, ['a', 'b', 'c'], /protects nothing.*"profile": "shared"/],
+    ['with three banks', {}, ['a', 'b', 'c'], /protects nothing.*the shared profile/],
     ['with f = 0', { faults: 0 }, BANKS, /protects nothing/],
     ['with an unknown profile', { profile: 'open' }, BANKS, /profile.*must be one of shared, private/],
     [
@@ -168,7 +168,7 @@ describe('creation never falls back to shared', () => {
       'with a budget under shared',
       { profile: 'shared', oprfAllowances: { a: 9 } },
       BANKS,
-      /requires "profile": "private"/,
+      /require the private profile/,
     ],
     ['with the allowance of no bank', { oprfAllowances: { z: 9 } }, BANKS, /names z, which is not one/],
     ['with proofs but no choice of totals', { proofs: 'required' }, BANKS, /add "statistics": "on"/],
@@ -179,12 +179,12 @@ describe('creation never falls back to shared', () => {
   });
 
   it('manifest stops with three banks', async () =>
-    expect(refusal(await manifest(...KEYS.slice(1)), 2)).toMatch(/protects nothing.*--profile shared/));
+    expect(refusal(await manifest(...KEYS.slice(1)), 2)).toMatch(/protects nothing.*the shared profile/));
 
   it('nor does a dry run', async () =>
     expect(
       refusal(await concordat(folder.path, 'simulate', '--banks', '3', '--profile', 'private'), 2),
-    ).toMatch(/protects nothing.*--profile shared/));
+    ).toMatch(/protects nothing.*the shared profile/));
 });
 
 describe('every parameter of a manifest', () => {

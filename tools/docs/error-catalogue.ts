@@ -270,6 +270,7 @@ const SETUP: Area = {
       'Correct the [settings for proofs](../guides/proofs.md#turn-proofs-on) as `reason` says.',
     ROLES_MALFORMED:
       'Correct the file of roles as `reason` says; see [the replicated log](../guides/replicated-log.md).',
+    TERMS_INVALID: 'Correct what `reason` names; see [the manifest](../reference/manifest.md).',
     PROFILE_INVALID: 'Choose `shared` without OPRF limits, or `private` with the schema of a table.',
     PROFILE_PROTECTS_NOTHING:
       'Use at least four banks and tolerate at least one fault, or choose `--profile shared`.',

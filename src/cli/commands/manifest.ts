@@ -114,10 +114,7 @@ async function newProposal(
   progress: Progress,
 ): Promise<ManifestProposal> {
   if (banks.length === 0) usageError('neither public-key files nor a proposal are given');
-  const schema = readTableSchema(
-    flags.schema,
-    banks.map(({ id }) => id),
-  );
+  const schema = readTableSchema(flags.schema);
   const { oprf, ...terms } = proposedTerms(flags, { schema, banks, spell: asOption });
   const otherProfile = banksOfOtherProfile(terms.profile, banks);
   if (otherProfile)

@@ -36,7 +36,7 @@ import {
   tableFiles,
   tryLocate,
 } from '../../sources/bank-tables.js';
-import { expectKnownBanks, readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
+import { readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
 import { outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
@@ -168,7 +168,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   try {
     const source = readSchemaFile(flags.schema);
     const { schema } = source;
-    expectUsableSchema(source, banks);
+    expectUsableSchema(source);
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const all = collectTables(
       schema,
@@ -283,15 +283,14 @@ function expectSealedBy(reader: string | undefined, { report }: ReconcileOutcome
   outputError(`the report of ${reader}`, 'that bank has no result: it did not seal');
 }
 
-/** Refuses a schema for matching, and one that names an unknown bank or a function, which only the library can supply. */
-function expectUsableSchema({ file, schema }: SchemaFile, banks: readonly string[]): void {
+/** Refuses a schema for matching, and one that names a function, which only the library can supply. */
+function expectUsableSchema({ file, schema }: SchemaFile): void {
   kindOf(schema).expectReconcilable?.(file);
   for (const { name, resolve } of schema.fields)
     if (typeof resolve !== 'string' && 'function' in resolve)
       usageError(
         `${file}: fields.${name}.resolve: the function "${resolve.function}" must be supplied in code; use the library, or another rule`,
       );
-  expectKnownBanks(file, schema, banks);
 }
 
 /** Returns the command line that repeats this run. It keeps `--out`, so that repeating it overwrites no other run's files. */

@@ -33,16 +33,16 @@ import {
   MAX_BANKS_VOTING_TO_ALL,
   type Profile,
   type ProtocolParameters,
-  parameterFault,
   parametersCodec,
   type StatisticsMode,
   type TotalsRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
-import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
+import { profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
-import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
+import { executorCount, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
+import { expectTerms } from './terms.js';
 
 /** The reasons why a manifest is refused. */
 export type ManifestError =
@@ -61,10 +61,7 @@ export type ManifestError =
   | { readonly code: 'MANIFEST_REVEAL_MISMATCH'; readonly bank: string }
   /** The bank did not sign this body. */
   | { readonly code: 'MANIFEST_SIGNATURE_INVALID'; readonly bank: string }
-  /**
-   * A parameter is out of range, an id is empty, the version is wrong, or there is not exactly one signature
-   * for each bank.
-   */
+  /** The version, the roles, or the terms for proofs or the OPRF are invalid, or there is not one signature for each bank. */
   | { readonly code: 'MANIFEST_MALFORMED'; readonly reason: string };
 
 /** The names of a bank's keys on curve25519. */
@@ -276,7 +273,7 @@ export class Manifest {
 
   /**
    * @internal Verifies a manifest's body and all signatures.
-   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of
+   * @throws {@link ManifestError}, the errors of `expectTerms`, or those of
    * `Bls.proveKey` with the name of the bank as `bank`.
    */
   static assemble(
@@ -284,20 +281,15 @@ export class Manifest {
     signatures: readonly Uint8Array[],
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
-    expectTolerance(body.banks.length, body.faults);
-    const fault =
-      parameterFault(body.parameters) ??
-      proofTermsFault(body) ??
-      profileFault(profileOf(body), body.faults) ??
-      oprfTermsFault(body);
+    const ids = body.banks.map(({ id }) => id);
+    expectTerms({ ...body, profile: profileOf(body) }, ids);
+    const fault = proofTermsFault(body) ?? oprfTermsFault(body);
     if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
-    expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
     const cancelling = cancellingKeys(body.banks);
     if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
     for (const bank of body.banks) {
-      if (bank.id.length === 0) refuse({ code: 'MANIFEST_MALFORMED', reason: 'empty bank id' });
       if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
         refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
     }

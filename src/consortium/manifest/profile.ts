@@ -34,20 +34,34 @@ export function profileError(detail: ProfileError, message: string): never {
 /**
  * Explains why a consortium that tolerates `faults` Byzantine banks cannot have this profile, or returns null
  * if it can.
- * @param remedy the option that the message suggests for choosing the `shared` profile
  */
-export const profileFault = (profile: Profile, faults: number, remedy = '--profile shared'): string | null =>
+export const profileFault = (profile: Profile, faults: number): string | null =>
   profile === 'private' && faults === 0
-    ? `private protects nothing with f = 0, because every bank would hold the whole OPRF key: tolerate a Byzantine bank, which takes 4 banks, or choose ${remedy}`
+    ? 'private protects nothing with f = 0, because every bank would hold the whole OPRF key: tolerate a Byzantine bank, which takes 4 banks, or create the consortium with the shared profile'
     : null;
 
 /**
- * Refuses hash partitions under `private`. Anybody can compute the partition of a guessed key, so seeing a key in one of k
- * partitions rules out all but one guess in k without a single OPRF evaluation.
- * @throws {@link ProfileError} `PROFILE_HASH_PARTITION`
+ * Refuses a profile that is unknown, or that would not protect this schema's table.
+ * @throws {@link ProfileError}
  */
-export function expectNoHashPartition(profile: Profile, { partition }: Pick<Schema, 'partition'>): void {
-  if (profile !== 'private' || !partition || partition.count === 1 || partition.bounds.length > 0) return;
+export function expectProfileFits(profile: Profile, faults: number, schema: Schema): void {
+  if (profile === 'shared') return;
+  if (profile !== 'private')
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      `the profile "${profile}" is neither shared nor private`,
+    );
+  if (!isTable(schema))
+    profileError(
+      { code: 'PROFILE_INVALID', profile },
+      'the private profile protects a table, and needs its schema',
+    );
+  const fault = profileFault(profile, faults);
+  if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
+  // Anybody can compute the hash partition of a guessed key, so seeing a key in one of k partitions rules out all but
+  // one guess in k without a single OPRF evaluation.
+  const { partition } = schema;
+  if (!partition || partition.count === 1 || partition.bounds.length > 0) return;
   profileError(
     { code: 'PROFILE_HASH_PARTITION', partitions: partition.count },
     `the private profile cannot have hash partitions: the partition of a key would let members rule out all but 1 in ${partition.count} guesses of it offline. Use one table, partitions with bounds that every member may know, or the shared profile`,

@@ -10,7 +10,6 @@ import { type DkgPredecessor, predecessorCodec } from '../dkg/offer.js';
 import { type BankEntry, type ManifestBody, manifestDigest } from '../manifest/manifest.js';
 import { type OprfLimits, oprfNumbersFault } from '../manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../manifest/parameters.js';
-import { expectNoHashPartition } from '../manifest/profile.js';
 
 /** A bank's entry before the shares of the genesis seed are revealed. */
 export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
@@ -97,7 +96,7 @@ export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Ar
 
 /**
  * Returns the DKG that a proposal plans, or null under the `shared` profile.
- * @throws `DkgError`, `PROFILE_HASH_PARTITION`
+ * @throws `DkgError`
  */
 export function dkgOf(proposal: ManifestProposal): Dkg | null {
   const { oprf, faults, banks } = proposal;
@@ -109,7 +108,6 @@ export function dkgOf(proposal: ManifestProposal): Dkg | null {
       `${bank} made its keys for the private profile, and the proposal has the shared one`,
     );
   }
-  expectNoHashPartition('private', proposal.schema);
   const fault = oprfNumbersFault(oprf, banks.length);
   if (fault) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, fault);
   const { version, predecessor = null } = oprf;

@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { MAX_NAME_BYTES } from '../../data/schema/field.js';
+import { bankNameProblem } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
@@ -38,10 +38,7 @@ export type SetupDocument =
 
 const id = v.pipe(
   v.string(),
-  v.check(
-    (text) => text !== '' && !/\p{Cc}/u.test(text) && labelProblem(text, MAX_NAME_BYTES) === null,
-    `is not a name of 1 to ${MAX_NAME_BYTES} bytes`,
-  ),
+  v.check((text) => bankNameProblem(text) === null, 'is not the name of a bank'),
 );
 const whole = (low: number, high: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));

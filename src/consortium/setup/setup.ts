@@ -11,7 +11,7 @@ import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/by
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
-import { isTable, NO_TABLE } from '../../data/schema/schema.js';
+import { NO_TABLE } from '../../data/schema/schema.js';
 import { isShareOf } from '../dkg/dkg.js';
 import { dkgError } from '../dkg/messages.js';
 import type { DkgContribution } from '../dkg/offer.js';
@@ -24,10 +24,10 @@ import {
   manifestDigest,
 } from '../manifest/manifest.js';
 import { allowancesOf, usualLimit } from '../manifest/oprf-terms.js';
-import { DEFAULT_PARAMETERS, defaultStatistics, PROFILES } from '../manifest/parameters.js';
-import { defaultProfile, profileError, profileFault } from '../manifest/profile.js';
+import { DEFAULT_PARAMETERS, defaultStatistics } from '../manifest/parameters.js';
+import { defaultProfile, profileError } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
-import { expectTolerance } from '../manifest/quorum.js';
+import { expectTerms } from '../manifest/terms.js';
 import type { Suite } from '../signing/suite.js';
 import {
   dkgOf,
@@ -132,8 +132,8 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * The profile is `private` unless `shared` is asked for. A private proposal needs a `keyOffer` of every bank.
  * Show each bank the `privacyNotice` of the proposal before it signs.
  *
- * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, `TOO_MANY_FAULTS`,
- * `ProfileError`, or {@link DkgError}
+ * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, the errors of
+ * `expectTerms`, or {@link DkgError}
  */
 export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
   const { banks, ...rest } = withProfileDefaults(options);
@@ -156,7 +156,8 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
       { code: 'SETUP_KEYS_CANCEL', ...cancelling },
       `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
     );
-  expectTolerance(banks.length, rest.faults);
+  const ids = banks.map(({ id }) => id);
+  expectTerms(rest, ids);
   const reason = proofTermsFault({ ...rest, banks, dryRun: false });
   if (reason) setupError({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
   for (const bank of banks) expectValidKeys(bank, bls);
@@ -188,25 +189,13 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
   return proposal;
 }
 
-/** Applies the defaults of the profile, and refuses terms that do not fit it. */
+/** Applies the defaults of the profile, and refuses OPRF limits that do not fit it. */
 export function withProfileDefaults({
   schema = NO_TABLE,
   profile = defaultProfile(schema),
   oprf,
   ...options
 }: ManifestProposalOptions): ManifestProposal {
-  if (!PROFILES.includes(profile))
-    profileError(
-      { code: 'PROFILE_INVALID', profile },
-      `the profile "${profile}" is neither shared nor private`,
-    );
-  if (profile === 'private' && !isTable(schema))
-    profileError(
-      { code: 'PROFILE_INVALID', profile },
-      'the private profile protects a table, and needs its schema',
-    );
-  const fault = profileFault(profile, options.faults);
-  if (fault) profileError({ code: 'PROFILE_PROTECTS_NOTHING' }, `the profile ${fault}`);
   const statistics = defaultStatistics(profile);
   const proposal = {
     ...options,

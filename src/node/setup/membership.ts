@@ -6,15 +6,17 @@
 
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { profileFault } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
+import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
 import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { sha256 } from '../../crypto/hashes/sha256.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
+import { trustedBanks } from '../../data/schema/field.js';
 import { usageError } from '../../system/errors.js';
+import { expectCanSucceed } from '../jobs/registry.js';
 import type { Settings, Spelling } from '../service/consortium-rules.js';
 import type { AgreedSettings } from './exchange.js';
 import { proposedTerms, readTableSchema } from './terms.js';
@@ -22,7 +24,16 @@ import { proposedTerms, readTableSchema } from './terms.js';
 /** A change of a consortium's members. A bank that is added gets the named roles of the manifest. */
 export type MembershipChange =
   | { readonly type: 'add'; readonly bank: string; readonly roles: readonly string[] }
-  | { readonly type: 'remove'; readonly bank: string; readonly emptyStart?: boolean | undefined };
+  | {
+      readonly type: 'remove';
+      readonly bank: string;
+      readonly emptyStart?: boolean | undefined;
+      /**
+       * The file of a new schema, which is needed to remove an authority. A change of terms beforehand would need
+       * the signature of the bank that is to be removed.
+       */
+      readonly schema?: string | undefined;
+    };
 
 /** A change of the schema, given as a file, or of other settings. The members stay. */
 export interface TermsChange {
@@ -40,23 +51,29 @@ export const fingerprintOf = (id: string, { bls, identity, vrf, x25519 }: BankPu
   toHex(hash('bank-keys', utf8(id), bls, identity, vrf, x25519));
 
 /**
- * Returns the banks and the terms of the successor. It keeps the schema, the parameters, the OPRF limits, the
- * roles and the proof keys. If the consortium tolerated as many Byzantine banks as possible, it still does.
+ * Returns the banks and the terms of the successor. It keeps the parameters, the OPRF limits, the roles, the proof
+ * keys and, unless the change names another, the schema. If the consortium tolerated as many Byzantine banks as
+ * possible, it still does.
  * @param fingerprint the fingerprint that the keys of an added bank must have
- * @throws `USAGE_INVALID`
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, or the errors of `expectTerms`
  */
 export function successorTerms(
   inForce: Manifest,
   change: MembershipChange,
   fingerprint?: string,
 ): { readonly ids: readonly string[] } & AgreedSettings {
-  const { name, schema, parameters, proofs, oprf } = inForce.body;
+  const { name, parameters, proofs, oprf } = inForce.body;
+  const file = change.type === 'remove' ? change.schema : undefined;
+  const schema = file === undefined ? inForce.schema : readTableSchema(file);
+  expectCanSucceed(inForce.schema, schema);
+  if (change.type === 'remove' && schema.fields.flatMap(trustedBanks).includes(change.bank))
+    usageError(`${change.bank} is an authority in the schema: give --schema with one that does not name it`);
   const before = inForce.banks.map(({ id }) => id);
   const ids = change.type === 'add' ? [...before, change.bank] : before.filter((id) => id !== change.bank);
   const most = maxFaults(ids.length);
   const faults = inForce.faults === maxFaults(inForce.size) ? most : Math.min(inForce.faults, most);
-  if (profileFault(inForce.profile, faults))
-    usageError(`${ids.length} banks would remain, and the private profile needs 4: add another bank first`);
+  const terms = { name, faults, schema, parameters, profile: inForce.profile };
+  expectTerms(terms, ids);
   const roles = successorRoles(inForce, change, ids);
   const contributors = proofs?.contributors.map((phase) => phase.filter((id) => ids.includes(id)));
   return {
@@ -64,11 +81,7 @@ export function successorTerms(
     inForce,
     settings: {},
     agreed: {
-      name,
-      faults,
-      schema,
-      parameters,
-      profile: inForce.profile,
+      ...terms,
       ...(oprf && { oprf: {} }),
       ...(roles && { roles }),
       ...(change.type === 'remove' && change.emptyStart && { emptyStart: true }),
@@ -85,7 +98,7 @@ export function successorTerms(
 export function changedTerms(inForce: Manifest, { settings, spell }: TermsChange) {
   const { banks } = inForce;
   const ids = banks.map(({ id }) => id);
-  const schema = settings.schema === undefined ? inForce.schema : readTableSchema(settings.schema, ids);
+  const schema = settings.schema === undefined ? inForce.schema : readTableSchema(settings.schema);
   const agreed = proposedTerms(settings, { schema, banks, predecessor: inForce, spell });
   // Under a new schema every row is evaluated again anyway, and a new key starts with a full budget to pay for that.
   const newKey = !equalBytes(schema.digest, inForce.schema.digest);

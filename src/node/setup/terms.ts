@@ -8,21 +8,21 @@ import {
   type Profile,
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
-import { DEFAULT_PROFILE, expectNoHashPartition, profileFault } from '../../consortium/manifest/profile.js';
+import { DEFAULT_PROFILE } from '../../consortium/manifest/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
   proofsConflict,
 } from '../../consortium/manifest/proof-terms.js';
-import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Role } from '../../consortium/manifest/roles.js';
+import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { ManifestProposal, ProposedBank } from '../../consortium/setup/manifest-proposal.js';
 import { readRoles } from '../../consortium/setup/role-documents.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import { labelProblem } from '../../data/schema/field-check.js';
 import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
-import { expectKnownBanks, readSchema } from '../../sources/schema-file.js';
+import { readSchema } from '../../sources/schema-file.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectCanSucceed, kindOf } from '../jobs/registry.js';
@@ -36,54 +36,38 @@ export interface ProposedTerms extends Omit<ManifestProposal, 'banks' | 'oprf'> 
 }
 
 /**
- * Reads the schema of a consortium of these banks. Without a file, the consortium has no table.
+ * Reads the schema of a consortium. Without a file, the consortium has no table.
  * @throws `INPUT_UNREADABLE`
  */
-export function readTableSchema(file: string | undefined, banks: readonly string[]): Schema {
-  if (file === undefined) return NO_TABLE;
-  const schema = readSchema(file);
-  expectKnownBanks(file, schema, banks);
-  return schema;
-}
+export const readTableSchema = (file: string | undefined): Schema =>
+  file === undefined ? NO_TABLE : readSchema(file);
 
 /**
  * Applies the defaults to the settings, and checks all that can be checked without the banks' keys. The defaults of a
  * successor are the terms of its predecessor, whose banks it must have.
- * @throws `USAGE_INVALID`, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, `INPUT_UNREADABLE`
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, or the errors of `expectTerms`
  */
 export function proposedTerms(settings: Settings, context: NewConsortium): ProposedTerms {
-  const { schema, banks, predecessor, spell } = context;
+  const { schema, banks, predecessor } = context;
   const before = predecessor?.body;
   const { faults = before?.faults ?? maxFaults(banks.length), name = before?.name ?? schema.name } = settings;
   if (predecessor) expectCanSucceed(predecessor.schema, schema);
   kindOf(schema).expectSettings?.(settings, context);
-  const problem = labelProblem(name, 256);
-  if (problem) usageError(`${spell('name')} ${problem}`);
-  expectTolerance(banks.length, faults);
   const profile =
     settings.profile ?? predecessor?.profile ?? kindOf(schema).defaultProfile ?? DEFAULT_PROFILE;
   if (profile === 'shared' && predecessor?.profile === 'private')
     usageError('--profile shared: the manifest in force is private, and so are its successors');
-  const unprotected = profileFault(profile, faults, spell('profile', 'shared'));
-  if (unprotected)
-    usageError(
-      predecessor?.profile === 'private'
-        ? 'a successor of a private manifest must tolerate a Byzantine bank, which takes 4 banks: with f = 0 private protects nothing'
-        : `the profile ${unprotected}`,
-    );
-  expectNoHashPartition(profile, schema);
-  const oprf = oprfLimits(settings, profile, context);
   const parameters = parametersOf(settings, profile, predecessor);
+  const terms = { name, faults, schema, profile, parameters };
+  const ids = banks.map(({ id }) => id);
+  expectTerms({ ...terms, oprfAllowances: settings.oprfAllowances }, ids);
+  const allowances = new Map(Object.entries(settings.oprfAllowances ?? {}));
   expectProofSettings(settings, parameters, context);
   const roles = settings.roles === undefined ? before?.roles : readRolesFile(settings.roles, banks);
   const proofs = settings.proofs === undefined && before?.proofs;
   return {
-    name,
-    faults,
-    schema,
-    profile,
-    parameters,
-    ...(oprf && { oprf }),
+    ...terms,
+    ...(profile === 'private' && { oprf: { allowances: ids.map((id) => allowances.get(id)) } }),
     ...(roles && { roles }),
     ...(proofs && { proofs }),
   };
@@ -107,21 +91,6 @@ function parametersOf(
     maxDifferences: settings.maxDifferences ?? defaults.maxDifferences,
     disclosureRateLimit: settings.disclosureRateLimit ?? defaults.disclosureRateLimit,
   };
-}
-
-/** Returns the allowances that the settings name, or undefined under the `shared` profile. */
-function oprfLimits(
-  { oprfAllowances }: Settings,
-  profile: Profile,
-  { banks, spell }: NewConsortium,
-): OprfLimits | undefined {
-  if (profile === 'shared')
-    return oprfAllowances && usageError(`${spell('oprfAllowances')} requires ${spell('profile', 'private')}`);
-  const named = new Map(Object.entries(oprfAllowances ?? {}));
-  for (const name of named.keys())
-    if (!banks.some(({ id }) => id === name))
-      usageError(`${spell('oprfAllowances')} names ${name}, which is not one of the banks`);
-  return { allowances: banks.map(({ id }) => named.get(id)) };
 }
 
 function expectProofSettings(

@@ -12,6 +12,7 @@ import {
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
 import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
+import { expectTerms } from '../../consortium/manifest/terms.js';
 import { methodsOf } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { type Bls, ProvenKey, proveEach } from '../../crypto/bls/bls.js';
@@ -120,10 +121,17 @@ export interface ConsortiumOptions {
  * committed and opened shares of the genesis seed, and a manifest that all sign. The manifest is always marked as a dry run, because
  * all keys were in one process. Proofs of possession that were made here are not verified again.
  *
- * @throws `TOO_MANY_FAULTS` if there are too few banks to tolerate `faults`
+ * @throws the errors of `expectTerms`
  */
 export function createConsortium(options: ConsortiumOptions): Consortium {
   const { ids, faults, schema = NO_TABLE, suite, random, oprf, before, newKey } = options;
+  const profile = oprf ? 'private' : 'shared';
+  const parameters = {
+    ...DEFAULT_PARAMETERS,
+    statistics: options.proofs ? 'on' : defaultStatistics(profile),
+    ...options.parameters,
+  };
+  expectTerms({ name: options.name, faults, schema, profile, parameters }, ids);
   const keysOf = (id: string): BankKeys => {
     const own = options.keyCache?.get(id) ?? drawKeys(suite.bls, random.fork(`mnemonic/${id}`));
     options.keyCache?.set(id, own);
@@ -153,12 +161,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
     name: options.name,
     faults,
     schema,
-    parameters: {
-      ...DEFAULT_PARAMETERS,
-      statistics: defaultStatistics(oprf ? 'private' : 'shared'),
-      ...(options.proofs && { statistics: 'on' as const }),
-      ...options.parameters,
-    },
+    parameters,
     ...(options.proofs && { proofs: options.proofs }),
     ...(oprfKey && { oprf: oprfKey.terms }),
     dryRun: true,

@@ -10,7 +10,6 @@ import {
   STATISTICS_MODES,
   type StatisticsMode,
 } from '../../consortium/manifest/parameters.js';
-import { profileFault } from '../../consortium/manifest/profile.js';
 import { PROOFS_MODES, type ProofsMode, proofsConflict } from '../../consortium/manifest/proof-terms.js';
 import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -261,7 +260,7 @@ export async function setUpDryRun(
   if (hasLimit) integerOption('disclosureRateLimit', disclosureRateLimit, 0, MAX_UINT32);
   const manifestParameters = { statistics, ...(hasLimit && { disclosureRateLimit }) };
   const prover = proverOf(options, schema, manifestParameters);
-  const oprfLimits = oprfLimitsOf(options, faults, epochs);
+  const oprfLimits = oprfLimitsOf(options, epochs);
   const parameters = {
     banks: epochs[0]!.length,
     faults,
@@ -311,13 +310,10 @@ function proverOf(
 
 function oprfLimitsOf(
   { profile = 'shared' }: ProfileOptions,
-  faults: number,
   epochs: readonly (readonly Dataset[])[],
 ): OprfLimits | undefined {
   if (!PROFILES.includes(profile)) optionError('profile', 'is neither shared nor private');
   if (profile === 'shared') return undefined;
-  const fault = profileFault(profile, faults);
-  if (fault) optionError('profile', fault);
   const rowsOf = (bank: number) => Math.max(...epochs.map((datasets) => datasets[bank]!.size));
   return { allowances: epochs[0]!.map((_, bank) => proposedAllowance(rowsOf(bank))) };
 }

@@ -13,7 +13,8 @@ import type { Manifest, ManifestBody } from '../../consortium/manifest/manifest.
 import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { privacyNotice } from '../../consortium/manifest/profile.js';
-import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import { maxFaults } from '../../consortium/manifest/quorum.js';
+import { expectTerms } from '../../consortium/manifest/terms.js';
 import {
   type GenesisReveal,
   keySharingOf,
@@ -133,10 +134,10 @@ export class ManifestSetup {
     const { faults = maxFaults(banks.length) } = options;
     if (!banks.includes(bank))
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
-    expectTolerance(banks.length, faults);
     this.#options = options;
     this.#suite = suite;
     this.#terms = withProfileDefaults({ name, faults, schema, profile, parameters, banks: [] });
+    expectTerms({ ...this.#terms, oprfAllowances: options.oprfAllowances }, banks);
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };
     const keyOffer =
       this.#terms.oprf &&
@@ -149,7 +150,8 @@ export class ManifestSetup {
 
   /**
    * Starts the setup for one bank.
-   * @throws `SETUP_BANK_UNKNOWN`, `TOO_MANY_FAULTS`, or a `PROFILE_…` code if the terms do not fit the profile
+   * @throws `SETUP_BANK_UNKNOWN`, `TERMS_INVALID`, `TOO_MANY_FAULTS`, `SCHEMA_INVALID` for an authority that is not among
+   * the banks, or a `PROFILE_…` code if the terms do not fit the profile
    */
   static async start(options: ManifestSetupOptions): Promise<ManifestSetup> {
     return new ManifestSetup(options, await loadSuite());

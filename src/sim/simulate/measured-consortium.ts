@@ -2,7 +2,6 @@
 // simulator measures: violated invariants, accuracy against the truth, a timeline, naive broadcast and the lower bound.
 
 import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
-import { expectTolerance } from '../../consortium/manifest/quorum.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { PROGRESS_EVERY } from '../../dry-run/run-locally.js';
@@ -137,7 +136,6 @@ export class MeasuredConsortium {
   constructor(private readonly options: SimulationPlan) {
     const { schema, faults, adversaries, network, suite, outages, onProgress } = options;
     const banks = options.epochs[0]!;
-    expectTolerance(banks.length, faults);
     onProgress?.(`setting up ${banks.length} banks`);
     this.#seed = options.seed ?? freshBytes();
     this.#honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));

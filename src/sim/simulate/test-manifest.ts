@@ -1,6 +1,6 @@
 import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
 import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
-import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js';
+import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -70,7 +70,6 @@ export async function createTestManifest(options: TestManifestOptions): Promise<
   expectBankNames(ids);
   if (seed !== undefined) integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   const faults = options.faults ?? maxFaults(ids.length);
-  expectTolerance(ids.length, faults);
   const suite = defaultSuite(await loadBls());
   // The seeded generator is predictable, so keys without a seed must not come from it.
   const keys = seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined;

@@ -235,7 +235,7 @@ describe('reconcile', () => {
     [
       'a bank',
       { authority: ['bank-a', 'bank-x'] },
-      /^schema\.json: fields\.amount\.resolve\.authority: no bank is called "bank-x"/,
+      /^schema at fields\.amount\.resolve\.authority: no bank is called "bank-x"/,
     ],
     [
       'a function',

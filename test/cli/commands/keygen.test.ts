@@ -158,7 +158,7 @@ describe('keygen', () => {
     ['no password file', () => ['--password-file', folder.at('none')], /none: no such file/],
     ['a cost out of bounds', () => ['--kdf-cost', '9'], /from 10 to 20/],
     ['a cost that no machine can afford', () => ['--kdf-cost', '40'], /from 10 to 20/],
-    ['a name with a slash', () => ['--id', '../bank'], /without slashes/],
+    ['a name with a slash', () => ['--id', '../bank'], /has a slash/],
     ['a name that is too long', () => ['--id', 'é'.repeat(33)], /1 to 64 bytes/],
     ['an empty name', () => ['--id', ''], /1 to 64 bytes/],
     [

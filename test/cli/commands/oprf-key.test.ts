@@ -113,7 +113,7 @@ describe('the setup in the guide', () => {
     ['manifest --schema schema.json --profile shared *.pub.json', 'bank-d made keys for private'],
     [
       'manifest --schema schema.json --profile shared --oprf-allowances bank-a=5 *.pub.json',
-      'requires --profile private',
+      'require the private profile',
     ],
     ['manifest --oprf-allowances bank-a=5 manifest.proposal.json', 'fixed in the proposal'],
     [SETUP[2], 'signed already'],

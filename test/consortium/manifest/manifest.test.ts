@@ -161,7 +161,7 @@ describe('a manifest', () => {
       expect(
         codeOf(() => assemble({ ...body, parameters })),
         JSON.stringify(change),
-      ).toBe('MANIFEST_MALFORMED');
+      ).toBe('TERMS_INVALID');
     }
     for (const change of [
       { delta: -1 },
@@ -181,7 +181,7 @@ describe('a manifest', () => {
     const named = (id: string): ManifestBody =>
       withBank(0, { id, genesisCommitment: genesisCommitment(id, body.banks[0]!.genesisShare) });
     expect(codeOf(() => assemble(named('bänk-α')))).toBe('accepted');
-    expect(codeOf(() => assemble(named('')))).toBe('MANIFEST_MALFORMED');
+    expect(codeOf(() => assemble(named('')))).toBe('TERMS_INVALID');
     expect(codeOf(() => assemble(named('x'.repeat(65))))).toBe('ENCODING_TOO_LARGE');
     expect(codeOf(() => assemble(named('\ud800')))).toBe('ENCODING_OUT_OF_RANGE');
   });

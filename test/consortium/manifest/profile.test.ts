@@ -87,9 +87,7 @@ describe('a proposal', () => {
 
 it('no manifest is private with f = 0', () => {
   const options = { name: 'x', ids: ['a'], faults: 0, schema, suite, random: new Random(1) };
-  expect(() => createConsortium({ ...options, oprf: {} })).toThrow(
-    /manifest refused: private protects nothing/,
-  );
+  expect(() => createConsortium({ ...options, oprf: {} })).toThrow(/private protects nothing/);
 });
 
 it.each([1, 2, 255, 256, 100_000, 1_000_000_000])(

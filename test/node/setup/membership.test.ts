@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { asOption } from '../../../src/cli/settings.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Settings } from '../../../src/node/service/consortium-rules.js';
 import {
   changedTerms,
@@ -8,6 +9,7 @@ import {
   successorTerms,
   termsName,
 } from '../../../src/node/setup/membership.js';
+import { Folder } from '../../cli/folder.js';
 import { KEYS, MANIFEST, newKeys } from '../service/world.js';
 
 /** Returns the test manifest with other members in its body. The terms depend on nothing that is signed. */
@@ -49,6 +51,28 @@ describe('the terms after a change of members', () => {
     expect(holders(successorTerms(inForce, { type: 'remove', bank: 'a' }))).toEqual(['c']);
     expect(holders(successorTerms(inForce, add('e')))).toEqual(['a', 'c']);
     expect(holders(successorTerms(inForce, add('e', 'payer')))).toEqual(['a', 'c', 'e']);
+  });
+
+  it('lose an authority only together with a schema that does not name it', ({ onTestFinished }) => {
+    const definition = (...authority: string[]) => ({
+      name: 'names',
+      version: 1,
+      absence: 'vote',
+      key: ['id'],
+      fields: { id: { type: 'string' }, name: { type: 'string', resolve: { authority } } },
+    });
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    const inForce = manifestWith({ schema: parseSchema(definition('a', 'b')) });
+    const remove = (bank: string, next?: object) => {
+      if (next) folder.write('next.json', next);
+      return successorTerms(inForce, { type: 'remove', bank, schema: next && folder.at('next.json') });
+    };
+    expect(remove('c').agreed.schema).toBe(inForce.schema);
+    expect(() => remove('b')).toThrow('b is an authority in the schema: give --schema');
+    expect(() => remove('b', definition('b'))).toThrow('b is an authority');
+    expect(() => remove('b', definition('A'))).toThrow('no bank is called "A"');
+    expect(remove('b', definition('a')).agreed.schema.digest).toEqual(parseSchema(definition('a')).digest);
   });
 
   it('accept only the keys of the manifest in force, and those with the fingerprint', () => {

@@ -1,0 +1,67 @@
+/**
+ * Checks the terms of a consortium against each other and against its members, as far as that needs no keys.
+ *
+ * `Manifest.assemble` calls this check, so no manifest escapes it. Each way to create a manifest also calls it first, to
+ * fail before keys are made or exchanged. A new rule on terms belongs here, and not in a command.
+ */
+
+import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectSchema } from '../../data/option-error.js';
+import { bankNameProblem, listedNames } from '../../data/resolve/bank-names.js';
+import { trustedBanks } from '../../data/schema/field.js';
+import { labelProblem } from '../../data/schema/field-check.js';
+import { type Schema, schemaError } from '../../data/schema/schema.js';
+import { type Profile, type ProtocolParameters, parameterFault } from './parameters.js';
+import { expectProfileFits } from './profile.js';
+import { expectTolerance } from './quorum.js';
+
+/** The error for terms that no consortium can have. */
+export type TermsError =
+  /** The name of the consortium or of a bank, a parameter or an OPRF allowance is invalid. */
+  { readonly code: 'TERMS_INVALID'; readonly reason: string };
+
+/** The terms that {@link expectTerms} checks, with their defaults applied. */
+interface Terms {
+  readonly name: string;
+  readonly faults: number;
+  readonly schema: Schema;
+  readonly profile: Profile;
+  readonly parameters: ProtocolParameters;
+  /** The OPRF allowances that are given by the name of their bank. */
+  readonly oprfAllowances?: Readonly<Record<string, number>> | undefined;
+}
+
+/**
+ * Refuses terms that a consortium of these banks cannot have.
+ * @throws {@link TermsError}, `TOO_MANY_FAULTS`, a `ProfileError`, `OPTION_INVALID` for a schema that is none, or
+ * `SCHEMA_INVALID` for an authority that is not a member
+ */
+export function expectTerms(terms: Terms, banks: readonly string[]): void {
+  const { faults, schema, profile, parameters, oprfAllowances } = terms;
+  expectSchema(schema);
+  expectTolerance(banks.length, faults);
+  const nameProblem = labelProblem(terms.name, 256);
+  if (nameProblem) refuse(`the name of the consortium ${nameProblem}`);
+  for (const bank of banks) {
+    const problem = bankNameProblem(bank);
+    if (problem) refuse(`the name of the bank ${JSON.stringify(bank)} ${problem}`);
+  }
+  const fault = parameterFault(parameters);
+  if (fault) refuse(fault);
+  expectProfileFits(profile, faults, schema);
+  if (oprfAllowances && profile !== 'private') refuse('OPRF allowances require the private profile');
+  for (const bank of Object.keys(oprfAllowances ?? {}))
+    if (!banks.includes(bank)) refuse(`the OPRF allowances name ${bank}, which is not one of the banks`);
+  // An unknown authority would never hold a record, so the next in its list or the majority would silently decide.
+  for (const field of schema.fields)
+    for (const bank of trustedBanks(field))
+      if (!banks.includes(bank))
+        schemaError(
+          `fields.${field.name}.resolve.authority`,
+          `no bank is called "${bank}"; there are ${listedNames(banks)}`,
+        );
+}
+
+function refuse(reason: string): never {
+  throw new ConcordatError<TermsError>({ code: 'TERMS_INVALID', reason }, reason);
+}
