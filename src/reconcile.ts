@@ -75,7 +75,7 @@ export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTa
   readonly manifest: ManifestDocument;
   /** The seal as JSON, or null without agreement. It counts the keys of each class, and names the banks that took part. */
   readonly seal: SealDocument | null;
-  /** The column statistics that the banks opened, or null if they opened none. */
+  /** The column totals as declared by the banks, or null if the result has none. */
   readonly statistics: ColumnStatistics | null;
   /** The traffic of the epoch among all banks, without transport headers. */
   readonly traffic: { readonly messages: number; readonly bytes: number };

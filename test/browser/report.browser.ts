@@ -37,6 +37,7 @@ const contents: ReportPage = {
     perBank: [...sampleReport().perBank.slice(1), sampleBank(HOSTILE)],
     statistics: {
       mode: 'on',
+      basis: 'as declared by the banks',
       banks: ['a'],
       fields: ['10000.00', '-1234567.80', '2.50'].map((sum, i) => ({
         field: `f${i}`,

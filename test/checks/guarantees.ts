@@ -386,6 +386,13 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       ],
     },
     {
+      rule: 'Totals must be possible for the agreed data.',
+      attack: 'A bank has a negative sum of squares sealed.',
+      code: { 'src/protocol/statistics/feasibility.ts': ['areTotalsFeasible', 'areFiguresFeasible'] },
+      tests: { 'test/protocol/statistics/feasibility.test.ts': [], 'test/model/totals.test.ts': [] },
+      mutations: [],
+    },
+    {
       rule: 'Released slices must match the root and the commitments.',
       attack: 'Forged fragments displace true ones.',
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },

@@ -4,6 +4,7 @@
 import { babyjubjub } from '@noble/curves/misc.js';
 import { expect, it } from 'vitest';
 import { commit, ORDER } from '../../src/crypto/sharing/pedersen.js';
+import { areFiguresFeasible } from '../../src/protocol/statistics/feasibility.js';
 import { addOpenings, isValidOpening, isValidOpeningSum } from '../../src/protocol/statistics/openings.js';
 import { consortium } from '../protocol/fixtures/network.js';
 
@@ -82,4 +83,33 @@ it('lets a leader state only the true sum, and only of points of the subgroup', 
   const others = [[], sum.toSpliced(3, 0, 0n), ...sum.map((scalar, i) => sum.with(i, scalar + 1n))];
   for (const other of others) expect(isValidOpeningSum(fixture, inputs, other)).toBe(false);
   expect(isAttested([honest, SUBMISSIONS.outsideSubgroup, SUBMISSIONS.outsideSubgroup])).toBe(false);
+});
+
+it.each([false, true])(
+  'judges all small figures as an enumeration of the data does (optional: %s)',
+  (optional) => {
+    const field = { optional, min: -1n, max: 1n };
+    const values = [-1n, 0n, 1n, ...(optional ? [null] : [])];
+    const range = Array.from({ length: 15 }, (_, i) => BigInt(i - 7));
+    const all = range.flatMap((count) =>
+      range.flatMap((sum) => range.map((squares) => [count, sum, squares])),
+    );
+    let possible = [[0n, 0n, 0n]];
+    for (let rows = 0n; rows <= 3n; rows++) {
+      const accepted = all.filter((figures) => areFiguresFeasible(field, rows, figures));
+      // Within bounds this narrow, the necessary conditions are also sufficient.
+      expect(new Set(accepted.map(String))).toEqual(new Set(possible.map(String)));
+      possible = possible.flatMap(([count, sum, squares]) =>
+        values.map((x) =>
+          x === null ? [count!, sum!, squares!] : [count! + 1n, sum! + x, squares! + x * x],
+        ),
+      );
+    }
+  },
+);
+
+it('allows for values that are too large to be counted, and for only one square of a single value', () => {
+  expect(areFiguresFeasible({ optional: false }, 2n, [1n, 3n, 9n])).toBe(true);
+  expect(areFiguresFeasible({ optional: false }, 2n, [1n, 3n, 11n])).toBe(false);
+  expect(areFiguresFeasible({ optional: false }, 2n, [2n, 4n, 6n])).toBe(false);
 });

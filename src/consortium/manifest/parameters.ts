@@ -42,8 +42,8 @@ export interface ProtocolParameters {
   /** Δ, the longest delay of a message in milliseconds; 1,000 by default. Too low a value costs time, and never safety. */
   readonly delta: number;
   /**
-   * Whether the result has totals of the numeric columns. Each bank's own figures are hidden from the other
-   * members only under `private` or with proofs.
+   * Whether the result has totals of the numeric columns, which without proofs are as declared by the banks.
+   * Each bank's own figures are hidden from the other members only under `private` or with proofs.
    */
   readonly statistics: StatisticsMode;
   /**

@@ -156,8 +156,8 @@ export function allowanceNotice({ banks, faults, schema, oprf }: PrivacyTerms): 
 function totalsNotice({ schema, oprf, proofs, parameters: { statistics } }: PrivacyTerms): string {
   if (statistics === 'none' || statisticsFields(schema).length === 0) return 'no statistics are opened.';
   if (!oprf && !proofs)
-    return "column totals over all banks are opened, and members can learn each bank's own. A series of totals reveals a single changed balance exactly, a Byzantine bank can shift the sum at will, and a Byzantine leader can set it.";
-  return 'column totals over all banks are opened. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.';
+    return "column totals are opened, as declared by the banks, and members can learn each bank's own. A series of totals reveals a single changed balance exactly, a Byzantine bank can falsify or prevent the totals, and a Byzantine leader can set them.";
+  return `column totals are opened, ${proofs ? 'with proofs' : 'as declared by the banks'}. A series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will.`;
 }
 
 const byzantineBanks = (faults: number): string => `${faults} Byzantine bank${faults === 1 ? '' : 's'}`;

@@ -3,6 +3,9 @@ import { scaleOf } from '../schema/field.js';
 import type { Schema } from '../schema/schema.js';
 import { formatDecimal } from '../schema/value.js';
 
+/** The words with which every output qualifies totals that no proof supports. */
+export const AS_DECLARED = 'as declared by the banks';
+
 /**
  * The count, sum and sum of squares of the values of each field, as exact decimal texts.
  *
@@ -14,13 +17,15 @@ export type FiguresByField = Readonly<
 >;
 
 /**
- * The opened statistics of the integer and decimal fields outside the key. Unless the consortium requires proofs,
- * a Byzantine bank can state any figures.
+ * The totals of the integer and decimal fields outside the key, as declared by the banks. A Byzantine bank can falsify
+ * them, as long as some data could have them.
  *
  * @category Reconciling
  * @stable
  */
 export interface ColumnStatistics {
+  /** A reminder that the banks' figures are not proven to match their records. */
+  readonly basis: 'as declared by the banks';
   /** The names of the banks whose datasets are counted. */
   readonly banks: readonly string[];
   /** The figures of all these datasets together. */
@@ -38,5 +43,5 @@ export function statisticsByName(schema: Schema, opened: OpenedStatistics | null
       return [field.name, { count: text(0), sum: text(1), sumOfSquares: text(2) }];
     }),
   );
-  return { banks: [...opened.banks], totals };
+  return { basis: AS_DECLARED, banks: [...opened.banks], totals };
 }

@@ -113,7 +113,7 @@ export interface Outcome {
   readonly totals: Totals;
   /** @internal The number of keys on which this bank ran the reconcile function. The root does not depend on it. */
   readonly reconcileCalls?: number;
-  /** The opened column statistics, or null if none were opened. */
+  /** The column totals, or null if there are none. Without proofs they are as declared by the banks. */
   readonly statistics: OpenedStatistics | null;
   /**
    * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only

@@ -21,7 +21,7 @@ export type StatisticsError =
  * Values of at least this magnitude are excluded from statistics, because their squares could overflow a sum
  * in a 251-bit field.
  */
-const BOUND = 1n << 96n;
+export const BOUND = 1n << 96n;
 /** The largest magnitude that maps to a unique scalar: half of the group order, which is odd. */
 const HALF = (ORDER - 1n) / 2n;
 /**
@@ -76,7 +76,7 @@ function tally(figures: bigint[], sign: 1n | -1n): (which: number, value: bigint
  * Adding the scalars then adds the numbers, as long as the true sum is within half of the order. For at most
  * 1024 banks with fewer than 2^32 records each and values below 2^96 in magnitude, no sum reaches 2^234,
  * while half of the order exceeds 2^249. A Byzantine bank may commit to any scalars, and can thereby make a
- * total any number in that range.
+ * total any number in that range, which `areTotalsFeasible` then judges.
  *
  * @throws {@link StatisticsError} `STATISTICS_OUT_OF_RANGE` beyond half of the order, where two numbers would
  * share a scalar
@@ -109,8 +109,8 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 }
 
 /**
- * The totals of the banks' column statistics. Without proofs, it is not guaranteed that a bank's statistics
- * match its records.
+ * The totals of the banks' column statistics. Without proofs they are as declared by the banks: totals that no data
+ * can have are left out of the result, but it is not guaranteed that the others match the records.
  *
  * @category Hosting a bank
  * @stable

@@ -1,11 +1,16 @@
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Claims } from '../../data/base/claims.js';
 import { isReserved } from '../../data/conflict/base-version.js';
 import { decodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { withEntries } from '../../data/records/joined-records.js';
-import { claimsRoot, commonSetRoot, type RowDigests } from '../../data/sketch/numbered-claims.js';
+import {
+  claimsRoot,
+  commonSetRoot,
+  type NumberedClaims,
+  numberClaims,
+  type RowDigests,
+} from '../../data/sketch/numbered-claims.js';
 import type { Sketch } from '../../data/sketch/sketch.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { FIRST_SYMBOLS, symbolsFor, symbolsForBound } from '../../data/sketch/sketch-estimate.js';
@@ -43,7 +48,7 @@ export const HOLDER_TIMEOUT_DELTAS = 12;
 
 /** The claims that all inputs make, with the unsalted root of the common set. */
 interface CommonSet {
-  readonly claims: Claims;
+  readonly claims: NumberedClaims;
   readonly root: Uint8Array;
 }
 
@@ -302,7 +307,7 @@ export class CommonRecordsSync {
       this.#tryNextHolder();
       return;
     }
-    this.#common = { claims, root };
+    this.#common = { claims: numberClaims(claims), root };
     for (const timer of [CATCH_UP_TIMER, HOLDER_TIMER]) outbox.timer(timer, null);
   }
 }

@@ -34,6 +34,7 @@ import { WANT_TIMER } from '../proposal/draft-fetcher.js';
 import { checkSeal } from '../seal/check-seal.js';
 import { resultStatement, type Seal } from '../seal/seal.js';
 import { chainAfter, chainMismatch } from '../seal/sealed-epoch.js';
+import { areTotalsFeasible } from '../statistics/feasibility.js';
 import { totalsOfDraft } from '../statistics/openings.js';
 import { proofStatuses } from '../statistics/proof-check.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
@@ -376,7 +377,7 @@ export class Finalizer {
     );
     const statistics =
       manifest.totalsRoute === 'leader' ? totalsOfDraft(manifest, read.draft) : reconstructor.statistics();
-    return {
+    const request = {
       schema: manifest.schema,
       faults: manifest.faults,
       banks: read.draft.header.inputs.map((bank) => manifest.banks[bank]!.id),
@@ -386,7 +387,6 @@ export class Finalizer {
       closed: read.plan.closed,
       versions,
       unopened: unopenedBy(read, versions),
-      statistics: hasUnprovenSummand ? null : statistics,
       local,
       self: column < 0 ? null : column,
       salt: manifest.oprf
@@ -394,6 +394,9 @@ export class Finalizer {
         : resultSalt(read.draft.saltProof),
       idKey: idKeyOf(read.newView.sketchKey),
     };
+    const hasTotals =
+      statistics && !hasUnprovenSummand && areTotalsFeasible(statistics, common.claims, request);
+    return { ...request, statistics: hasTotals ? statistics : null };
   }
 
   /**

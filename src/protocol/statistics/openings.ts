@@ -7,7 +7,7 @@
  * openings need no signature, and stay out of evidence, which outsiders see.
  *
  * Not guaranteed: members can learn each bank's figures, and a Byzantine input can commit to any figures. A Byzantine
- * leader commits last, so it can set the totals exactly.
+ * leader commits last, so it can set the totals to anything that `feasibility.ts` accepts.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';

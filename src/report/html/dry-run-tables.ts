@@ -77,12 +77,12 @@ const meaningOf = (state: ShownState, keys: number): string =>
     : STATE_MEANING[state];
 
 /** Renders the opened column statistics. */
-export function statisticsTable({ banks, fields }: NonNullable<Report['statistics']>): Html {
+export function statisticsTable({ basis, banks, fields }: NonNullable<Report['statistics']>): Html {
   const rows = fields.map(
     ({ field, count, sum, mean }) =>
       html`<tr><td>${field}</td>${decimalCell(count)}${decimalCell(sum)}${decimalCell(mean)}</tr>`,
   );
-  const intro = html`<p class="soft">Over the records of ${counted(banks.length, 'bank')}, as each committed to them. A bank’s figures are proven to match its records only if the manifest requires proofs.</p>`;
+  const intro = html`<p class="soft">Totals of ${counted(banks.length, 'bank')}, ${basis}. A bank’s figures are proven to match its records only if the manifest requires proofs.</p>`;
   const shown =
     fields.length === 0
       ? html`<p>No field outside the key is a number.</p>`

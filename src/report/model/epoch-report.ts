@@ -1,5 +1,4 @@
 import { certificateCodec } from '../../consortium/consensus/certificate.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { getOrInsert } from '../../data/maps.js';
@@ -10,11 +9,7 @@ import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
 import { oprfReport } from './oprf-report.js';
 import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
-import { statisticsReport, statisticsWithheld } from './statistics-report.js';
-
-/** The parts of a manifest that the figures of an epoch depend on. */
-export type ReportedManifest = Pick<Manifest, 'banks' | 'parameters' | 'schema' | 'quorum' | 'faults'> &
-  Partial<Pick<Manifest, 'oprf'>>;
+import { type ReportedManifest, statisticsReport, statisticsWithheld } from './statistics-report.js';
 
 /** Returns the figures of one epoch. Those that only the simulator measures are null. */
 export function epochReport(
@@ -58,7 +53,8 @@ export function epochReport(
     statistics: statisticsReport(manifest, outcome?.statistics ?? null),
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
-      (proven && totalsWithheldByProofs(manifest, proven)) ?? statisticsWithheld(manifest, outcome ?? null),
+      (proven && totalsWithheldByProofs(manifest, proven)) ??
+      (sealed[0] ? statisticsWithheld(manifest, { ...sealed[0], outcome: outcome ?? null }) : null),
     ...(record.barrier && { barrier: record.barrier }),
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),

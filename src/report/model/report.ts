@@ -119,6 +119,8 @@ export interface DifferenceReport {
 export interface StatisticsReport {
   /** States whether only the sum over all banks was opened, or each bank's figures. */
   readonly mode: StatisticsMode;
+  /** Whether each bank proved its figures. If not, a Byzantine bank can falsify the totals, as long as some data could have them. */
+  readonly basis: 'proven' | 'as declared by the banks';
   /** The names of the banks whose figures are included. */
   readonly banks: readonly string[];
   /**
@@ -188,7 +190,7 @@ export interface EpochReport {
   /** The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
   /**
-   * A sentence on why no statistics totals were opened although the statistics mode is `on`; otherwise
+   * A sentence on why the result has no totals although the statistics mode is `on`; otherwise
    * null.
    */
   readonly statisticsWithheld: string | null;

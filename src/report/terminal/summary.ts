@@ -400,11 +400,11 @@ const MAX_FIELDS = 6;
 
 function statisticsFacts(statistics: Report['statistics']): Fact[] {
   if (statistics === null) return [];
-  const { banks, fields } = statistics;
+  const { basis, banks, fields } = statistics;
   if (fields.length === 0) return [['Statistics', 'none: no field outside the key is a number']];
   const rest = fields.length - MAX_FIELDS;
   const lines = [
-    `over all records of ${counted(banks.length, 'bank')}`,
+    `totals of ${counted(banks.length, 'bank')}, ${basis}`,
     ...fields
       .slice(0, MAX_FIELDS)
       .map(

@@ -8,11 +8,12 @@ import type { CommitmentMessage, Message } from '../../protocol/wire/messages.js
 import { GuaranteeChecker } from './facts.js';
 
 /**
- * Checks the promises of totals that go through the leader, without the protocol's own checks of openings.
+ * Checks the promises of totals, above all those that go through the leader, without the protocol's own checks of openings.
  *
  * - No honest bank sends an opening under `private` or with proofs.
  * - An honest leader drafts only banks that have opened their own commitment.
- * - Sealed totals are those that the inputs committed to, and exist exactly if there are at least f + 3 inputs.
+ * - The sum in a sealed draft is the one that the inputs committed to. Totals need at least f + 3 inputs.
+ * - On either route without proofs, the totals of at least f + 3 honest banks are never left out.
  */
 export class OpeningChecker extends GuaranteeChecker {
   /** The commitments to statistics (hex) for which a Byzantine bank has sent a valid opening. */
@@ -29,25 +30,26 @@ export class OpeningChecker extends GuaranteeChecker {
   }
 
   /** Checks the totals that an honest bank has sealed. */
-  onSealed({ epoch, draft, outcome }: Extract<Output, { type: 'sealed' }>): void {
-    const blinding = draft?.openingSum.at(-1);
-    if (!draft || !outcome || blinding === undefined) return;
+  onSealed({ epoch, seal, draft, outcome }: Extract<Output, { type: 'sealed' }>): void {
+    if (!draft || !outcome || this.facts.provenRows !== undefined) return;
     const { statistics } = outcome;
-    const name = `${epoch}/${statistics?.totals}`;
+    const { header, openingSum } = draft;
+    const name = `${epoch}/${openingSum}/${statistics?.totals}`;
     if (name === this.#lastChecked) return;
     this.#lastChecked = name;
-    const { inputs } = draft.header;
-    const areDue = inputs.length >= this.facts.faults + 3;
-    if (!statistics) {
-      if (areDue) this.alarm('result', `there are no totals over ${inputs.length} inputs`);
-      return;
-    }
-    if (!areDue)
-      this.alarm('confidentiality', `totals over ${inputs.length} banks reveal the figures of one of them`);
+    const blinding = openingSum.at(-1);
+    const summed = blinding === undefined ? seal.agreed.summed : header.inputs;
+    const areDue = summed.length >= this.facts.faults + 3;
+    const areHonest = summed.every((bank) => this.facts.honest.includes(bank));
+    if (!statistics && areDue && areHonest)
+      this.alarm('result', `there are no totals over ${summed.length} honest banks`);
+    if (statistics && !areDue)
+      this.alarm('confidentiality', `totals over ${summed.length} banks reveal the figures of one of them`);
     // `checkStatistics` compares the totals of honest inputs with their datasets.
-    if (inputs.every((bank) => this.facts.honest.includes(bank))) return;
+    if (areHonest || blinding === undefined) return;
     const sum = unlessRefused(() => addAll(draft.commitments.map((each) => each.statistics)));
-    if (!sum || !verify(sum, statisticsToScalars(statistics.totals), blinding))
+    const values = statistics ? statisticsToScalars(statistics.totals) : openingSum.slice(0, -1);
+    if (!sum || !verify(sum, values, blinding))
       this.alarm('result', 'the totals are not those that the inputs committed to');
   }
 

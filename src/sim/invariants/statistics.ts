@@ -60,7 +60,7 @@ export function checkProofs(
   { provenRows, schema, ids, honest, timely }: CheckerFacts,
   datasets: readonly Dataset[],
   request: ReconcileRequest | undefined,
-  { proofs = [], inputs, outcome }: Extract<Output, { type: 'sealed' }>,
+  { proofs = [], inputs, outcome, seal }: Extract<Output, { type: 'sealed' }>,
   alarm: Alarm,
 ): void {
   if (provenRows === undefined || !request || !outcome) return;
@@ -73,6 +73,9 @@ export function checkProofs(
     const isExcused = state === 'unopened-rows' || (state === 'unproven' && !timely);
     if (isDue && state !== 'proven' && !isExcused) alarm('proofs', `honest ${ids[bank]} is ${state}`);
   }
+  const { summed } = seal.agreed;
+  const areProven = proofs.every(({ bank, state }) => state === 'proven' || !summed.includes(bank));
+  if (!statistics && summed.length > 0 && areProven) alarm('proofs', 'proven totals are left out');
   if (!statistics) return;
   let free = 0n;
   const known = statistics.banks.flatMap((id) => {

@@ -175,7 +175,7 @@ describe('simulate', () => {
       (await concordat(cwd, ...SMALL, '--statistics', mode)).stdout.replace(/\s+/g, ' ');
     expect(await shown('none')).not.toContain('Statistics');
     expect(await shown('on')).toMatch(
-      /over all records of 4 banks amount: 240 values, sum [\d,]+\.\d\d, mean/,
+      /totals of 4 banks, as declared by the banks amount: 240 values, sum [\d,]+\.\d\d, mean/,
     );
     const help = (await concordat(cwd, 'simulate', '--help')).stdout.replace(/\s+/g, ' ');
     expect(help).toContain('over all banks: on or none');

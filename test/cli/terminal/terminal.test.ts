@@ -378,7 +378,7 @@ describe('the summary', () => {
     const banks = ['a', 'b', 'c'];
     const lines = summarise(
       sampleReport({
-        statistics: { mode: 'on', banks, fields },
+        statistics: { mode: 'on', basis: 'as declared by the banks', banks, fields },
         suspicions: [{ bank: 'c', reason: 'false share of the totals', by: ['a', 'b'] }],
       }),
       't',
@@ -388,7 +388,7 @@ describe('the summary', () => {
     const text = lines.join('\n').replace(/\s+/g, ' ');
     for (const part of [
       'of the disputed, 3 decided, 5 unresolved',
-      'Statistics over all records of 3 banks',
+      'Statistics totals of 3 banks, as declared by the banks',
       'amount-0: 3,000 values, sum -1,234,567.80, mean none',
       'and 3 other fields',
       'Suspected c: false share of the totals (reported by a, b, not proven)',
@@ -400,7 +400,7 @@ describe('the summary', () => {
     const keys = { total: 9, unanimous: 9, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const text = summarise(sampleReport({ keys }), 't', plain).join('\n');
     expect(text).not.toMatch(/of the disputed|Statistics|Suspected/);
-    const none = { mode: 'on', banks: ['a'], fields: [] } as const;
+    const none = { mode: 'on', basis: 'as declared by the banks', banks: ['a'], fields: [] } as const;
     expect(summarise(sampleReport({ statistics: none }), 't', plain).join('\n')).toContain(
       'none: no field outside the key is a number',
     );

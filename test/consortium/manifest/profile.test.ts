@@ -2,10 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createDkgOffer } from '../../../src/consortium/dkg/offer.js';
 import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
 import { privacyNotice } from '../../../src/consortium/manifest/profile.js';
-import {
-  keySharingOf,
-  type ManifestProposalOptions,
-} from '../../../src/consortium/setup/manifest-proposal.js';
+import type { ManifestProposalOptions } from '../../../src/consortium/setup/manifest-proposal.js';
 import { proposeManifest, setupKeys } from '../../../src/consortium/setup/setup.js';
 import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
@@ -60,11 +57,11 @@ describe('a proposal', () => {
     expect(() => propose(options)).toThrow(expect.objectContaining({ code })),
   );
 
-  it('with hash partitions gets no dealing under private, and no manifest', () => {
+  it('with hash partitions is refused under private when it is read again, and gets no manifest', () => {
     const hashed = partition(schema, 2)[0]!;
     const refusal = expect.objectContaining({ detail: { code: 'PROFILE_HASH_PARTITION', partitions: 2 } });
     const proposal = { ...propose({ schema: partition(schema, 2, ['5'])[0]! }), schema: hashed };
-    expect(() => keySharingOf(proposal, [])).toThrow(refusal);
+    expect(() => proposeManifest(proposal, suite.bls)).toThrow(refusal);
     const consortium = {
       name: 'x',
       ids: [...'abcd'],
@@ -144,6 +141,6 @@ describe('the privacy notice', () => {
     expect(privacyNotice(terms)[3]).toMatch(
       /single changed balance exactly.*isolate a bank.*shift the sum at will/,
     );
-    expect(privacyNotice({ ...terms, oprf: undefined })[3]).toMatch(/each bank's own.*leader can set it/);
+    expect(privacyNotice({ ...terms, oprf: undefined })[3]).toMatch(/each bank's own.*leader can set them/);
   });
 });

@@ -145,7 +145,7 @@ describe('a function of the host over disputed keys', () => {
       sorted: { id: [1n, 1n], owner: ['Ada', 'Eve'], amount: ['1.00', '3.00'], rating: [], note: ['b2'] },
       withheld: ['bank-1'],
       lacking: ['bank-3'],
-      statistics: { banks: ['bank-0'], totals: { amount } },
+      statistics: { basis: 'as declared by the banks', banks: ['bank-0'], totals: { amount } },
     });
   });
 

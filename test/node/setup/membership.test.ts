@@ -103,7 +103,7 @@ describe('a change of terms', () => {
   it('closes the statistics on the way to private, and refuses the way back', () => {
     expect(changedTerms(shared, change({ profile: 'private' })).agreed.parameters.statistics).toBe('none');
     expect(() => changedTerms(secret, change({ profile: 'shared' }))).toThrow('and so are its successors');
-    expect(() => changedTerms(secret, change({ faults: 0 }))).toThrow('a successor of a private');
+    expect(() => changedTerms(secret, change({ faults: 0 }))).toThrow('private protects nothing');
   });
 
   it('has the same folder exactly if it has the same result', () => {

@@ -25,6 +25,7 @@ export const aDecision = {
 };
 export const statistics = {
   mode: 'on',
+  basis: 'as declared by the banks',
   banks: ['a', 'b', 'c'],
   fields: [{ field: 'amount', count: '3000', sum: '-1234567.80', mean: '-411.52' }],
 } as const;

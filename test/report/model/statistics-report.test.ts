@@ -39,6 +39,7 @@ describe('statistics as a report has them', () => {
     const found = report(opened(datasetOf([1n, 1250n, 3n], [2n, null, 4n]), datasetOf([1n, 1n, 4n])));
     expect(found).toEqual({
       mode: 'on',
+      basis: 'as declared by the banks',
       banks: ['bank-0', 'bank-1'],
       fields: [
         { field: 'amount', count: '2', sum: '12.51', mean: '6.26' },
