@@ -180,7 +180,7 @@ describe.each(['shared', 'private'] as const)(
         claim: { state: 'present', row: result.rows[1] },
       });
       expect(await verify({ key: { id: '3' } })).toMatchObject({
-        claim: { state: 'present', row: result.partialRows[0] },
+        claim: { state: 'partial', row: result.partialRows[0] },
         undecidedFields: ['balance'],
       });
       expect((await verify({ key: { id: 11n } })).claim.state).toBe('undecided');

@@ -162,7 +162,7 @@ it('lets a project import the types of explanations, changes and loggers, typed 
     const options: OpenBankOptions<Ids> = { config: 'node.json', logger };
 
     // @ts-expect-error: the key is a bigint.
-    const change: RowChange<Ids> = { before: null, after: { id: '1' } };
+    const change: RowChange<Ids> = { type: 'complete', before: null, after: { id: '1' } };
     // @ts-expect-error: a logger needs all four levels.
     const partial: Logger = { info() {} };
   `;

@@ -212,7 +212,9 @@ it.each(['shared', 'private'] as const)('a new member gets the table under %s', 
   await consortium.runEpoch();
   await consortium.changeManifest({ add: ['central'] });
   records.push({ account: 2n, balance: '2.00' });
-  expect(await all((await consortium.runEpoch()).changes)).toEqual([{ before: null, after: records[1] }]);
+  expect(await all((await consortium.runEpoch()).changes)).toEqual([
+    { type: 'complete', before: null, after: records[1] },
+  ]);
   const { value } = await consortium.banks.central!.results().next();
   expect(await all(value!.rows)).toHaveLength(2);
 });

@@ -23,6 +23,7 @@ import { encodingError } from '../../crypto/encoding/io.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
+import { expectSchema } from '../../data/option-error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
 import type { VoteRoute } from '../consensus/committee.js';
@@ -395,6 +396,19 @@ export class Manifest {
   indexOf(id: string): number {
     return this.banks.findIndex((bank) => bank.id === id);
   }
+}
+
+/**
+ * Checks that a program's schema, if it gave one, is the manifest's. The types of the program's rows rest on this.
+ * @throws `SCHEMA_MISMATCH`
+ */
+export function expectSignedSchema(schema: Schema | undefined, manifest: Manifest, epoch: number): void {
+  if (schema === undefined || equalBytes(expectSchema(schema).digest, manifest.schema.digest)) return;
+  const { name, version } = manifest.schema;
+  throw new ConcordatError(
+    { code: 'SCHEMA_MISMATCH', epoch },
+    `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
+  );
 }
 
 function expectDistinct(

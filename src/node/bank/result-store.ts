@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { type Result, resultChanges, resultRows, storedRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
@@ -31,8 +32,7 @@ import {
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
 import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
-import { expectSchema } from '../service/records-function.js';
-import type { EpochResult } from './types.js';
+import type { EpochResult, RowChange } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });
 
@@ -45,11 +45,17 @@ function* changedRows(
   stored: StoredResults,
   { previous, result }: ListFile,
   latest: ConsortiumConfiguration,
-) {
+): Generator<RowChange> {
   // If the earlier rows are gone, `get` throws the error that says so.
   const earlier = previous && (stored.findEarlier(previous, latest) ?? stored.get(previous));
-  for (const { before, after } of resultChanges(earlier, stored.get(result)))
-    yield { before: before && toRow(schema, before.values), after: after && toRow(schema, after.values) };
+  for (const change of resultChanges(earlier, stored.get(result))) {
+    const before = change.before && toRow(schema, change.before.values);
+    const after = change.after && toRow(schema, change.after.values);
+    // The values decide the type, because a result's list also has complete rows.
+    const isPartial = change.after?.values.includes(undefined);
+    if (after) yield { type: isPartial ? 'partial' : 'complete', before, after };
+    else yield { type: 'removed', before: before!, after };
+  }
 }
 
 /**
@@ -83,7 +89,7 @@ export class ResultStore {
     const withoutRows = { ...sealed, ...rowless, breaks: null, explanations: null };
     if (state !== 'complete') return { ...withoutRows, state };
     const { schema } = manifest;
-    expectSchema(this.schema, manifest, epoch);
+    expectSignedSchema(this.schema, manifest, epoch);
     const { file, results } = this.#open(epoch, manifest);
     try {
       const result = results.find(file.result);

@@ -6,6 +6,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
+import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { KeystoreTerminal } from '../../host/keys/keystore.js';
@@ -31,7 +32,6 @@ import { formatProblem, parseHostPort, storeFolder } from '../service/config.js'
 import { expectNumberOf, type HandleContext } from '../service/handle.js';
 import type { Job, NodeSetup } from '../service/job.js';
 import { errorFields, NodeLog } from '../service/logger.js';
-import { expectSchema } from '../service/records-function.js';
 import { NodeService, type ServiceOptions } from '../service/service.js';
 import { expectOptions } from './options.js';
 import { ResultStore } from './result-store.js';
@@ -104,7 +104,7 @@ export class RunningBank implements BankHandle {
     );
     if (!setup) throw bankError({ code: 'CONFIG_INVALID', problems }, problems.map(formatProblem).join('; '));
     try {
-      expectSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
+      expectSignedSchema(schema, setup.consortium.manifest, setup.consortium.chain.epoch);
       if (!setup.config.data && (command.once || command.until !== undefined))
         usageError(`--once and --until request epochs, which need "data" in ${config}`);
       const bank = new RunningBank(

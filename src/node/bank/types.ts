@@ -106,17 +106,21 @@ export interface EpochResultBase {
 }
 
 /**
- * One entry of an epoch's `changes`: the rows that two results have for one key. A row lacks its undecided fields.
+ * One entry of an epoch's `changes`: the rows that two results have for one key. Testing `type` narrows `after`.
+ *
+ * `before` is the earlier row without its undecided fields, or null if the key had none. To mirror `rows`, store
+ * `after` if the type is `complete`, and delete the key otherwise.
  *
  * @category Running a bank
  * @stable
  */
-export interface RowChange<S extends Schema = Schema> {
-  /** The earlier row, or null if the key was added. */
-  readonly before: PartialRow<S> | null;
-  /** The later row, or null if the key was removed or is now undecided. */
-  readonly after: PartialRow<S> | null;
-}
+export type RowChange<S extends Schema = Schema> =
+  /** The key now has a row in which every field is decided. */
+  | { readonly type: 'complete'; readonly before: PartialRow<S> | null; readonly after: Row<S> }
+  /** The key now has a row that lacks its undecided fields. */
+  | { readonly type: 'partial'; readonly before: PartialRow<S> | null; readonly after: PartialRow<S> }
+  /** The key has no row any more, because it was removed or is now undecided. */
+  | { readonly type: 'removed'; readonly before: PartialRow<S>; readonly after: null };
 
 /**
  * The {@link EpochResult} of an epoch whose sealed rows this bank has.

@@ -1,6 +1,7 @@
 /** The function from which a bank that a program has opened gets its records. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema-types.js';
@@ -37,19 +38,6 @@ export interface RecordsFunction {
 }
 
 /**
- * Checks that a program's schema, if it gave one, is the manifest's.
- * @throws `SCHEMA_MISMATCH`
- */
-export function expectSchema(schema: Schema | undefined, manifest: Manifest, epoch: number): void {
-  if (!schema || equalBytes(schema.digest, manifest.schema.digest)) return;
-  const { name, version } = manifest.schema;
-  throw bankError(
-    { code: 'SCHEMA_MISMATCH', epoch },
-    `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
-  );
-}
-
-/**
  * Calls a program's function, and passes its rows to `load`.
  * @param unit the word for `request.epoch` in an error's message
  * @throws `SCHEMA_MISMATCH`; `RECORDS_FAILED` if either of the two fails
@@ -62,7 +50,7 @@ export async function callRecords<T>(
   load: (records: Records<object>) => Promise<T>,
 ): Promise<T> {
   const { epoch } = request;
-  expectSchema(schema, manifest, epoch);
+  expectSignedSchema(schema, manifest, epoch);
   try {
     const records = await read(request);
     const isIterable =

@@ -50,7 +50,7 @@ export async function manifestsFor(
 ): Promise<Verifier> {
   const { reconfigurations = [], ...others } = expectObject(options, 'options');
   // A misspelt option would leave retired keys in force.
-  if (Object.keys(others).length > 0) wrongType('options', 'an object with only `reconfigurations`');
+  for (const name of Object.keys(others)) wrongType('options', `an object without \`${name}\``);
   const documents = expectList(reconfigurations, 'reconfigurations');
   const suite = { bls: await loadBls(), identity };
   const trusted = readManifest(manifest, suite);

@@ -1,7 +1,9 @@
 // The functions of `concordat/verify` other than `verifySeal`, which has its own file because the root entry exports it too.
 
 import { readManifest } from '../../consortium/manifest/documents.js';
-import { expectList } from '../../crypto/encoding/argument.js';
+import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
+import { expectList, expectObject } from '../../crypto/encoding/argument.js';
+import type { Schema } from '../../data/schema/schema.js';
 import type { PartitionsDocument, VerifiedPartitions } from './partitions.js';
 import { checkReceiptWith, type VerifiedReceipt } from './receipts/claim.js';
 import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.js';
@@ -10,13 +12,15 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * Verifies a receipt against a manifest, offline. A receipt proves what a sealed result says about one key. It has Merkle proofs
  * (RFC 9162) in COSE Receipts (RFC 9942) that a quorum signed, so the seal itself is not needed.
  *
- * A valid receipt may say that its key is absent or undecided, and may be of any epoch. Check `key`, `epoch`, `claim.state` and
- * `dryRun` yourself. An undecided key is identified by only 63 bits.
+ * A valid receipt may say that its key is absent, undecided or only partly decided, and may be of any epoch. Check `key`,
+ * `epoch`, `claim.state` and `dryRun` yourself. An undecided key is identified by only 63 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
  * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or a bank returned
- * @throws a `ConcordatError` with a code: `RECEIPT_…` or `MERKLE_…` for an invalid receipt, `VALUE_…` for an invalid value in it,
- * `OPRF_…` or `ENCODING_…` for an invalid transcript, and the codes of `verifySeal` for an invalid manifest or reconfiguration
+ * @param options `schema` types the key and the row. It must be the schema that the banks signed for the receipt's epoch.
+ * @throws a `ConcordatError` with a code: `SCHEMA_MISMATCH` for another schema, `RECEIPT_…` or `MERKLE_…` for an invalid receipt,
+ * `VALUE_…` for an invalid value in it, `OPRF_…` or `ENCODING_…` for an invalid transcript, and
+ * the codes of `verifySeal` for an invalid manifest or reconfiguration
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs';
@@ -33,16 +37,36 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * @category Receipts
  * @stable
  */
+export function verifyReceipt<S extends Schema>(
+  manifest: unknown,
+  receipt: unknown,
+  options: VerifyOptions & { readonly schema: S },
+): Promise<VerifiedReceipt<S>>;
+/**
+ * Verifies a receipt under whichever schema its manifest has, so that each value has the type `FieldValue`.
+ *
+ * @category Receipts
+ * @stable
+ */
+export function verifyReceipt(
+  manifest: unknown,
+  receipt: unknown,
+  options?: VerifyOptions,
+): Promise<VerifiedReceipt>;
 export async function verifyReceipt(
   manifest: unknown,
   receipt: unknown,
-  options: VerifyOptions = {},
+  options: VerifyOptions & { readonly schema?: Schema } = {},
 ): Promise<VerifiedReceipt> {
-  const { inForce, suite } = await manifestsFor(manifest, receipt, options);
+  const { schema, ...others } = expectObject(options, 'options');
+  const { inForce, suite } = await manifestsFor(manifest, receipt, others);
   const { transcript } = (receipt ?? {}) as { transcript?: unknown };
-  if (transcript === undefined) return checkReceiptWith(inForce, receipt, suite, null);
-  const { checkReceipt } = await import('./receipts/check-receipt.js');
-  return checkReceipt(inForce, receipt, suite);
+  const verified =
+    transcript === undefined
+      ? checkReceiptWith(inForce, receipt, suite, null)
+      : (await import('./receipts/check-receipt.js')).checkReceipt(inForce, receipt, suite);
+  expectSignedSchema(schema, inForce, verified.epoch);
+  return verified;
 }
 
 /**

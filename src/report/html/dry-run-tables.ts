@@ -83,11 +83,7 @@ export function statisticsTable({ basis, banks, fields }: NonNullable<Report['st
       html`<tr><td>${field}</td>${decimalCell(count)}${decimalCell(sum)}${decimalCell(mean)}</tr>`,
   );
   const intro = html`<p class="soft">Totals of ${counted(banks.length, 'bank')}, ${basis}. A bank’s figures are proven to match its records only if the manifest requires proofs.</p>`;
-  const shown =
-    fields.length === 0
-      ? html`<p>No field outside the key is a number.</p>`
-      : dataTable(['Field', ['Values'], ['Sum'], ['Mean']], rows, 'Column statistics');
-  return html`${intro}${shown}`;
+  return html`${intro}${dataTable(['Field', ['Values'], ['Sum'], ['Mean']], rows, 'Column statistics')}`;
 }
 
 /** Renders one row of figures for each epoch. */

@@ -80,7 +80,7 @@ function summaryOf(manifest: Manifest, { seal, inputs, outcome }: NamedResult['s
     profile: manifest.profile,
     keys: { ...totals, total: totals.unanimous + totals.settled + totals.disputed + totals.unvouched },
     statistics: statisticsReport(manifest, outcome.statistics),
-    statisticsWithheld: statisticsWithheld(manifest, { seal, inputs, outcome }),
+    statisticsWithheld: statisticsWithheld(manifest, seal, outcome),
     perBank: manifest.banks.map(({ id }, bank) => ({ id, state: stateOf(bank) })),
   };
 }

@@ -54,7 +54,7 @@ export function epochReport(
     ...(proven && { proofs: proofReports(manifest, proven, record.proofCosts!) }),
     statisticsWithheld:
       (proven && totalsWithheldByProofs(manifest, proven)) ??
-      (sealed[0] ? statisticsWithheld(manifest, { ...sealed[0], outcome: outcome ?? null }) : null),
+      statisticsWithheld(manifest, seal, outcome ?? null),
     ...(record.barrier && { barrier: record.barrier }),
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),

@@ -6,7 +6,7 @@ import { divideHalfEven } from '../../data/resolve/order-statistics.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { formatValue } from '../../data/schema/value.js';
 import { minSummedBanks } from '../../protocol/draft/draft.js';
-import type { SealedOutput } from '../../protocol/wire/effects.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import type { StatisticsReport } from './report.js';
 
 /** The parts of a manifest that the figures of an epoch depend on. */
@@ -19,16 +19,13 @@ export type ReportedManifest = Pick<Manifest, 'banks' | 'parameters' | 'schema' 
  */
 export function statisticsWithheld(
   manifest: ReportedManifest,
-  {
-    seal,
-    inputs,
-    outcome,
-  }: Pick<SealedOutput, 'seal' | 'inputs'> & { outcome: Pick<Outcome, 'statistics'> | null },
+  seal: Seal | undefined,
+  outcome: Pick<Outcome, 'statistics'> | null,
 ): string | null {
   const { banks, totalsRoute = 'none' } = manifest;
-  if (totalsRoute === 'none' || !outcome || outcome.statistics) return null;
+  if (totalsRoute === 'none' || !seal || !outcome || outcome.statistics) return null;
   const least = minSummedBanks(manifest);
-  const summed = totalsRoute === 'leader' ? inputs : seal.agreed.summed;
+  const summed = totalsRoute === 'leader' ? seal.header.inputs : seal.agreed.summed;
   if (summed.length >= least)
     return manifest.proofs
       ? 'no totals: the figures of a bank in the sum were not proven'

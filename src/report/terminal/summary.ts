@@ -401,7 +401,6 @@ const MAX_FIELDS = 6;
 function statisticsFacts(statistics: Report['statistics']): Fact[] {
   if (statistics === null) return [];
   const { basis, banks, fields } = statistics;
-  if (fields.length === 0) return [['Statistics', 'none: no field outside the key is a number']];
   const rest = fields.length - MAX_FIELDS;
   const lines = [
     `totals of ${counted(banks.length, 'bank')}, ${basis}`,

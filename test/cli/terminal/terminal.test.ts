@@ -400,10 +400,6 @@ describe('the summary', () => {
     const keys = { total: 9, unanimous: 9, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const text = summarise(sampleReport({ keys }), 't', plain).join('\n');
     expect(text).not.toMatch(/of the disputed|Statistics|Suspected/);
-    const none = { mode: 'on', basis: 'as declared by the banks', banks: ['a'], fields: [] } as const;
-    expect(summarise(sampleReport({ statistics: none }), 't', plain).join('\n')).toContain(
-      'none: no field outside the key is a number',
-    );
   });
 
   it('does not look good when it is not', () => {

@@ -66,7 +66,11 @@ async function expectTwoEpochs(): Promise<void> {
   table.set(1, 'new').set(SIZE, 'more').delete(2);
   for (const result of await world.seal(1)) {
     expect([result.changesSince, result.rows!.length, result.changes!.length]).toEqual([0, SIZE, 3]);
-    expect(result.changes).toContainEqual({ before: { k: 1n, v: 'old' }, after: { k: 1n, v: 'new' } });
+    expect(result.changes).toContainEqual({
+      type: 'complete',
+      before: { k: 1n, v: 'old' },
+      after: { k: 1n, v: 'new' },
+    });
   }
   expect(world.json('a/results/000001/epoch.json')).toMatchObject({
     records: SIZE,

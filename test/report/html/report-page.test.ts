@@ -116,9 +116,7 @@ describe('the page', () => {
     expect(outside(bare)).not.toMatch(
       /Column statistics|suspicions|Disputed fields|Breaks|What went between/,
     );
-    expect(page(sampleReport({ statistics: { ...statistics, fields: [] } }))).toContain(
-      'No field outside the key is a number',
-    );
+    expect(page(sampleReport({ statistics }))).toContain('Totals of 3 banks, as declared by the banks');
   });
 
   it('does not call a run good that was not', () => {

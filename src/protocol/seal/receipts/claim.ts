@@ -19,7 +19,7 @@ import {
   type TreeEntry,
 } from '../../../data/outcome/result-tree.js';
 import { writeRecord } from '../../../data/schema/record.js';
-import { type Row, toKey, toRow } from '../../../data/schema/row.js';
+import { type PartialRow, type Row, type RowKey, toKey, toRow } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import { keyIdUnder } from '../../../data/sketch/sketch-key.js';
@@ -40,9 +40,11 @@ import {
  * @category Receipts
  * @stable
  */
-export type VerifiedClaim =
-  /** The key has this row. Undecided fields are omitted. */
-  | { readonly state: 'present'; readonly row: Row }
+export type VerifiedClaim<S extends Schema = Schema> =
+  /** The key has this row, in which every field is decided. */
+  | { readonly state: 'present'; readonly row: Row<S> }
+  /** The key has this row, which lacks its undecided fields. The receipt's own JSON calls this state `present` too. */
+  | { readonly state: 'partial'; readonly row: PartialRow<S> }
   /** Some bank holds the key, but nothing about it was decided. */
   | { readonly state: 'undecided'; readonly class: 'unvouched' | 'disputed' }
   /** The key has no row and is not undecided. */
@@ -55,7 +57,7 @@ export type VerifiedClaim =
  * @category Receipts
  * @stable
  */
-export interface VerifiedReceipt {
+export interface VerifiedReceipt<S extends Schema = Schema> {
   /** The digest of the manifest whose banks signed, as 64 hexadecimal digits. */
   readonly consortiumId: string;
   /** The epoch of the result. */
@@ -63,14 +65,14 @@ export interface VerifiedReceipt {
   /** The result root in that epoch's seal, as 64 hexadecimal digits. */
   readonly resultRoot: string;
   /** The key that the receipt is about, by field name. */
-  readonly key: Row;
-  /** The proven claim: the key is `present` with this `row` by field name, `undecided`, or `absent`. */
-  readonly claim: VerifiedClaim;
+  readonly key: RowKey<S>;
+  /** The proven claim: the key is `present` or `partial` with a `row` by field name, `undecided`, or `absent`. */
+  readonly claim: VerifiedClaim<S>;
   /** True if the manifest is that of a dry run. Whoever ran it can make any receipt. */
   readonly dryRun: boolean;
   /** The names of the banks that signed the root, at least a quorum. */
   readonly signers: readonly string[];
-  /** The names of the fields of a present row that have no decided value. */
+  /** The names of the fields of a partial row that have no decided value. */
   readonly undecidedFields: readonly string[];
 }
 
@@ -100,6 +102,7 @@ export function checkReceiptWith(
   const names = schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
+  const state = undecidedFields.length > 0 ? 'partial' : 'present';
   const signers = [...signed.keys()].map((bank) => manifest.banks[bank]!.id);
   return {
     dryRun: manifest.dryRun,
@@ -107,7 +110,7 @@ export function checkReceiptWith(
     epoch,
     resultRoot,
     key: toKey(schema, parseCanonicalKey(schema, key)),
-    claim: claim.state === 'present' ? { ...claim, row: toRow(schema, valuesOf(schema, claim.row)!) } : claim,
+    claim: claim.state === 'present' ? { state, row: toRow(schema, valuesOf(schema, claim.row)!) } : claim,
     undecidedFields,
     signers,
   };

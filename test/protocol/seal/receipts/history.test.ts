@@ -74,11 +74,11 @@ describe('receipts of a result on a base', () => {
       for (const key of KEYS) {
         const { claim } = checkReceipt(manifest, incremental.receiptOf(key), suite);
         expect(claim).toEqual(checkReceipt(manifest, full.receiptOf(key), suite).claim);
-        expect(claim.state === 'present').toBe(findRow(outcome, digestOf(key)) !== null);
+        expect('row' in claim).toBe(findRow(outcome, digestOf(key)) !== null);
         states.add(claim.state);
       }
     }
-    expect(states.size).toBe(3);
+    expect(states.size).toBe(4);
   });
 
   it.each<[string, KeyState, string]>([
