@@ -110,7 +110,7 @@ function receiptsOf({ manifest, secrets, suite }: Fixture, { seal, outcome }: Se
       return null;
     }
     const { claim } = checkReceipt(manifest, issue(), suite);
-    expect(claim.state === 'present').toBe(present.includes(key));
+    expect('row' in claim).toBe(present.includes(key));
     return claim;
   });
 }
