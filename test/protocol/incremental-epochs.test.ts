@@ -126,7 +126,7 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     const signatures = BANKS.map((bank) => signRoot(manifest, seal, bank, secrets[bank]!, suite));
     const issuer = new ReceiptIssuer(result, signatures, suite);
     const claims = ['0', '1', '5'].map((key) => checkReceipt(manifest, issuer.receipt([key]), suite).claim);
-    const amountOf = (claim: VerifiedClaim) => claim.state === 'present' && claim.row[LEDGER.fields[1]!.name];
+    const amountOf = (claim: VerifiedClaim) => 'row' in claim && claim.row[LEDGER.fields[1]!.name];
     expect(
       claims.map(amountOf).map((text) => (text === undefined ? text : BigInt(String(text).replace('.', '')))),
     ).toEqual([0n, 11n, undefined]);
