@@ -170,7 +170,7 @@ describe('creation never falls back to shared', () => {
       BANKS,
       /require the private profile/,
     ],
-    ['with the allowance of no bank', { oprfAllowances: { z: 9 } }, BANKS, /names z, which is not one/],
+    ['with the allowance of no bank', { oprfAllowances: { z: 9 } }, BANKS, /name z, which is not one/],
     ['with proofs but no choice of totals', { proofs: 'required' }, BANKS, /add "statistics": "on"/],
   ])('node init stops %s, before it makes keys', async (_, settings, banks, reason) => {
     writeConsortium(settings, banks);

@@ -159,8 +159,8 @@ describe('keygen', () => {
     ['a cost out of bounds', () => ['--kdf-cost', '9'], /from 10 to 20/],
     ['a cost that no machine can afford', () => ['--kdf-cost', '40'], /from 10 to 20/],
     ['a name with a slash', () => ['--id', '../bank'], /has a slash/],
-    ['a name that is too long', () => ['--id', 'é'.repeat(33)], /1 to 64 bytes/],
-    ['an empty name', () => ['--id', ''], /1 to 64 bytes/],
+    ['a name that is too long', () => ['--id', 'é'.repeat(33)], /at most 64 bytes/],
+    ['an empty name', () => ['--id', ''], /is empty/],
     [
       'a keystore to read and one to write',
       () => ['--keystore', folder.at('x.keystore.json')],

@@ -264,7 +264,7 @@ describe('a proposal is refused', () => {
     expectRefusal(
       await proposes('--name', 'é'.repeat(129), ...at(all('pub'))),
       2,
-      /--name is not a text of/,
+      /name of the consortium is not a text of/,
     ));
 
   it('when the schema is missing or wrong', async () => {
