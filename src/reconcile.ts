@@ -69,7 +69,7 @@ export interface ReconcileResult<S extends Schema = Schema> extends ReconciledTa
   readonly manifest: ManifestDocument;
   /** The seal as JSON, or null without agreement. It counts the keys of each class, and names the banks that took part. */
   readonly seal: SealDocument | null;
-  /** The column statistics that the banks opened, or null if they opened none. */
+  /** The column totals as declared by the banks, or null if the result has none. */
   readonly statistics: ColumnStatistics | null;
   /** The traffic of the epoch among all banks, without transport headers. */
   readonly traffic: { readonly messages: number; readonly bytes: number };
@@ -112,7 +112,8 @@ const OPTIONS: Readonly<Record<keyof ReconcileOptions, true>> = {
  *
  * The work is done on the calling thread, which returns to the event loop between steps.
  *
- * @throws `OPTION_INVALID`; `TOO_MANY_FAULTS`; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
+ * @throws `OPTION_INVALID`; `TERMS_INVALID`; `TOO_MANY_FAULTS`; a `PROFILE_…` code; `SCHEMA_INVALID` for an authority that
+ * is not among the banks; `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY`, with the `bank` and the
  * `row`, counted from 0; `FUNCTION_FAILED` if the reconcile function fails as a whole; the reason of `options.signal`
  * @example
  * ```ts

@@ -4,7 +4,6 @@ import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
 import { Dataset } from '../data/records/dataset.js';
-import { isTable } from '../data/schema/schema.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
 import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
@@ -125,13 +124,7 @@ async function clusterOptionsOf(
     unmaskedBreaks: true,
   });
   integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
-  if (schema !== undefined && !ArrayBuffer.isView(schema?.digest))
-    optionError('schema', 'must come from defineSchema or parseSchema');
   if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
-  if (profile === 'private' && schema && kindOf(schema).defaultProfile === 'shared')
-    optionError('profile', 'cannot be private with this kind of schema');
-  if (reconcileFunction && !(schema && isTable(schema)))
-    optionError('reconcileFunction', 'needs a schema with a key');
   loadSqlite();
   return {
     banks,

@@ -179,7 +179,7 @@ it('the signal aborts when the bank closes', async () => {
 });
 
 it('refuses what is no reconcile function', async () => {
-  const refusal = { code: 'OPTION_INVALID', message: expect.stringContaining('reconcileFunction') };
+  const refusal = { message: expect.stringContaining('reconcileFunction') };
   await expect(create(median, { reconcileFunction: median as never })).rejects.toMatchObject(refusal);
   await expect(create(median, {}, 0)).rejects.toMatchObject(refusal);
   await expect(create(median, { schema: undefined, records: undefined })).rejects.toMatchObject(refusal);

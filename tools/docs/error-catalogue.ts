@@ -129,7 +129,7 @@ const BANK: Area = {
     CONFIG_INVALID:
       'Correct each problem, and run `concordat node check`; see [the configuration](../reference/configuration.md).',
     SCHEMA_MISMATCH:
-      'Give `openBank` the schema that the banks signed, or [change the manifest](../guides/members.md#change-the-schema-or-other-terms).',
+      'Pass the schema that the banks signed, or [change the manifest](../guides/members.md#change-the-schema-or-other-terms).',
     BANK_CLOSED: 'Remove the cause if there is one, and call `openBank` again.',
     TEST_STALLED: 'Read `problems`, and restart banks or heal links until a quorum can work.',
     BANK_UNAVAILABLE: 'Repeat the call later. If it persists, read `status().problems` and check the disk.',
@@ -269,6 +269,7 @@ const SETUP: Area = {
       'Correct the [settings for proofs](../guides/proofs.md#turn-proofs-on) as `reason` says.',
     ROLES_MALFORMED:
       'Correct the file of roles as `reason` says; see [the replicated log](../guides/replicated-log.md).',
+    TERMS_INVALID: 'Correct what `reason` names; see [the manifest](../reference/manifest.md).',
     PROFILE_INVALID: 'Choose `shared` without OPRF limits, or `private` with the schema of a table.',
     PROFILE_PROTECTS_NOTHING:
       'Use at least four banks and tolerate at least one fault, or choose `--profile shared`.',

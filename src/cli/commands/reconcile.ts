@@ -38,7 +38,7 @@ import {
   tableFiles,
   tryLocate,
 } from '../../sources/bank-tables.js';
-import { expectKnownBanks, readSchemaFile, type SchemaFile } from '../../sources/schema-file.js';
+import { readSchemaFile } from '../../sources/schema-file.js';
 import { inputError, outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
@@ -175,7 +175,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   try {
     const source = readSchemaFile(flags.schema);
     const { schema } = source;
-    expectUsableSchema(source, banks);
+    kindOf(schema).expectReconcilable?.(source.file);
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const all = collectTables(
       schema,
@@ -299,12 +299,6 @@ function expectSealedBy(reader: string | undefined, { report }: ReconcileOutcome
   const isSealed = report.perBank.some(({ id, resultRoot }) => id === reader && resultRoot !== null);
   if (reader === undefined || isSealed || !isSound(report)) return;
   outputError(`the report of ${reader}`, 'that bank has no result: it did not seal');
-}
-
-/** Refuses a schema for matching, and one that names an unknown bank. */
-function expectUsableSchema({ file, schema }: SchemaFile, banks: readonly string[]): void {
-  kindOf(schema).expectReconcilable?.(file);
-  expectKnownBanks(file, schema, banks);
 }
 
 /** Returns the command line that repeats this run. It keeps `--out`, so that repeating it overwrites no other run's files. */

@@ -23,6 +23,7 @@ import { encodingError } from '../../crypto/encoding/io.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
+import { expectSchema } from '../../data/option-error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
 import type { VoteRoute } from '../consensus/committee.js';
@@ -33,16 +34,16 @@ import {
   MAX_BANKS_VOTING_TO_ALL,
   type Profile,
   type ProtocolParameters,
-  parameterFault,
   parametersCodec,
   type StatisticsMode,
   type TotalsRoute,
 } from './parameters.js';
 import { defaultDisclosureRateLimit } from './payload-size.js';
-import { expectNoHashPartition, profileFault, profileOf } from './profile.js';
+import { profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
-import { executorCount, expectTolerance, quorum, sealQuorum } from './quorum.js';
+import { executorCount, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
+import { expectTerms } from './terms.js';
 
 /** The reasons why a manifest is refused. */
 export type ManifestError =
@@ -61,10 +62,7 @@ export type ManifestError =
   | { readonly code: 'MANIFEST_REVEAL_MISMATCH'; readonly bank: string }
   /** The bank did not sign this body. */
   | { readonly code: 'MANIFEST_SIGNATURE_INVALID'; readonly bank: string }
-  /**
-   * A parameter is out of range, an id is empty, the version is wrong, or there is not exactly one signature
-   * for each bank.
-   */
+  /** The version, the roles, or the terms for proofs or the OPRF are invalid, or there is not one signature for each bank. */
   | { readonly code: 'MANIFEST_MALFORMED'; readonly reason: string };
 
 /** The names of a bank's keys on curve25519. */
@@ -276,7 +274,7 @@ export class Manifest {
 
   /**
    * @internal Verifies a manifest's body and all signatures.
-   * @throws {@link ManifestError}, `TOO_MANY_FAULTS`, `PROFILE_HASH_PARTITION`, or the errors of
+   * @throws {@link ManifestError}, the errors of `expectTerms`, or those of
    * `Bls.proveKey` with the name of the bank as `bank`.
    */
   static assemble(
@@ -284,20 +282,15 @@ export class Manifest {
     signatures: readonly Uint8Array[],
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
-    expectTolerance(body.banks.length, body.faults);
-    const fault =
-      parameterFault(body.parameters) ??
-      proofTermsFault(body) ??
-      profileFault(profileOf(body), body.faults) ??
-      oprfTermsFault(body);
+    const ids = body.banks.map(({ id }) => id);
+    expectTerms({ ...body, profile: profileOf(body) }, ids);
+    const fault = proofTermsFault(body) ?? oprfTermsFault(body);
     if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
-    expectNoHashPartition(profileOf(body), body.schema);
     for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
       expectDistinct(body.banks, what);
     const cancelling = cancellingKeys(body.banks);
     if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
     for (const bank of body.banks) {
-      if (bank.id.length === 0) refuse({ code: 'MANIFEST_MALFORMED', reason: 'empty bank id' });
       if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
         refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
     }
@@ -403,6 +396,19 @@ export class Manifest {
   indexOf(id: string): number {
     return this.banks.findIndex((bank) => bank.id === id);
   }
+}
+
+/**
+ * Checks that a program's schema, if it gave one, is the manifest's. The types of the program's rows rest on this.
+ * @throws `SCHEMA_MISMATCH`
+ */
+export function expectSignedSchema(schema: Schema | undefined, manifest: Manifest, epoch: number): void {
+  if (schema === undefined || equalBytes(expectSchema(schema).digest, manifest.schema.digest)) return;
+  const { name, version } = manifest.schema;
+  throw new ConcordatError(
+    { code: 'SCHEMA_MISMATCH', epoch },
+    `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
+  );
 }
 
 function expectDistinct(
