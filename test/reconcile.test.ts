@@ -1,8 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { defineSchema, parseSchema } from '../src/data/definition/schema-json.js';
+import { perField, perKey, type ReconcileFunction } from '../src/data/outcome/reconcile-function.js';
 import { Dataset } from '../src/data/records/dataset.js';
 import type { ReconcileProgress } from '../src/dry-run/run-locally.js';
-import { verifyReceipt } from '../src/verify.js';
+import { verifyReceipt, verifySeal } from '../src/verify.js';
+import { alterResults } from './sim/altered-results.js';
 import { reconcile } from './sim/remembered.js';
 
 const definition = {
@@ -97,19 +99,95 @@ describe('the result of reconcile', async () => {
     expect(breaks[0]!.sides.at(-1)).toEqual({ banks: ['west'], holds: 'other' });
   });
 
-  it('follows a custom rule', async () => {
-    const { rows } = await reconcile({
-      ...options,
-      decide: ({ sorted, faults }) => ({ balance: sorted.balance[faults] }),
-    });
-    expect(rows[2]).toMatchObject({ id: 3n, balance: '99.00' });
-  });
-
-  it('is empty if a custom rule is not deterministic', async () => {
-    let calls = 0;
-    const failed = await reconcile({ ...options, decide: () => ({ limit: calls++ }) });
+  it('is empty if the banks seal nothing', async () => {
+    alterResults((computation) => computation);
+    const failed = await reconcile(options);
     expect(failed).toMatchObject({ agreement: false, seal: null, rows: [], breaks: [] });
     await expect(failed.receipt({ key: { id: 1 } })).rejects.toMatchObject({ code: 'RESULT_NOT_SEALED' });
+  });
+});
+
+describe('reconcile with a reconcile function', () => {
+  type Run = ReconcileFunction<typeof schema>['run'];
+  const using = (run: Run, timeLimitMs?: number) => ({
+    ...options,
+    reconcileFunction: { name: 'prudent', version: 2, run, timeLimitMs },
+  });
+  const prudent: Run = perField('balance', (values, { faults }) => values[faults]);
+  const never = () => new Promise<never>(() => {});
+
+  it.each(['shared', 'private'] as const)(
+    'awaits one call, and certifies its output under %s',
+    async (profile) => {
+      const run = vi.fn<Run>(async (input) => {
+        await new Promise((resolve) => setImmediate(resolve));
+        return prudent(input);
+      });
+      const { rows, partialRows, seal, manifest, receipt } = await reconcile({ ...using(run), profile });
+      expect(run).toHaveBeenCalledOnce();
+      expect(run.mock.calls[0]![0].disputes.map(({ key }) => key)).toEqual([{ id: 3n }]);
+      expect([rows.map(({ balance }) => balance), partialRows]).toEqual([['1.00', '2.00', '99.00'], []]);
+      expect(manifest.parameters).toMatchObject({
+        reconcileFunction: 'prudent@2',
+        functionTimeLimit: 600_000,
+      });
+      const { resolution, totals, resultRoot } = await verifySeal(manifest, seal!);
+      expect(resolution).toMatchObject({ name: 'prudent', version: 2, isCertified: true });
+      expect(totals).toMatchObject({ disputed: 1, unresolved: 0 });
+      // The first key is in the base, and the second in the resolution.
+      for (const [id, balance] of [
+        [1, '1.00'],
+        [3, '99.00'],
+      ] as const) {
+        const verified = await verifyReceipt(manifest, await receipt({ key: { id } }));
+        expect(verified).toMatchObject({ resultRoot, claim: { row: { balance } } });
+      }
+    },
+  );
+
+  it('does not call it if no key is disputed', async () => {
+    const run = vi.fn(prudent);
+    const rows = [{ id: 1, limit: 5, balance: '1' }];
+    const { seal } = await reconcile({ ...using(run), datasets: { a: rows, b: rows, c: rows, d: [] } });
+    expect(run).not.toHaveBeenCalled();
+    expect(seal).toMatchObject({ totals: { settled: 1 } });
+    expect(seal).not.toHaveProperty('resolution');
+  });
+
+  it('reports the error for one key to onError, and leaves that key unresolved', async () => {
+    const cause = new Error('no rate');
+    const onError = vi.fn();
+    const result = await reconcile({ ...using(perKey(() => Promise.reject(cause))), onError });
+    expect(result.partialRows).toEqual([{ id: 3n }]);
+    expect(onError.mock.calls).toMatchObject([
+      [{ code: 'FUNCTION_FAILED', detail: { failure: 'key' }, cause }],
+    ]);
+  });
+
+  it.each<[string, Run, string]>([
+    ['error', () => Promise.reject(new Error('no rate')), 'threw an error: no rate'],
+    ['invalid', () => [{ row: { id: 1, balance: '7' } }], 'has a key that is not disputed'],
+  ])('rejects if the whole call fails (%s)', async (failure, run, text) => {
+    await expect(reconcile(using(run))).rejects.toMatchObject({
+      detail: { code: 'FUNCTION_FAILED', epoch: 0, failure },
+      message: expect.stringContaining(text),
+    });
+  });
+
+  it('aborts the function’s signal at the time limit', async () => {
+    const run = vi.fn<Run>(never);
+    await expect(reconcile(using(run, 1))).rejects.toMatchObject({ detail: { failure: 'time-limit' } });
+    expect(run.mock.calls[0]![0].signal.aborted).toBe(true);
+  });
+
+  it('passes the caller’s abort on to the function, and rejects with its reason', async () => {
+    const controller = new AbortController();
+    const run = vi.fn<Run>(() => {
+      controller.abort('enough');
+      return never();
+    });
+    await expect(reconcile({ ...using(run), signal: controller.signal })).rejects.toBe('enough');
+    expect(run.mock.calls[0]![0].signal.aborted).toBe(true);
   });
 });
 
@@ -297,8 +375,11 @@ describe('a run of reconcile', () => {
     [{ datasets: { ...datasets, west: 'west.csv' } }, 'has "west", which is neither a list of rows'],
     [{ signal: new AbortController() }, 'signal is not an AbortSignal'],
     [{ onprogress: () => {} }, 'did you mean "onProgress"?'],
-    [{ decide: {} }, 'decide is not a function'],
-    [{ functions: new Map() }, 'functions is not an object'],
+    [{ onError: 'log' }, 'onError is not a function'],
+    [{ reconcileFunction: () => [] }, 'must be { name, version, run }'],
+    [{ reconcileFunction: { name: 'a@b', version: 1, run: () => [] } }, 'needs a name'],
+    [{ reconcileFunction: { name: 'a', version: 0, run: () => [] } }, 'needs a whole version'],
+    [{ reconcileFunction: { name: 'a', version: 1, timeLimitMs: 0, run: () => [] } }, 'needs a timeLimitMs'],
   ])('refuses a wrong option (%#)', async (wrong, text) => {
     await expect(reconcile({ ...options, ...wrong })).rejects.toThrow(text);
   });

@@ -197,6 +197,8 @@ describe('every parameter of a manifest', () => {
     statistics: 'on',
     maxDifferences: 999,
     disclosureRateLimit: 7,
+    reconcileFunction: 'prices@2',
+    functionTimeLimit: 8,
     oprfAllowances: { a: 11, c: 5000 },
     proofs: 'required',
     ceremony: 'ceremony',
@@ -214,7 +216,8 @@ describe('every parameter of a manifest', () => {
       statistics: 'on',
       maxDifferences: 999,
       disclosureRateLimit: 7,
-    } satisfies ProtocolParameters,
+      reconcileFunction: { name: 'prices', version: 2, timeLimitMs: 8 },
+    } satisfies Required<ProtocolParameters>,
     oprf: { allowances: [11, 1000, 5000, 1000] } satisfies Required<OprfLimits>,
     proofs: { provingTime: 14, maxRows: 15 } satisfies Omit<ProofTerms, FromCeremony>,
     roles: [{ name: 'auditor', banks: [1] }],
@@ -231,7 +234,7 @@ describe('every parameter of a manifest', () => {
   });
 
   it('has a setting', () => {
-    expect(Object.keys(expected.parameters).sort()).toEqual(Object.keys(DEFAULT_PARAMETERS).sort());
+    expect(Object.keys(expected.parameters)).toEqual(expect.arrayContaining(Object.keys(DEFAULT_PARAMETERS)));
     expect(Object.keys(settings).sort()).toEqual(Object.keys(SETTINGS).sort());
   });
 

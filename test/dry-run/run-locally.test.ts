@@ -3,9 +3,9 @@ import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { runLocally } from '../../src/dry-run/run-locally.js';
 import { type DatasetsOptions, setUpReconcile } from '../../src/protocol/local/options.js';
-import { type Reconcile, reconcileFunctionOf } from '../../src/protocol/local/result-rules.js';
 import type { ReconcileOutcome } from '../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { alterResults } from '../sim/altered-results.js';
 import { datasetsOutcome, dryRun, runConsortium } from '../sim/remembered.js';
 
 const schema = defineSchema({
@@ -65,20 +65,18 @@ describe('a local run', () => {
     ],
     ['proofs', { proofs: 'required', prover: 'stand-in' }],
     ['a disclosure rate limit', { disclosureRateLimit: 0 }],
+    ['a reconcile function', { reconcileFunction: { name: 'none', version: 1, run: () => [] } }],
   ])('has the simulator’s result, seal and figures with %s', async (_, options) => {
     const { local, simulated } = await runBoth(options);
     expect(local.seal).not.toBeNull();
     expect(simulated.report.violations).toEqual([]);
   });
 
-  it('gives up like the simulator if a rule is not deterministic', async () => {
-    const differentEachTime = (): Reconcile => {
-      let calls = 0;
-      return (request) => ({ ...reconcileFunctionOf({})(request), root: new Uint8Array(32).fill(calls++) });
-    };
+  it('gives up like the simulator if the banks compute different results', async () => {
+    alterResults((computation) => computation % 4);
     const options = { schema, datasets: datasetsOf(4), seed: 1 };
-    const local = await dryRun({ ...options, reconcile: differentEachTime() });
-    const simulated = await datasetsOutcome({ ...options, reconcile: differentEachTime(), baseline: false });
+    const local = await dryRun(options);
+    const simulated = await datasetsOutcome({ ...options, baseline: false });
     expect([local.report.agreement, local.seal, local.rowCounts.all]).toEqual([false, null, 0]);
     expect(comparable(local)).toEqual(comparable(simulated));
   });
@@ -89,7 +87,7 @@ describe('a local run', () => {
     const setup = { ...options, manifestParameters: { ...options.manifestParameters, maxDifferences: 64 } };
     const { record } = await runLocally(setup, banks, { clock: () => 0 });
     const network = networkPreset('synchronous', { banks: 4 });
-    const { last } = runConsortium({
+    const { last } = await runConsortium({
       ...setup,
       epochs: [banks],
       truths: [],

@@ -66,8 +66,8 @@ describe('the examples', () => {
       'XS0000000002 101.250',
       'XS0000000003 87.000',
     ]);
-    expect(printed).toContain('XS0000000002: price by prudent, from Paris');
-    expect(printed).toContain('agreement: true');
+    expect(printed).toContain('XS0000000002: price by the function, from Paris');
+    expect(printed).toContain('agreement: true, certified: true');
   });
 
   it('hostile: three Byzantine banks change nothing, and the one that equivocates is proven faulty', () => {

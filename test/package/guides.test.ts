@@ -114,7 +114,9 @@ it('the nostro tutorial finds the breaks that it lists, and the ledger’s true 
 
 describe('the programs of the guides', () => {
   /** A program is a `ts` block that a `text` block follows: what it prints. */
-  const pages = markdownFiles().filter((file) => /^docs\/(tutorials|guides|reference)\//.test(file));
+  const pages = markdownFiles().filter((file) =>
+    /^docs\/(tutorials\/|guides\/|reference\/|evaluation)/.test(file),
+  );
   const programs = pages.flatMap((file) => {
     const blocks = blocksOf(textOf(file));
     return blocks.flatMap((block, i): { name: string; code: string; printed: string }[] => {

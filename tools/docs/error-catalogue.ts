@@ -137,6 +137,10 @@ const BANK: Area = {
     RECORDS_FAILED:
       'Correct the function or its rows. Until then, the other banks seal epochs without your records.',
     RECORDS_LATE: 'Deliver the records sooner, or agree with the other banks on a longer `epochs.gatherMs`.',
+    FUNCTION_FAILED:
+      'Correct [the function](../guides/custom-rules.md#when-it-fails), or raise its time limit. Its own error is `error.cause`, and a node writes it to `function-errors.txt`.',
+    RESOLUTION_UNCERTIFIED:
+      'Have the banks that the message names [correct their function](../guides/custom-rules.md#when-it-fails). The next epoch tries again.',
     EXPORT_NOT_AT_CUT:
       'Finish exports before the cut. Run the next epoch with [a new cut](../guides/partitions.md#run-an-epoch).',
     RESULT_PRUNED:
@@ -157,13 +161,11 @@ const BANK: Area = {
       "Use this bank's keystore for this manifest. After a key rotation, that is the new one.",
     NODE_PROVER_UNFIT: 'Set `proofKeys` to the `proving.zkey` of the ceremony that the manifest names.',
     NODE_CLOSED: 'Open the node again, and repeat the call. It resumes from its write-ahead log.',
-    NODE_RECONCILE_FAILED:
-      'Correct [the function](../guides/custom-rules.md), whose exception is `error.cause`, and restart.',
+    NODE_RECONCILE_FAILED: 'Remove the cause in `error.cause`, such as a full disk, and restart.',
     NODE_LISTENER_FAILED: 'Correct the listener, whose exception is `error.cause`, and open the node again.',
     OUTCOME_MISSING:
       'Ask another bank to run `concordat export --epoch N`, and verify its table against your seal.',
-    OUTCOME_UNSEALED:
-      'Do not use these rows. Check that all banks run the same version and the same [custom rules](../guides/custom-rules.md).',
+    OUTCOME_UNSEALED: 'Do not use these rows. Check that all banks run the same version.',
     LINK_IDENTITY:
       'Use the keys that the manifest lists for this bank. After a key rotation, those are the new ones.',
     LINK_OPTION: 'Correct that option. `concordat node check` checks `listen` and `peers`.',
@@ -339,6 +341,7 @@ const VERIFYING: Area = {
     SEAL_HEADER_INVALID: DISTRUST_SEAL,
     SEAL_COMMIT_INVALID: DISTRUST_SEAL,
     SEAL_RESULT_INVALID: DISTRUST_SEAL,
+    SEAL_RESOLUTION_INVALID: DISTRUST_SEAL,
     SEAL_EVIDENCE_INVALID: DISTRUST_SEAL,
     SEALED_EPOCH_INVALID:
       'Apply the epochs in order, without a gap. If you did, get this epoch from another bank.',

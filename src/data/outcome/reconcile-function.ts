@@ -110,6 +110,23 @@ export type KeyResolution<S extends Schema = Schema> =
  * returns values by field name, or undefined to leave the key to the schema's rules. If it throws or returns an invalid value,
  * only that key stays unresolved. If it never returns, the whole call fails.
  *
+ * @example
+ * ```ts
+ * import { defineSchema, perKey, reconcile } from 'concordat';
+ *
+ * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
+ * const priced = (price: number) => [{ id: 1, price }];
+ * const { rows } = await reconcile({
+ *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
+ *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
+ *   reconcileFunction: {
+ *     name: 'prudent',
+ *     version: 1,
+ *     run: perKey(({ sorted }, { faults }) => ({ price: sorted.price[faults] })),
+ *   },
+ * });
+ * console.log(rows); // [ { id: 1n, price: 97n } ]
+ * ```
  * @category The reconcile function
  * @stable
  */
@@ -141,6 +158,23 @@ export function perKey<S extends Schema = Schema>(
  * Like {@link perKey}, for a function that decides one field. Its first argument is that field's `sorted` values. The
  * schema's rules decide the other fields, and this one if the function returns undefined.
  *
+ * @example
+ * ```ts
+ * import { defineSchema, perField, reconcile } from 'concordat';
+ *
+ * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
+ * const priced = (price: number) => [{ id: 1, price }];
+ * const { rows } = await reconcile({
+ *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
+ *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
+ *   reconcileFunction: {
+ *     name: 'prudent',
+ *     version: 1,
+ *     run: perField('price', (prices, { faults }) => prices[faults]),
+ *   },
+ * });
+ * console.log(rows); // [ { id: 1n, price: 97n } ]
+ * ```
  * @category The reconcile function
  * @stable
  */

@@ -231,18 +231,9 @@ describe('reconcile', () => {
     );
   });
 
-  it.each<[string, object, RegExp]>([
-    [
-      'a bank',
-      { authority: ['bank-a', 'bank-x'] },
-      /^schema\.json: fields\.amount\.resolve\.authority: no bank is called "bank-x"/,
-    ],
-    [
-      'a function',
-      { function: 'mine' },
-      /^schema\.json: fields\.amount\.resolve: the function "mine" must be supplied in code/,
-    ],
-  ])('refuses a schema that names %s that it has not', async (_, resolve, line) => {
+  it('refuses a schema that names an unknown bank', async () => {
+    const resolve = { authority: ['bank-a', 'bank-x'] };
+    const line = /^schema\.json: fields\.amount\.resolve\.authority: no bank is called "bank-x"/;
     put('schema.json', {
       ...SCHEMA,
       fields: { ...SCHEMA.fields, amount: { ...SCHEMA.fields.amount, resolve } },

@@ -171,7 +171,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [withSchema('scale.json'), 'is not an integer from 0 to 38'],
   [withSchema('step.json'), 'is none of trim'],
   [withSchema('format.json'), 'contradicts the ISO form yyyy-MM-dd'],
-  [withSchema('function.json'), 'the function "mine" must be supplied in code'],
+  [withSchema('function.json'), 'a function of your own goes into reconcileFunction'],
   [withSchema('authority.json'), 'no bank is called "z"'],
   [withSchema('dialect-of-nobody.json'), '"dialects" has an entry for "z", but no file has that name'],
   [withSchema('dialect-member.json'), 'dialects.a: "delimeter" is unknown'],

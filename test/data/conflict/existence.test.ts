@@ -4,6 +4,7 @@ import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { classify, existenceBound, isOpened } from '../../../src/data/conflict/key-class.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
+import { callOf } from '../../../src/data/outcome/resolution.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from '../outcome/reconcile-fixture.js';
@@ -119,16 +120,10 @@ describe('where absence is a vote, existence', () => {
         }
   });
 
-  it('is no question of a rule: a function of the host is not asked about a key that is not agreed to exist', () => {
-    const asked: string[] = [];
-    const request = requestOf(VOTE, 2, copiesOf(SEVEN), { opened });
-    reconcileOutcome(request, {
-      decide: ({ key, lacking }) => {
-        asked.push(`${Object.values(key)}: ${lacking.join(' ')}`);
-        return undefined;
-      },
-    });
-    expect(asked.sort()).toEqual(['X1: ', 'X2: bank-4 bank-5 bank-6']);
+  it('is not left to the reconcile function, which never gets a key that is not agreed to exist', () => {
+    const request = { ...requestOf(VOTE, 2, copiesOf(SEVEN), { opened }), hasFunction: true };
+    const { keys } = callOf(0, { request, outcome: reconcileOutcome(request) });
+    expect(keys.map(({ versions }) => versions[0]![0])).toEqual(['X1', 'X2']);
   });
 
   it('that is not agreed opens no record and shows no digest', () => {
@@ -149,23 +144,5 @@ describe('where absence is no say', () => {
     const outcome = reconcileOutcome(requestOf(schema, 1, copies, { opened }));
     expect(tableOf(outcome)).toEqual({ A: 1 });
     expect(outcome.breaks).toEqual([]);
-  });
-});
-
-describe('who lacks the key', () => {
-  it('is told to a rule of the host', () => {
-    const schema = defineSchema({
-      name: 'ruled',
-      version: 1,
-      absence: 'vote',
-      key: ['id'],
-      fields: { id: { type: 'integer' }, qty: { type: 'integer', resolve: { function: 'mine' } } },
-    });
-    const copies: Value[][][] = [[[1n, 1n]], [[1n, 2n]], [[1n, 3n]], []];
-    const lacking: (readonly string[])[] = [];
-    reconcileOutcome(requestOf(schema, 1, copies, { opened }), {
-      functions: { mine: (dispute) => void lacking.push(dispute.lacking) },
-    });
-    expect(lacking).toEqual([['bank-3']]);
   });
 });

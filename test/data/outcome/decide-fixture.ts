@@ -1,9 +1,6 @@
 import type { ConflictRow } from '../../../src/data/conflict/conflict.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import type { KeyRule } from '../../../src/data/outcome/host-rules.js';
-import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
-import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -22,7 +19,7 @@ export const schema: Schema = defineSchema({
   },
 });
 
-export type Row = readonly Value[];
+type Row = readonly Value[];
 
 export const row = (
   owner: string,
@@ -48,19 +45,3 @@ export const requestFor = (
   );
 
 export const split = [row('Ada', 100n), row('Ada', 103n, 'high', 'b1'), row('Eve', 300n, null, 'b2'), null];
-
-export const decide = (given: KeyRule, request = requestFor(split)): Outcome =>
-  reconcileOutcome(request, { decide: given });
-
-export const valuesOf = (outcome: Outcome) => sortedRows(outcome)[0]?.values;
-
-/** Returns the reason for which each field is unresolved. */
-export const reasonsOf = (outcome: Outcome) =>
-  Object.fromEntries(
-    outcome.breaks.flatMap(({ field, state, reason }) => (state === 'divergent' ? [] : [[field, reason]])),
-  );
-
-/** Removes `readonly` at every depth, as a JavaScript caller sees the value. */
-export type Mutable<T> = T extends object ? { -readonly [K in keyof T]: Mutable<T[K]> } : T;
-
-export const OUTSIDE_KEY = ['owner', 'amount', 'rating', 'note'];

@@ -16,7 +16,7 @@ const schemaOf = (absence: 'vote' | 'abstain'): Schema =>
       id: { type: 'integer' },
       owner: { type: 'string' },
       balance: { type: 'decimal', scale: 2, optional: true, resolve: 'median' },
-      branch: { type: 'string', optional: true, resolve: { function: 'nobody-registered-it' } },
+      branch: { type: 'string', optional: true },
     },
   });
 

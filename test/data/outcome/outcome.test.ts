@@ -189,7 +189,7 @@ describe('a disputed key', () => {
 
   it('is decided as far as the versions that are open support it, and says how many are not', () => {
     const partly = reconcileOutcome(requestOf(VOTE, 1, split, { opened: (_, version) => version !== 3 }));
-    expect(rowFor(partly, 2)!.values).toEqual([2n, undefined, 200n, undefined]);
+    expect(rowFor(partly, 2)!.values).toEqual([2n, undefined, 200n, null]);
     expect(partly.totals).toMatchObject({ disputed: 1, unresolved: 1 });
     expect(partly.breaks.filter(({ state }) => state === 'unresolved')).toMatchObject([
       {
@@ -197,9 +197,8 @@ describe('a disputed key', () => {
         state: 'unresolved',
         reason: 'best value has 2 of 4 votes, 3 decide; 1 of 4 versions were not opened',
       },
-      { field: 'branch', reason: /registered; 1 of 4 versions were not opened$/ },
     ]);
-    expect(partly.explanations.map(({ field }) => field)).toEqual(['id', 'balance']);
+    expect(partly.explanations.map(({ field }) => field)).toEqual(['id', 'balance', 'branch']);
   });
 
   it('has another root with every set of versions that is open', () => {
@@ -212,25 +211,18 @@ describe('a disputed key', () => {
   it('is decided field by field by the rules of the schema once all versions are open', () => {
     const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened: () => true }));
     const [, owner, balance, branch] = rowFor(outcome, 2)!.values;
-    expect([owner, balance, branch]).toEqual(['owner 2', 200n, undefined]);
+    expect([owner, balance, branch]).toEqual(['owner 2', 200n, null]);
     expect(outcome.explanations.map(({ field, rule }) => `${field} by ${rule}`)).toEqual([
       'id by majority',
       'owner by majority',
       'balance by median',
+      'branch by majority',
     ]);
     expect(outcome.explanations[1]).toMatchObject({
       class: 'disputed',
       supporters: ['bank-0', 'bank-1', 'bank-2'],
       dissenters: ['bank-3'],
     });
-  });
-
-  it('leaves a field open that its rule cannot decide, and says why', () => {
-    const outcome = reconcileOutcome(requestOf(VOTE, 1, split, { opened: () => true }));
-    expect(outcome.totals).toMatchObject({ disputed: 1, unresolved: 1 });
-    expect(outcome.breaks.filter(({ state }) => state === 'unresolved')).toMatchObject([
-      { field: 'branch', state: 'unresolved', reason: 'no function "nobody-registered-it" is registered' },
-    ]);
   });
 
   it('that is wholly decided is not unresolved, and a break in every field in which somebody differs', () => {

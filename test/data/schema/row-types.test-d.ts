@@ -7,6 +7,9 @@ import {
   defineSchema,
   parseSchema,
   partition,
+  perField,
+  perKey,
+  type ReconcileFunction,
   type Row,
   type RowInput,
   reconcile,
@@ -19,7 +22,7 @@ const schema = defineSchema({
   key: ['id'],
   fields: {
     id: { type: 'integer' },
-    balance: { type: 'decimal', scale: 2, resolve: { function: 'prudent' } },
+    balance: { type: 'decimal', scale: 2 },
     owner: { type: 'string', optional: true },
     opened: { type: 'date', optional: true },
     seen: { type: 'timestamp', optional: true },
@@ -156,17 +159,6 @@ export async function resultsAreTyped(dataset: Dataset<Accounts>, fromFile: Data
     datasets: { north: dataset, south: fromFile },
     onProgress: ({ stage }) =>
       expectTypeOf(stage).toExtend<'setup' | 'oprf' | 'agreement' | 'result' | 'sealed'>(),
-    functions: {
-      prudent: ({ sorted }) => {
-        expectTypeOf(sorted).toEqualTypeOf<readonly string[]>();
-        return sorted[0];
-      },
-    },
-    decide: ({ key, versions, sorted }) => {
-      expectTypeOf(key).toEqualTypeOf<{ id: bigint }>();
-      expectTypeOf(versions[0]!.row).toEqualTypeOf<Row<Accounts>>();
-      return { seen: sorted.seen.at(-1) };
-    },
   });
   expectTypeOf(rows).toEqualTypeOf<Row<Accounts>[]>();
   expectTypeOf(partialRows[0]!.id).toEqualTypeOf<bigint>();
@@ -200,12 +192,52 @@ export async function wrongOptionsDoNotCompile(datasets: Record<string, Dataset<
   await receipt({ key: { balance: '1' } });
   // @ts-expect-error a misspelt option
   await reconcile({ schema, datasets, fault: 1 });
-  // @ts-expect-error the schema names no such function
-  await reconcile({ schema, datasets, functions: { prudnet: () => '1' } });
-  // @ts-expect-error a rule returns a value of another type
-  await reconcile({ schema, datasets, functions: { prudent: () => 1n } });
-  // @ts-expect-error a rule decides a misspelt field
-  await reconcile({ schema, datasets, decide: () => ({ blance: '1' }) });
-  // @ts-expect-error a rule must be synchronous
-  await reconcile({ schema, datasets, decide: async () => ({ balance: '1' }) });
 }
+
+export async function reconcileFunctionsAreTypedInPlace(datasets: Record<string, Dataset<Accounts>>) {
+  const terms = { name: 'prudent', version: 1 };
+  await reconcile({
+    schema,
+    datasets,
+    reconcileFunction: {
+      ...terms,
+      run: perField('balance', (values, { faults }, { key }) => {
+        expectTypeOf(values).toEqualTypeOf<readonly string[]>();
+        expectTypeOf(key).toEqualTypeOf<{ id: bigint }>();
+        return values[faults];
+      }),
+    },
+  });
+  await reconcile({
+    schema,
+    datasets,
+    reconcileFunction: {
+      ...terms,
+      run: perKey(async ({ key, versions, sorted }, { agreed }) => {
+        expectTypeOf(versions[0]!.row).toEqualTypeOf<Row<Accounts>>();
+        expectTypeOf(sorted.seen).toEqualTypeOf<readonly Date[]>();
+        expectTypeOf(agreed.get(key)).toEqualTypeOf<Row<Accounts> | undefined>();
+        return { balance: sorted.balance[0], state: 'open' };
+      }),
+    },
+  });
+  await reconcile({
+    schema,
+    datasets,
+    reconcileFunction: {
+      ...terms,
+      run: ({ datasets: [first] }) => first!.records.map((row) => ({ row })),
+    },
+  });
+}
+
+export const wrongFunctionsDoNotCompile: ReconcileFunction<Accounts>['run'][] = [
+  // @ts-expect-error a misspelt field
+  perField('blance', () => undefined),
+  // @ts-expect-error a value of another type
+  perField('balance', () => 1n),
+  // @ts-expect-error a misspelt field
+  perKey(() => ({ blance: '1' })),
+  // @ts-expect-error a row without its key
+  () => [{ row: { balance: '1' } }],
+];

@@ -159,7 +159,7 @@ describe('parseSchema', () => {
     ['an unknown rule', { type: 'integer', resolve: 'mean' }, 'fields.x.resolve'],
     [
       'a rule of two kinds',
-      { type: 'integer', resolve: { latest: 'id', function: 'f' } },
+      { type: 'integer', resolve: { latest: 'id', authority: ['a'] } },
       'fields.x.resolve',
     ],
     ['a median of texts', { type: 'string', resolve: 'median' }, 'fields.x.resolve'],
@@ -172,7 +172,7 @@ describe('parseSchema', () => {
       { type: 'string', resolve: { authority: ['a', 'a'] } },
       'fields.x.resolve.authority[1]',
     ],
-    ['a function with no name', { type: 'string', resolve: { function: '' } }, 'fields.x.resolve.function'],
+    ['a function', { type: 'string', resolve: { function: 'mine' } }, 'fields.x.resolve'],
     ['a tolerance as a number', { type: 'decimal', scale: 2, tolerance: 0.01 }, 'fields.x.tolerance'],
     [
       'a tolerance finer than the scale',
@@ -219,7 +219,6 @@ describe('schemaCodec', () => {
           normalise: ['upper', { map: { b: 'B', a: '' } }, { dropPrefix: 'x' }],
           resolve: { authority: ['bank-1', 'bank-2'] },
         },
-        b: { type: 'string', resolve: { function: 'vote.by-size' } },
         c: { type: 'integer', resolve: 'trimmed-mean' },
       },
     }),

@@ -8,7 +8,6 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import type { FieldRule } from '../../../src/data/outcome/host-rules.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { tlsTransport } from '../../../src/host/transport/tls.js';
@@ -161,17 +160,6 @@ describe('an embedded bank', () => {
     expect(second!.manifest.schema.version).toBe(2);
     expect((await verifySeal(second!.manifest, second!.seal)).epoch).toBe(1);
     expect(await world.result('a', 0)).toEqual(first);
-  });
-
-  it('decides disputed keys by the program’s rules', async () => {
-    await world.configure();
-    const fields = { k: { type: 'integer' }, v: { type: 'string', resolve: { function: 'last' } } } as const;
-    useSchema(defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields }));
-    const last: FieldRule = ({ claims }) => claims.at(-1)!.value;
-    await expect(world.open('a', { rules: { functions: { lats: last } } })).rejects.toThrow(/"lats"/);
-    for (const bank of BANKS)
-      await world.open(bank, { rules: { functions: { last } }, records: () => [{ k: 1, v: bank }] });
-    expect((await world.seal(0))[0]!.rows).toEqual([{ k: 1n, v: 'd' }]);
   });
 
   /** Submits an operation and takes a decision through the handles of the open banks. */

@@ -119,6 +119,9 @@ const EXPECTED: readonly MessageType[] = [
   'pruned',
   'base-request',
   'base-part',
+  'resolution-vote',
+  'resolution-request',
+  'resolution-output',
 ];
 
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
@@ -195,6 +198,7 @@ function history(fixture: Fixture, net: Net): Packet[] {
   const asked = { epoch: 0, incarnation: INCARNATION };
   const { base } = net.output(0, 'sealed')[0]!.outcome!;
   const top = { root: base.summary.root, height: 4 };
+  const vote = { claim: { root: top.root, digest: top.root, unresolved: 0 }, signature: new Uint8Array(96) };
   return [
     { from: 0, to: 1, message: { type: 'base-request', ...top, subtrees: [0] } },
     {
@@ -202,6 +206,9 @@ function history(fixture: Fixture, net: Net): Packet[] {
       to: 0,
       message: { type: 'base-part', ...top, first: 0, children: [base.encodedLeaves(0, 16)] },
     },
+    { from: 0, to: 1, message: { type: 'resolution-vote', epoch: 0, vote, failure: null } },
+    { from: 0, to: 1, message: { type: 'resolution-request', epoch: 0, digest: top.root } },
+    { from: 1, to: 0, message: { type: 'resolution-output', epoch: 0, output: new Uint8Array(33) } },
     { from: 0, to: 1, message: { type: 'history-request', ...asked } },
     { from: 1, to: 0, message: { type: 'history-response', ...asked, epochs } },
     {

@@ -51,6 +51,9 @@ const TYPES: readonly MessageType[] = [
   'pruned',
   'base-request',
   'base-part',
+  'resolution-vote',
+  'resolution-request',
+  'resolution-output',
 ];
 
 beforeAll(async () => {
@@ -131,6 +134,14 @@ beforeAll(async () => {
   const subtrees = { root: new Uint8Array(32), height: 8 };
   samples.push({ type: 'base-request', ...subtrees, subtrees: [0, 300] });
   samples.push({ type: 'base-part', ...subtrees, first: 0, children: [[new Uint8Array(32)], []] });
+  const claim = { root: new Uint8Array(32), digest: new Uint8Array(32).fill(1), unresolved: 300 };
+  samples.push(
+    { type: 'resolution-vote', epoch: 0, vote: { claim, signature: new Uint8Array(96) }, failure: null },
+    { type: 'resolution-vote', epoch: 0, vote: null, failure: 'time-limit' },
+    { type: 'resolution-request', epoch: 0, digest: claim.digest },
+    { type: 'resolution-request', epoch: 0, digest: null },
+    { type: 'resolution-output', epoch: 0, output: new Uint8Array(40) },
+  );
   if (vote.type === 'vote') samples.push({ ...vote, electorate: null });
 });
 

@@ -300,6 +300,12 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { root: new Uint8Array(32), height: 4, first: 0, children: [] },
       consumer: [BaseFetcher, 'onPart'],
     },
+    'resolution-vote': {
+      message: { epoch, vote: null, failure: 'error' },
+      consumer: [Finalizer, 'onResolution'],
+    },
+    'resolution-request': { message: { epoch, digest: null }, consumer: [Finalizer, 'onResolution'] },
+    'resolution-output': { message: { epoch, output: junk(33) }, consumer: [Finalizer, 'onResolution'] },
   };
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { perKey } from '../../../src/data/outcome/reconcile-function.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { widthOf } from '../../../src/report/text/layout.js';
@@ -157,12 +158,14 @@ describe('the answer on bytes', () => {
 
 it('the count of reconcile calls is the number of keys that a custom function sees at one bank', async () => {
   let calls = 0;
-  const decide = () => void calls++;
   const options = { banks: 4, records: 60, divergence: 0, disputed: 0.2, disclosureRateLimit: 6 };
-  const { report: run } = await simulate({ ...options, decide });
+  const { report: run } = await simulate({
+    ...options,
+    reconcileFunction: { name: 'count', version: 1, run: perKey(() => void calls++) },
+  });
   expect(run.reconcileCalls).toBeGreaterThan(0);
   expect(run.reconcileCalls).toBeLessThan(run.keys.disputed);
-  expect(calls).toBe(run.banks * run.reconcileCalls);
+  expect(calls).toBe(run.reconcileCalls);
 });
 
 describe('a known attacker', () => {

@@ -102,12 +102,11 @@ describe('a disputed key', () => {
     ]);
   });
 
-  it('is decided in any way by functions of the host, whose rows may differ', () => {
+  it('is decided in any way by a reconcile function', () => {
     const wild = withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, 'text', 'wild');
     const rows = (bank: number) => [UNANIMOUS, bank === 1 ? wild : DECIDED];
-    expect(judge({ rows, facts: { decides: 'functions' } })).toEqual([]);
-    expect(judge({ rows: () => [], facts: { decides: 'functions' } })).toHaveLength(3);
-    expect(judge({ rows: () => [], facts: { decides: 'host' } })).toEqual([]);
+    expect(judge({ rows, facts: { functionTimeLimitMs: 1 } })).toEqual([]);
+    expect(judge({ rows: () => [], facts: { functionTimeLimitMs: 1 } })).toHaveLength(3);
   });
 });
 

@@ -13,7 +13,7 @@ const plan = await planOnGeneratedData({ banks: 4, records: 20, disputed: 0.1 })
 afterEach(() => vi.restoreAllMocks());
 
 /** Simulates an epoch on a processor on which only verifications take time, each `ms`. */
-function withVerificationsOf(ms: number) {
+async function withVerificationsOf(ms: number) {
   let computed = 0;
   vi.spyOn(process, 'cpuUsage').mockImplementation(() => ({ user: 1000 * ms * computed, system: 0 }));
   const counted = <T>(result: T): T => {
@@ -21,7 +21,7 @@ function withVerificationsOf(ms: number) {
     return result;
   };
   const { bls, vrf, identity } = plan.suite;
-  const finished = runConsortium({
+  const finished = await runConsortium({
     ...plan,
     suite: {
       ...plan.suite,
@@ -40,16 +40,16 @@ function withVerificationsOf(ms: number) {
 }
 
 describe('the processor time of a simulated bank', () => {
-  it('includes every verification, although the simulator computes each only once', () => {
-    const { report, computed } = withVerificationsOf(1);
+  it('includes every verification, although the simulator computes each only once', async () => {
+    const { report, computed } = await withVerificationsOf(1);
     const verifications = report.perBank.map((bank) => bank.verifications);
     expect(report.processorTime?.perBankMs).toEqual(verifications);
     expect(computed).toBeLessThan(verifications.reduce((sum, count) => sum + count));
   });
 
-  it('draws a warning above Δ, and does not change the trace', () => {
-    const fast = withVerificationsOf(1);
-    const slow = withVerificationsOf(1000);
+  it('draws a warning above Δ, and does not change the trace', async () => {
+    const fast = await withVerificationsOf(1);
+    const slow = await withVerificationsOf(1000);
     expect(fast.summary).not.toContain('more than Δ');
     expect(slow.summary).toContain('4 banks needed more than Δ');
     expect(slow.simulation.traceDigest).toBe(fast.simulation.traceDigest);

@@ -1,0 +1,91 @@
+import { describe, expect, it, vi } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { perField, type ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import { Simulation, simulate } from '../remembered.js';
+
+const schema = defineSchema({
+  name: 'prices',
+  version: 1,
+  absence: 'vote',
+  key: ['id'],
+  fields: { id: { type: 'integer' }, price: { type: 'integer' } },
+});
+/** Key 1 is disputed, and key 2 is unanimous. */
+const datasets = Object.fromEntries(
+  Object.entries({ north: 100, south: 103, east: 101, west: 190 }).map(([bank, price]) => [
+    bank,
+    [
+      { id: 1, price },
+      { id: 2, price: 5 },
+    ],
+  ]),
+);
+
+type Run = ReconcileFunction<typeof schema>['run'];
+/** Takes the highest price after discarding the f highest. */
+const prudent: Run = perField('price', (prices, { faults }) => prices.at(-1 - faults));
+const using = (run: Run) => ({
+  schema,
+  datasets,
+  seed: 1,
+  reconcileFunction: { name: 'prudent', version: 1, run },
+});
+
+describe('simulate with a reconcile function', () => {
+  it.each([
+    ['withhold-resolution', false],
+    ['double-sign-resolution', true],
+    ['forge-resolution', false],
+  ] as const)('certifies the true output against %s', async (west, isProven) => {
+    const run = vi.fn(prudent);
+    const { report, rows } = await simulate({ ...using(run), adversaries: { west } });
+    expect(report).toMatchObject({ agreement: true, violations: [], resolution: { isCertified: true } });
+    expect(rows).toEqual([
+      { id: 1n, price: 103n },
+      { id: 2n, price: 5n },
+    ]);
+    expect(run).toHaveBeenCalledOnce();
+    expect(report.perBank[3]!.state === 'faulty').toBe(isProven);
+    if (west === 'forge-resolution') expect(report.resolution!.signers).toEqual(['north', 'south', 'east']);
+  });
+
+  it('seals the other keys if poison-record makes the whole call throw, and says why', async () => {
+    const harmonic: Run = ({ disputes }) =>
+      disputes.map(({ key, sorted }) => ({ row: { ...key, price: 10_000n / sorted.price[0]! } }));
+    expect((await simulate(using(harmonic))).partialRows).toEqual([]);
+    const { report, rows, partialRows } = await simulate({
+      ...using(harmonic),
+      adversaries: { west: 'poison-record' },
+    });
+    expect([report.agreement, report.violations]).toEqual([true, []]);
+    expect([rows, partialRows]).toEqual([[{ id: 2n, price: 5n }], [{ id: 1n }]]);
+    expect(report.resolution).toMatchObject({
+      isCertified: false,
+      problem: expect.stringMatching(/north, south.* it threw an error/),
+      error: expect.stringContaining('Division by zero'),
+    });
+  });
+
+  it('calls it once in each epoch of generated data, and tries again after a failure', async () => {
+    const epochs: number[] = [];
+    const { report } = await simulate({
+      banks: 4,
+      records: 20,
+      disputed: 0.2,
+      epochs: 2,
+      reconcileFunction: {
+        name: 'flaky',
+        version: 1,
+        run: ({ epoch }) => (epochs.push(epoch) === 1 ? Promise.reject(new Error('not yet')) : []),
+      },
+    });
+    expect(epochs).toEqual([0, 1]);
+    expect(report).toMatchObject({ agreement: true, violations: [], resolution: { isCertified: true } });
+  });
+
+  it('is refused by Simulation, whose epochs are synchronous', async () => {
+    await expect(Simulation.create(using(prudent))).rejects.toMatchObject({
+      detail: { code: 'OPTION_INVALID', option: 'reconcileFunction' },
+    });
+  });
+});
