@@ -21,13 +21,11 @@ export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/de
 export { defineSchema, parseSchema } from './data/definition/schema-json.js';
 export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
 export type { Totals, UnopenedVersions } from './data/outcome/outcome.js';
-export {
-  type DisputedKey,
-  type KeyResolution,
-  perField,
-  perKey,
-  type ReconcileFunction,
-  type ReconcileInput,
+export type {
+  DisputedKey,
+  KeyResolution,
+  ReconcileFunction,
+  ReconcileInput,
 } from './data/outcome/reconcile-function.js';
 export type {
   Break,
@@ -48,4 +46,4 @@ export type { ReconcileProgress } from './dry-run/run-locally.js';
 export type { DatasetsByBank } from './protocol/local/options.js';
 export type { ResolutionSummary, VerifiedSeal } from './protocol/seal/seal.js';
 export { verifySeal } from './protocol/seal/verify-seal.js';
-export { type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';
+export { perField, perKey, type ReconcileOptions, type ReconcileResult, reconcile } from './reconcile.js';

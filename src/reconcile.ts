@@ -1,10 +1,17 @@
 import type { ManifestDocument } from './consortium/manifest/documents.js';
 import { expectKnownOptions, expectSchema, optionError, signalOption } from './data/option-error.js';
 import type { ColumnStatistics } from './data/outcome/named-statistics.js';
-import type { ReconcileFunction } from './data/outcome/reconcile-function.js';
+import type {
+  DisputedKey,
+  KeyResolution,
+  ReconcileFunction,
+  ReconcileInput,
+  SomeFields,
+} from './data/outcome/reconcile-function.js';
 import type { ReconciledTable } from './data/outcome/reconciled-table.js';
-import type { KeyInput } from './data/schema/row.js';
+import { type KeyInput, type Row, readPartialRow, unknownPropertyReason } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
+import { valueError } from './data/schema/value.js';
 import type { ReconcileProgress } from './dry-run/run-locally.js';
 import type { DatasetsByBank } from './protocol/local/options.js';
 import type { SealDocument } from './protocol/seal/documents.js';
@@ -191,4 +198,91 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
   // An enumerable function would keep `structuredClone` and `postMessage` from copying the result.
   const receipt = { value: localReceipts(consortium, sealed, setup.suite), enumerable: false };
   return Object.defineProperty(data, 'receipt', receipt) as ReconcileResult;
+}
+
+/**
+ * Builds `run` of a {@link ReconcileFunction} from a function of one key, which is called for one key after the other. It
+ * returns values by field name, or undefined to leave the key to the schema's rules. If it throws or returns an invalid value,
+ * only that key stays unresolved. If it never returns, the whole call fails.
+ *
+ * @example
+ * ```ts
+ * import { defineSchema, perKey, reconcile } from 'concordat';
+ *
+ * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
+ * const priced = (price: number) => [{ id: 1, price }];
+ * const { rows } = await reconcile({
+ *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
+ *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
+ *   reconcileFunction: {
+ *     name: 'prudent',
+ *     version: 1,
+ *     run: perKey(({ sorted }, { faults }) => ({ price: sorted.price[faults] })),
+ *   },
+ * });
+ * console.log(rows); // [ { id: 1n, price: 97n } ]
+ * ```
+ * @category The reconcile function
+ * @stable
+ */
+export function perKey<S extends Schema = Schema>(
+  decide: (
+    dispute: DisputedKey<S>,
+    input: ReconcileInput<S>,
+  ) => SomeFields<S> | undefined | PromiseLike<SomeFields<S> | undefined>,
+): ReconcileFunction<S>['run'] {
+  return async (input) => {
+    const resolutions: KeyResolution<S>[] = [];
+    for (const dispute of input.disputes) {
+      input.signal.throwIfAborted();
+      const key = { ...dispute.key } as KeyInput<S>;
+      try {
+        const fields = await decide(dispute, input);
+        if (fields === undefined) continue;
+        readPartialRow(input.schema, fields);
+        resolutions.push({ row: { ...fields, ...key } });
+      } catch (error) {
+        resolutions.push({ key, unresolved: 'it failed for this key', error });
+      }
+    }
+    return resolutions;
+  };
+}
+
+/**
+ * Like {@link perKey}, for a function that decides one field. Its first argument is that field's `sorted` values. The
+ * schema's rules decide the other fields, and this one if the function returns undefined.
+ *
+ * @example
+ * ```ts
+ * import { defineSchema, perField, reconcile } from 'concordat';
+ *
+ * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
+ * const priced = (price: number) => [{ id: 1, price }];
+ * const { rows } = await reconcile({
+ *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
+ *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
+ *   reconcileFunction: {
+ *     name: 'prudent',
+ *     version: 1,
+ *     run: perField('price', (prices, { faults }) => prices[faults]),
+ *   },
+ * });
+ * console.log(rows); // [ { id: 1n, price: 97n } ]
+ * ```
+ * @category The reconcile function
+ * @stable
+ */
+export function perField<S extends Schema, Name extends keyof Row<S> & string>(
+  field: Name,
+  decide: (
+    values: readonly NonNullable<Row<S>[Name]>[],
+    input: ReconcileInput<S>,
+    dispute: DisputedKey<S>,
+  ) => Row<S>[Name] | undefined | PromiseLike<Row<S>[Name] | undefined>,
+): ReconcileFunction<S>['run'] {
+  return perKey<S>(async (dispute, input) => {
+    const values = dispute.sorted[field] ?? valueError(field, unknownPropertyReason(input.schema, field));
+    return { [field]: await decide(values, input, dispute) } as SomeFields<S>;
+  });
 }

@@ -42,6 +42,11 @@ export const DERIVATIONS: readonly Derivation[] = [
     context: 'the second VRF proof of the view',
   },
   {
+    value: 'Salts of a resolution',
+    key: 'secret of the sealed list',
+    context: 'purpose and, for its list, the function’s answer',
+  },
+  {
     value: 'Share of the genesis seed',
     key: 'vault key',
     context: "a nonce and the bank's name, but not the consortium: never use one public-key file for two",

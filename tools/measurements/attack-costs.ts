@@ -146,7 +146,7 @@ function costOf(strategy: Adversary, bank: number) {
 const names =
   only?.split(',') ??
   Object.keys(adversaries).filter(
-    (name) => !resolveAdversary(name).description?.startsWith('private profile'),
+    (name) => !/^(private profile|with a reconcile function)/.test(resolveAdversary(name).description ?? ''),
   );
 printHeader(['strategy', 'follows', 'leads', 'views', 'time', 'tables drawn', 'buffered, bytes']);
 for (const name of names) {

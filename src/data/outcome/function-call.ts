@@ -8,16 +8,11 @@ import { type Codec, encode, list, nullable, struct, text } from '../../crypto/e
 import type { Base } from '../base/base.js';
 import { compareValues } from '../resolve/field-claims.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
-import { readKey, toFieldValue, toKey, toRow } from '../schema/row.js';
+import { readKey, readPartialRow, toFieldValue, toKey, toRow } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';
 import { type Value, valueError } from '../schema/value.js';
 import type { KeyAnswer } from './decide.js';
-import {
-  type DisputedKey,
-  type ReconcileFunction,
-  type ReconcileInput,
-  readPartialRow,
-} from './reconcile-function.js';
+import type { DisputedKey, ReconcileFunction, ReconcileInput } from './reconcile-function.js';
 
 /** The disputed records of an epoch as plain data, which can be sent to another process. */
 export interface FunctionCall {

@@ -1,21 +1,10 @@
 /**
  * The reconcile function: a consortium's own, possibly expensive function of all banks' disputed records. This file has
- * its public types, and the helpers that build it from a function of one key or one field. `function-call.ts` calls it,
- * and `protocol/finalize/resolver.ts` certifies its output.
+ * its public types. `function-call.ts` calls it, and `protocol/finalize/resolver.ts` certifies its output.
  */
 
-import {
-  fromFieldValue,
-  isRowObject,
-  type KeyInput,
-  type Row,
-  type RowInput,
-  type RowKey,
-  typeName,
-  unknownPropertyReason,
-} from '../schema/row.js';
+import type { KeyInput, Row, RowInput, RowKey } from '../schema/row.js';
 import type { Schema } from '../schema/schema-types.js';
-import { checkValue, type Value, valueError } from '../schema/value.js';
 
 /**
  * A function that decides disputed keys in place of the schema's rules. A key is disputed if it is agreed to exist, and no
@@ -98,116 +87,12 @@ export interface DisputedKey<S extends Schema = Schema> {
  */
 export type KeyResolution<S extends Schema = Schema> =
   /** The key has this row. The schema's rules decide the fields that it leaves out. Texts are not normalised again. */
-  | { readonly row: KeyInput<S> & Partial<RowInput<S>> }
+  | { readonly row: KeyInput<S> & SomeFields<S> }
   /**
    * The key stays unresolved. The reason is part of the output, so it must be the same at every bank; breaks show its first
    * 200 characters. An `error` stays at this bank, and reaches its `onError`.
    */
   | { readonly key: KeyInput<S>; readonly unresolved: string; readonly error?: unknown };
 
-/**
- * Builds `run` of a {@link ReconcileFunction} from a function of one key, which is called for one key after the other. It
- * returns values by field name, or undefined to leave the key to the schema's rules. If it throws or returns an invalid value,
- * only that key stays unresolved. If it never returns, the whole call fails.
- *
- * @example
- * ```ts
- * import { defineSchema, perKey, reconcile } from 'concordat';
- *
- * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
- * const priced = (price: number) => [{ id: 1, price }];
- * const { rows } = await reconcile({
- *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
- *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
- *   reconcileFunction: {
- *     name: 'prudent',
- *     version: 1,
- *     run: perKey(({ sorted }, { faults }) => ({ price: sorted.price[faults] })),
- *   },
- * });
- * console.log(rows); // [ { id: 1n, price: 97n } ]
- * ```
- * @category The reconcile function
- * @stable
- */
-export function perKey<S extends Schema = Schema>(
-  decide: (
-    dispute: DisputedKey<S>,
-    input: ReconcileInput<S>,
-  ) => Partial<RowInput<S>> | undefined | PromiseLike<Partial<RowInput<S>> | undefined>,
-): ReconcileFunction<S>['run'] {
-  return async (input) => {
-    const resolutions: KeyResolution<S>[] = [];
-    for (const dispute of input.disputes) {
-      input.signal.throwIfAborted();
-      const key = { ...dispute.key } as KeyInput<S>;
-      try {
-        const fields = await decide(dispute, input);
-        if (fields === undefined) continue;
-        readPartialRow(input.schema, fields);
-        resolutions.push({ row: { ...fields, ...key } });
-      } catch (error) {
-        resolutions.push({ key, unresolved: 'it failed for this key', error });
-      }
-    }
-    return resolutions;
-  };
-}
-
-/**
- * Like {@link perKey}, for a function that decides one field. Its first argument is that field's `sorted` values. The
- * schema's rules decide the other fields, and this one if the function returns undefined.
- *
- * @example
- * ```ts
- * import { defineSchema, perField, reconcile } from 'concordat';
- *
- * const fields = { id: { type: 'integer' }, price: { type: 'integer' } } as const;
- * const priced = (price: number) => [{ id: 1, price }];
- * const { rows } = await reconcile({
- *   schema: defineSchema({ name: 'prices', version: 1, absence: 'vote', key: ['id'], fields }),
- *   datasets: { north: priced(99), south: priced(98), east: priced(97), west: priced(1) },
- *   reconcileFunction: {
- *     name: 'prudent',
- *     version: 1,
- *     run: perField('price', (prices, { faults }) => prices[faults]),
- *   },
- * });
- * console.log(rows); // [ { id: 1n, price: 97n } ]
- * ```
- * @category The reconcile function
- * @stable
- */
-export function perField<S extends Schema, Name extends keyof Row<S> & string>(
-  field: Name,
-  decide: (
-    values: readonly NonNullable<Row<S>[Name]>[],
-    input: ReconcileInput<S>,
-    dispute: DisputedKey<S>,
-  ) => Row<S>[Name] | undefined | PromiseLike<Row<S>[Name] | undefined>,
-): ReconcileFunction<S>['run'] {
-  return perKey<S>(async (dispute, input) => {
-    const values = dispute.sorted[field] ?? valueError(field, unknownPropertyReason(input.schema, field));
-    return { [field]: await decide(values, input, dispute) } as Partial<RowInput<S>>;
-  });
-}
-
-/**
- * Reads the fields that a reconcile function has given, in schema order, with undefined for the others.
- * @throws `ValueError`
- * @internal
- */
-export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
-  if (!isRowObject(row))
-    valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
-  const given = new Map(Object.entries(row));
-  for (const name of given.keys())
-    if (!schema.fields.some((field) => field.name === name))
-      valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
-  return schema.fields.map((field) => {
-    if (given.get(field.name) === undefined) return undefined;
-    const value = fromFieldValue(field, given.get(field.name), false);
-    checkValue(field, value);
-    return value;
-  });
-}
+/** Values by field name. A field that is missing or undefined is left to the schema's rules. */
+export type SomeFields<S extends Schema> = { [Name in keyof RowInput<S>]?: RowInput<S>[Name] | undefined };

@@ -250,3 +250,23 @@ export function unknownPropertyReason({ fields }: Schema, property: string): str
   const names = fields.map(({ name }) => name);
   return `is not a field of the schema${didYouMean(property, names)}`;
 }
+
+/**
+ * Reads the fields that a reconcile function has given, in schema order, with undefined for the others.
+ * @throws `ValueError`
+ * @internal
+ */
+export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
+  if (!isRowObject(row))
+    valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
+  const given = new Map(Object.entries(row));
+  for (const name of given.keys())
+    if (!schema.fields.some((field) => field.name === name))
+      valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
+  return schema.fields.map((field) => {
+    if (given.get(field.name) === undefined) return undefined;
+    const value = fromFieldValue(field, given.get(field.name), false);
+    checkValue(field, value);
+    return value;
+  });
+}

@@ -3,10 +3,11 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { callFunction, inputOf, resultOf } from '../../../src/data/outcome/function-call.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { perField, perKey, type ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { callOf, resolveOutcome } from '../../../src/data/outcome/resolution.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
+import { perField, perKey } from '../../../src/reconcile.js';
 import { requestFor, row, schema, split } from './decide-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 
@@ -45,7 +46,9 @@ const valuesOf = (outcome: Outcome, id: bigint) =>
   sortedRows(outcome).find(({ values }) => values[0] === id)!.values;
 const reasonsOf = ({ breaks }: Outcome) => [
   ...new Set(
-    breaks.flatMap(({ key, state, reason }) => (state === 'unresolved' ? [`${key}: ${reason}`] : [])),
+    breaks.flatMap(({ entry, state, reason }) =>
+      state === 'unresolved' ? [`${entry!.values[0]}: ${reason}`] : [],
+    ),
   ),
 ];
 const withoutValues = (id: bigint) => [id, undefined, undefined, undefined, undefined];
@@ -122,9 +125,11 @@ describe('the input of a reconcile function', () => {
 
 describe('the output of a reconcile function', () => {
   it('decides the fields that it gives, and leaves the others to the schema’s rules', async () => {
-    const outcome = await resolve(() => [{ row: { id: 1, owner: 'Eve', rating: null, note: undefined } }]);
+    const outcome = await resolve(() => [
+      { row: { id: 1, owner: 'Eve', rating: null, note: undefined as never } },
+    ]);
     expect(valuesOf(outcome, 1n)).toEqual([1n, 'Eve', 103n, null, 'b2']);
-    const explained = outcome.explanations.filter(({ key }) => key === '1');
+    const explained = outcome.explanations.filter(({ entry }) => entry.values[0] === 1n);
     expect(explained.map(({ rule }) => rule)).toEqual([
       'majority',
       'function',
@@ -143,7 +148,7 @@ describe('the output of a reconcile function', () => {
 
   it('may have a value that no bank holds, which the banks within tolerance support', async () => {
     const { explanations } = await resolve(() => [{ row: { id: 1, amount: '1.05' } }]);
-    const amount = explanations.find(({ key, field }) => key === '1' && field === 'amount');
+    const amount = explanations.find(({ entry, field }) => entry.values[0] === 1n && field === 'amount');
     expect(amount).toMatchObject({ value: 105n, supporters: ['bank-0', 'bank-1'], dissenters: ['bank-2'] });
   });
 

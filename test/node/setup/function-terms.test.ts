@@ -8,7 +8,7 @@ const inForce = { name: 'prices', version: 1, timeLimitMs: 5000 };
 const { manifest } = await consortium(4, 1, { parameters: { reconcileFunction: inForce } });
 const first = {
   schema: manifest.schema,
-  banks: manifest.banks.map(({ id }) => id),
+  banks: manifest.banks,
   spell: (name: string) => name,
 };
 const successor = { ...first, predecessor: manifest };

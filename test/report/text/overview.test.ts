@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { perKey } from '../../../src/data/outcome/reconcile-function.js';
+import { perKey } from '../../../src/reconcile.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
 import { widthOf } from '../../../src/report/text/layout.js';

@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
-import { perField, type ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
+import { perField } from '../../../src/reconcile.js';
 import { Simulation, simulate } from '../remembered.js';
 
 const schema = defineSchema({

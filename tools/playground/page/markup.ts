@@ -7,7 +7,9 @@ import { BOUNDS, type Choice, DEFAULT_SCENARIO, fragmentOf } from '../play/scena
 type Option = readonly [value: string, label: string, hint?: string];
 
 const STRATEGIES = Object.values(adversaries)
-  .filter(({ description = '' }) => !/^(with proofs|private profile)/.test(description))
+  .filter(
+    ({ description = '' }) => !/^(with proofs|with a reconcile function|private profile)/.test(description),
+  )
   .map(({ name, description = '' }): Option => [name, name, description]);
 
 /** The allowed values of each choice, in the form and in a link. */

@@ -21,7 +21,7 @@ function signerOf({ input, memory, sign }: AttackContext) {
 export const withholdResolution = defineAdversary({
   name: 'withhold-resolution',
   description:
-    'votes for the reconcile function’s output at one bank only, serves no output, and strips certificates',
+    'with a reconcile function: votes for its output at one bank only, serves none, and strips certificates',
   attack: (outgoing, context) =>
     rewriteMessages(outgoing, context, (message, to) => {
       if (message.type === 'resolution-vote') return to === honestBanks(context)[0] ? message : null;
@@ -34,7 +34,7 @@ export const withholdResolution = defineAdversary({
 export const doubleSignResolution = defineAdversary({
   name: 'double-sign-resolution',
   description:
-    'signs two outputs of the reconcile function, and sends each half of the banks another one first',
+    'with a reconcile function: signs two outputs, and sends each half of the banks another one first',
   attack(outgoing, context) {
     const sign = signerOf(context);
     return outgoing.flatMap((send) => {
@@ -54,7 +54,7 @@ const FORGED_OUTPUT = new Uint8Array(33);
 export const forgeResolution = defineAdversary({
   name: 'forge-resolution',
   description:
-    'votes for an invented output of the reconcile function, serves it, and attaches a false certificate to seals',
+    'with a reconcile function: votes for an invented output, serves it, and attaches a false certificate to seals',
   attack(outgoing, context) {
     const sign = signerOf(context);
     const claim = { root: new Uint8Array(32), digest: hash('resolution', FORGED_OUTPUT), unresolved: 0 };
@@ -74,8 +74,7 @@ export const forgeResolution = defineAdversary({
 /** Zero is the value on which a function most often throws or loops: as a divisor, a step or the argument of a logarithm. */
 export const poisonRecord = defineAdversary({
   name: 'poison-record',
-  description:
-    'claims zero for every number of the records on which banks differ, to break the reconcile function',
+  description: 'with a reconcile function: claims zero for every number of the records on which banks differ',
   records(dataset, { datasets = [] }) {
     const { fields, keyIndexes } = dataset.schema;
     const mayBeZero = fields.map(
