@@ -11,10 +11,10 @@ import { Schedule } from '../protocol/barrier/time.js';
 import type { MachineChannel, MachineInput, MachineParts, StartOutput } from '../protocol/machine/effects.js';
 import { EpochMachine } from '../protocol/machine/epoch-machine.js';
 import { lingerMs } from '../protocol/sync/epoch-sync.js';
-import type { Effects, Input, Output } from '../protocol/wire/effects.js';
+import type { CallRequest, Effects, Input, Output } from '../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
 import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
-import type { CallRequest, DelayedAnswer } from './shared-call.js';
+import type { DelayedAnswer } from './shared-call.js';
 import { SimulatedStore } from './simulated-store.js';
 import type { NodeEffects } from './world.js';
 

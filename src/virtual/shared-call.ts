@@ -1,48 +1,20 @@
 /** Calls the reconcile function for all banks of a dry run or a simulation. */
 
-import { ConcordatError } from '../crypto/encoding/error.js';
-import { type CallResult, callFunction } from '../data/outcome/function-call.js';
+import type { ConcordatError } from '../crypto/encoding/error.js';
+import {
+  type CallResult,
+  callFunction,
+  type FunctionError,
+  functionError,
+} from '../data/outcome/function-call.js';
 import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import { termsOfFunction } from '../protocol/local/find-function.js';
-import type { Output } from '../protocol/wire/effects.js';
-
-/** A bank's request to call the function. */
-export type CallRequest = Extract<Output, { type: 'call-function' }>;
+import type { CallRequest } from '../protocol/wire/effects.js';
 
 /** An answer that reaches the bank after this many virtual milliseconds. `take` is called only then. */
 export interface DelayedAnswer {
   readonly after: number;
   take(): CallResult['answer'];
-}
-
-/** The error of a dry run whose reconcile function failed as a whole. Its `cause` is the function's error, if it threw one. */
-export type FunctionError = {
-  /** The reconcile function threw, exceeded its time limit, or returned an invalid output. */
-  readonly code: 'FUNCTION_FAILED';
-  readonly epoch: number;
-  readonly failure: string;
-};
-
-/** The words for each reason why a bank's reconcile function gave no usable output. */
-export const FAILURE_WORDS = {
-  error: 'threw an error',
-  invalid: 'returned an invalid output',
-  'time-limit': 'exceeded its time limit',
-  restart: 'was interrupted by a restart',
-  'no-data': 'was not called, because the bank lacks the data or may not sign',
-  differs: 'returned another output than the certified one',
-  key: 'failed for some keys, which stay unresolved',
-} as const;
-
-/** Returns the error for a call that has failed, with the first of its errors as the cause. */
-export function functionError(
-  epoch: number,
-  failure: keyof typeof FAILURE_WORDS,
-  [cause]: readonly unknown[] = [],
-) {
-  const reason = cause instanceof Error ? `: ${cause.message}` : '';
-  const message = `the reconcile function of epoch ${epoch} ${FAILURE_WORDS[failure]}${reason}`;
-  return new ConcordatError<FunctionError>({ code: 'FUNCTION_FAILED', epoch, failure }, message, { cause });
 }
 
 /**

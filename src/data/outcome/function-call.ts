@@ -5,6 +5,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, list, nullable, struct, text } from '../../crypto/encoding/encoding.js';
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { Base } from '../base/base.js';
 import { compareValues } from '../resolve/field-claims.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
@@ -138,4 +139,34 @@ export async function callFunction(
   } catch (error) {
     return { answer: 'error', errors: [error] };
   }
+}
+
+/** The error of a reconcile function that has failed. Its `cause` is the function's error, if it threw one. */
+export type FunctionError = {
+  /** The reconcile function threw, exceeded its time limit, or returned an invalid output. */
+  readonly code: 'FUNCTION_FAILED';
+  readonly epoch: number;
+  readonly failure: string;
+};
+
+/** The words for each reason why a bank's reconcile function gave no usable output. */
+export const FAILURE_WORDS = {
+  error: 'threw an error',
+  invalid: 'returned an invalid output',
+  'time-limit': 'exceeded its time limit',
+  restart: 'was interrupted by a restart',
+  'no-data': 'was not called, because the bank lacks the data or may not sign',
+  differs: 'returned another output than the certified one',
+  key: 'failed for some keys, which stay unresolved',
+} as const;
+
+/** Returns the error for a call that has failed, with the first of its errors as the cause. */
+export function functionError(
+  epoch: number,
+  failure: keyof typeof FAILURE_WORDS,
+  [cause]: readonly unknown[] = [],
+) {
+  const reason = cause instanceof Error ? `: ${cause.message}` : '';
+  const message = `the reconcile function of epoch ${epoch} ${FAILURE_WORDS[failure]}${reason}`;
+  return new ConcordatError<FunctionError>({ code: 'FUNCTION_FAILED', epoch, failure }, message, { cause });
 }

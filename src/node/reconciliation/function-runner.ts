@@ -7,18 +7,22 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { type CallResult, callFunction } from '../../data/outcome/function-call.js';
+import {
+  type CallResult,
+  callFunction,
+  FAILURE_WORDS,
+  functionError,
+} from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { findFunction } from '../../protocol/local/find-function.js';
 import type { MachineInput } from '../../protocol/machine/effects.js';
-import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
-import { uncertifiedInWords } from '../../report/text/resolution-words.js';
+import type { CallRequest, Output, SealedOutput } from '../../protocol/wire/effects.js';
+import { uncertifiedInWords } from '../../report/model/resolution-words.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { replaceFile, SECRET_FILE } from '../../system/output.js';
 import { Subprocess } from '../../system/subprocess.js';
 import { builtProgram } from '../../system/thread.js';
-import { type CallRequest, FAILURE_WORDS, functionError } from '../../virtual/shared-call.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup, ServiceCalls } from '../service/job.js';
 import type { FunctionRequest } from './function-process.js';

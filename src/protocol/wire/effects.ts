@@ -161,7 +161,7 @@ export interface ExecutorReport {
   readonly bank: number;
   /** The digest of the output that it signed, in hex. */
   readonly digest: string | null;
-  /** Its reason for having no output of its own. */
+  /** The executor's reason for having no output of its own. */
   readonly failure: FunctionFailure | null;
 }
 
@@ -325,3 +325,6 @@ export type Effects = StepEffects<Output>;
  * @stable
  */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
+
+/** @internal A bank's request to call the reconcile function. */
+export type CallRequest = Extract<Output, { type: 'call-function' }>;

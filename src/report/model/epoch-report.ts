@@ -8,10 +8,10 @@ import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
 import { resolutionOf, resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
-import { uncertifiedInWords } from '../text/resolution-words.js';
 import { oprfReport } from './oprf-report.js';
 import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
+import { uncertifiedInWords } from './resolution-words.js';
 import { statisticsReport, statisticsWithheld } from './statistics-report.js';
 
 /** The parts of a manifest that the figures of an epoch depend on. */

@@ -1,6 +1,7 @@
 // The summary of a dry run that `reconcile` and `simulate` print.
 
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
+import { resolutionInWords } from '../model/resolution-words.js';
 import {
   BYZANTINE_STATE_NOTE,
   differenceInWords,
@@ -57,7 +58,6 @@ import { overviewOfDryRun } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
-import { resolutionInWords } from '../text/resolution-words.js';
 import { overviewLines } from './overview-lines.js';
 
 /**

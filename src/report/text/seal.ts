@@ -7,12 +7,12 @@ import { toHex } from '../../crypto/encoding/bytes.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
+import { resolutionInWords } from '../model/resolution-words.js';
 import { evidenceInWords, toleranceInWords } from './bank-words.js';
 import { type Fact, labelledLines } from './facts.js';
 import { counted, grouped } from './numbers.js';
 import type { Paint } from './paint.js';
 import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
-import { resolutionInWords } from './resolution-words.js';
 
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';

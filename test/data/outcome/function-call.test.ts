@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { callFunction, inputOf, resultOf } from '../../../src/data/outcome/function-call.js';
 import { type Outcome, reconcileOutcome } from '../../../src/data/outcome/outcome.js';
@@ -7,6 +7,7 @@ import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-func
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import { callOf, resolveOutcome } from '../../../src/data/outcome/resolution.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
+import { keyDigest } from '../../../src/data/schema/record.js';
 import { perField, perKey } from '../../../src/reconcile.js';
 import { requestFor, row, schema, split } from './decide-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
@@ -51,6 +52,7 @@ const reasonsOf = ({ breaks }: Outcome) => [
     ),
   ),
 ];
+const isOfFirstKey = (each: { keyDigest: Uint8Array }) => equalBytes(each.keyDigest, keyDigest(schema, [1n]));
 const withoutValues = (id: bigint) => [id, undefined, undefined, undefined, undefined];
 
 describe('the sealed result under a manifest with a function', () => {
@@ -129,7 +131,7 @@ describe('the output of a reconcile function', () => {
       { row: { id: 1, owner: 'Eve', rating: null, note: undefined as never } },
     ]);
     expect(valuesOf(outcome, 1n)).toEqual([1n, 'Eve', 103n, null, 'b2']);
-    const explained = outcome.explanations.filter(({ entry }) => entry.values[0] === 1n);
+    const explained = outcome.explanations.filter(isOfFirstKey);
     expect(explained.map(({ rule }) => rule)).toEqual([
       'majority',
       'function',
@@ -148,7 +150,7 @@ describe('the output of a reconcile function', () => {
 
   it('may have a value that no bank holds, which the banks within tolerance support', async () => {
     const { explanations } = await resolve(() => [{ row: { id: 1, amount: '1.05' } }]);
-    const amount = explanations.find(({ entry, field }) => entry.values[0] === 1n && field === 'amount');
+    const amount = explanations.find((each) => isOfFirstKey(each) && each.field === 'amount');
     expect(amount).toMatchObject({ value: 105n, supporters: ['bank-0', 'bank-1'], dissenters: ['bank-2'] });
   });
 

@@ -6,6 +6,7 @@ import { buildConflictTable } from '../../../src/data/conflict/conflict.js';
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';
 import { authoritiesOf } from '../../../src/data/conflict/key-class.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
@@ -147,7 +148,9 @@ export function violationsIn({ facts, datasets, request, rows, early, late }: Fa
   for (const bank of [0, 1, 2, 3]) {
     const right = requestOf(all, datasets, bank);
     checker.onOutput(bank, { type: 'reconcile', epoch: 0, request: request?.(right, bank) ?? right });
-    const outcome = { base: right.common.base, list: { rows: rows(bank) }, breaks: [] };
+    // Under a reconcile function the checker computes the root, for which it needs a whole list.
+    const list = { ...(all.functionTimeLimitMs && reconcileOutcome(right).list), rows: rows(bank) };
+    const outcome = { base: right.common.base, list, breaks: [] };
     const sealed = { type: 'sealed', epoch: 0, seal: SEAL, outcome, inputs: [0, 1, 2, 3] };
     checker.onOutput(bank, sealed as unknown as Output);
   }

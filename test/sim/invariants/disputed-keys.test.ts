@@ -102,11 +102,14 @@ describe('a disputed key', () => {
     ]);
   });
 
-  it('is decided in any way by a reconcile function', () => {
+  it('is decided in any way by a reconcile function, but only with a certificate', () => {
     const wild = withValue({ ...entry(0, 2n), values: DECIDED.values as Value[] }, 'text', 'wild');
     const rows = (bank: number) => [UNANIMOUS, bank === 1 ? wild : DECIDED];
-    expect(judge({ rows, facts: { functionTimeLimitMs: 1 } })).toEqual([]);
-    expect(judge({ rows: () => [], facts: { functionTimeLimitMs: 1 } })).toHaveLength(3);
+    const facts = { functionTimeLimitMs: 1 };
+    expect(judge({ rows, facts })).toEqual(
+      Array(3).fill(expect.stringContaining('holds a result that is neither sealed nor certified')),
+    );
+    expect(judge({ rows: () => [], facts }).filter((each) => each.startsWith('result:'))).toHaveLength(3);
   });
 });
 

@@ -2,10 +2,10 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { getOrInsert } from '../../data/maps.js';
+import { FAILURE_WORDS } from '../../data/outcome/function-call.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
-import { FAILURE_WORDS } from '../../virtual/shared-call.js';
 
 /** Says whether a seal has a certified output, and who signed it. */
 export const resolutionInWords = ({ name, version, isCertified, signers }: ResolutionSummary): string =>
