@@ -182,7 +182,7 @@ export function typeName(value: unknown): string {
  * @param normalise whether a text first goes through the field's normalisation steps
  * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
  */
-export function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
+function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
   if (typeof property === 'string') return (normalise ? readValue : parseValue)(field, property);
   if (property === null) return null;
   const { type, name } = field;

@@ -38,7 +38,7 @@ const POLL_DELTAS = 8;
  * The wait after the time limit, in Δ. Executors get the seal at most 3Δ apart. A vote takes Δ, fetching an output and voting
  * for it 3Δ, and a certificate that only other banks could form 10Δ. The rest is a margin for computing.
  */
-export const GRACE_DELTAS = 24;
+const GRACE_DELTAS = 24;
 
 const digestOf = (output: Uint8Array): Uint8Array => hash('resolution', output);
 
