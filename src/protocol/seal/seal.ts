@@ -126,11 +126,11 @@ export interface Seal {
   readonly resolution?: ResolutionCertificate;
 }
 
-/** Returns the root of the result that users see: that of the seal's resolution if it has one, and otherwise its own. */
+/** @internal Returns the root of the result that users see: that of the seal's resolution if it has one, and otherwise its own. */
 export const resultRootOf = ({ root, resolution }: Pick<Seal, 'root' | 'resolution'>): Uint8Array =>
   resolution?.claim.root ?? root;
 
-/** Returns the number of keys in each class of that result. */
+/** @internal Returns the number of keys in each class of that result. */
 export const totalsOf = ({ totals, resolution }: Seal): Totals => ({
   ...totals,
   unresolved: resolution?.claim.unresolved ?? totals.unresolved,

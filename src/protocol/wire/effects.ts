@@ -326,5 +326,5 @@ export type Effects = StepEffects<Output>;
  */
 export type SealedOutput = Extract<Output, { type: 'sealed' }>;
 
-/** @internal A bank's request to call the reconcile function. */
+/** A bank's request to call the reconcile function. */
 export type CallRequest = Extract<Output, { type: 'call-function' }>;
