@@ -182,7 +182,7 @@ export function typeName(value: unknown): string {
  * @param normalise whether a text first goes through the field's normalisation steps
  * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
  */
-export function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
+function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
   if (typeof property === 'string') return (normalise ? readValue : parseValue)(field, property);
   if (property === null) return null;
   const { type, name } = field;
@@ -249,4 +249,24 @@ export function isRowObject(row: unknown): row is object {
 export function unknownPropertyReason({ fields }: Schema, property: string): string {
   const names = fields.map(({ name }) => name);
   return `is not a field of the schema${didYouMean(property, names)}`;
+}
+
+/**
+ * Reads the fields that a reconcile function has given, in schema order, with undefined for the others.
+ * @throws `ValueError`
+ * @internal
+ */
+export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
+  if (!isRowObject(row))
+    valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
+  const given = new Map(Object.entries(row));
+  for (const name of given.keys())
+    if (!schema.fields.some((field) => field.name === name))
+      valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
+  return schema.fields.map((field) => {
+    if (given.get(field.name) === undefined) return undefined;
+    const value = fromFieldValue(field, given.get(field.name), false);
+    checkValue(field, value);
+    return value;
+  });
 }

@@ -7,10 +7,10 @@ import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
 import { resolutionOf, resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
-import { uncertifiedInWords } from '../text/resolution-words.js';
 import { oprfReport } from './oprf-report.js';
 import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
 import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
+import { uncertifiedInWords } from './resolution-words.js';
 import { type ReportedManifest, statisticsReport, statisticsWithheld } from './statistics-report.js';
 
 /** Returns the figures of one epoch. Those that only the simulator measures are null. */
