@@ -67,7 +67,7 @@ describe('the handles', () => {
         fields: { account: { type: 'integer' }, balance },
       }),
       banks: BANKS,
-      records: (bank) => rowsWith(`${BANKS.indexOf(bank)}.00`),
+      records: (bank) => rowsWith(`${BANKS.indexOf(bank as never)}.00`),
       parameters: { statistics: 'none' },
     });
     const { north, south } = consortium.banks;

@@ -29,14 +29,14 @@ import type { LogEntry } from '../wire/write-ahead-log.js';
 const LIMIT_TIMER = 'function-limit';
 /** The timer after which the bank ends the epoch with what it has. */
 const DEADLINE_TIMER = 'resolution-deadline';
-/** The timer that repeats the bank's requests. */
+/** The timer that repeats the bank's requests. A request also makes an executor that lacks the seal fetch it. */
 const POLL_TIMER = 'resolution-poll';
 export const RESOLVER_TIMERS = [LIMIT_TIMER, DEADLINE_TIMER, POLL_TIMER];
 
-const POLL_DELTAS = 8;
+const POLL_DELTAS = 6;
 /**
- * The wait after the time limit, in Δ. Executors get the seal at most 3Δ apart. A vote takes Δ, fetching an output and voting
- * for it 3Δ, and a certificate that only other banks could form 10Δ. The rest is a margin for computing.
+ * The wait after the time limit, in Δ. Executors get the seal at most 9Δ apart. A vote takes Δ, fetching an output and voting
+ * for it 3Δ, and a certificate that only other banks could form 8Δ. The rest is a margin for computing.
  */
 const GRACE_DELTAS = 24;
 
@@ -79,9 +79,8 @@ export class Resolver {
     else if (wal.isMuted(chain.epoch)) this.fail('no-data');
     else if (stored) this.#vote(stored.claim, stored.output);
     else if (logged.some(({ type }) => type === 'function-called')) this.fail('restart');
+    outbox.timer(POLL_TIMER, POLL_DELTAS * delta);
     if (seal.resolution) this.onCertificate(seal.resolution);
-    // The first request also makes executors that lack the seal fetch it, so that all time limits begin together.
-    else this.#poll();
   }
 
   /** The certificate, once this bank has one. */

@@ -5,8 +5,11 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { resultOf } from '../../../src/data/outcome/function-call.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { reconciledTable } from '../../../src/data/outcome/reconciled-table.js';
+import type { ReconcileRequest } from '../../../src/data/outcome/request.js';
+import { callOf, resolveOutcome } from '../../../src/data/outcome/resolution.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
@@ -74,6 +77,14 @@ function run(
       ),
     breakAlarms: (breaks = outcome.breaks) => checkBreaks(facts, truth, request, { rows, breaks }),
   };
+}
+
+/** Returns the outcome in which a reconcile function has given these fields to the key 1. */
+function resolvedTo(plain: ReconcileRequest, fields: object) {
+  const request = { ...plain, hasFunction: true };
+  const computed = { request, outcome: reconcileOutcome(request) };
+  const { answer } = resultOf(request.schema, callOf(0, computed), [{ row: { id: 1n, ...fields } }]);
+  return resolveOutcome(computed, answer as Uint8Array);
 }
 
 describe('the date under latest', () => {
@@ -176,7 +187,7 @@ describe('a group', () => {
 
   it('is not completed from other versions if a function decides a part of it', () => {
     const { request } = run(grouped({}), converted);
-    const outcome = reconcileOutcome(request, { decide: () => ({ amount: 511n }) });
+    const outcome = resolvedTo(request, { amount: 511n });
     expect(sortedRows(outcome)[0]!.values).toEqual([1n, 511n, undefined, 1n]);
   });
 
@@ -238,8 +249,7 @@ describe('a row is marked as composed', () => {
   it('if a function decided it', () => {
     const schema = schemaOf({ owner: TEXT });
     const { request } = run(schema, [...times(2, 'Ada'), ...times(2, 'Eve')]);
-    const isComposed = (owner: string) =>
-      reconcileOutcome(request, { decide: () => ({ owner }) }).explanations[0]!.isComposed;
+    const isComposed = (owner: string) => resolvedTo(request, { owner }).explanations[0]!.isComposed;
     expect([isComposed('Bob'), isComposed('Eve')]).toEqual([true, undefined]);
   });
 });
