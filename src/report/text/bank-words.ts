@@ -77,6 +77,7 @@ const SIGNED: Readonly<Record<string, string>> = {
   'two-commits': 'second-phase votes in one slot',
   'two-timeouts': 'timeouts for one view',
   'two-results': 'results for one epoch',
+  'two-resolutions': 'outputs of the reconcile function for one epoch',
   'two-successions': 'successors of one manifest',
 };
 
