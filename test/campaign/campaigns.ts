@@ -24,6 +24,7 @@ import {
   smallerMatchingScenarios,
 } from './matching/scenario.js';
 import { loadCryptography } from './nodes/cryptography.js';
+import { withFunction } from './nodes/reconcile-function.js';
 import { MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import { drawNodeScenario, type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
 import { ENGINES } from './replication/engines.js';
@@ -33,11 +34,13 @@ import { drawScenarioFor, runReplication } from './replication/run.js';
 import type { CampaignEngine } from './replication/scenario.js';
 import { smallerReplicationScenarios } from './replication/scenario.js';
 import { withStoreLoss } from './replication/store-loss.js';
+import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
 /** Creates each campaign, by the name that `npm run campaign` takes. */
 export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promise<Campaign<unknown>>>> = {
   epochs,
+  resolution: resolutionCampaign,
   nodes,
   consensus,
   decisions,
@@ -108,7 +111,7 @@ async function epochs(): Promise<Campaign<Scenario>> {
 async function nodes(): Promise<Campaign<NodeScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: drawNodeScenario,
+    draw: (seed) => withFunction(drawNodeScenario(seed)),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,

@@ -15,7 +15,7 @@ import {
 } from '../consensus/scenario.js';
 import { guaranteeOf, shrink, smallerConsensusScenarios, smallerScenarios } from '../shrink.js';
 import { calm } from './calm-scenario.js';
-import { drawScenario, networkOf, VARIANTS, variantOf } from './draw-scenario.js';
+import { drawScenario, networkOf, ON_RESOLUTIONS, VARIANTS, variantOf } from './draw-scenario.js';
 import { datasetsOf } from './inputs.js';
 import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
@@ -70,7 +70,7 @@ describe('the scenarios of seeds', () => {
 
   it('have every strategy, mixes, triggers and kinds of fault in them', () => {
     const used = new Set(drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies)));
-    expect([...used].sort()).toEqual(Object.keys(adversaries).sort());
+    expect([...used, ...ON_RESOLUTIONS].sort()).toEqual(Object.keys(adversaries).sort());
     expect(
       share(drawn, ({ byzantine }) => byzantine.some(({ strategies }) => strategies.length > 1)),
     ).toBeGreaterThan(0.2);

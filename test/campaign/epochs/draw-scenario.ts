@@ -63,6 +63,13 @@ export const ON_OPENINGS = [
   'swapped-sum',
   'slandered-opening',
 ];
+/** Strategies that act only against a reconcile function, and are drawn only with one. */
+export const ON_RESOLUTIONS = [
+  'withhold-resolution',
+  'double-sign-resolution',
+  'forge-resolution',
+  'poison-record',
+];
 /** Strategies that are drawn more often where statistics are secret-shared. */
 const ON_SHARES = ['forge-stats', 'bad-shares', 'split-slices', 'withhold-slices'];
 /** The share of scenarios with statistics in which the Byzantine banks also attack the totals. */
@@ -208,7 +215,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
         .shuffle(
           Object.keys(adversaries).filter(
             (name) =>
-              ![...PROVING, ...ON_OPENINGS].includes(name) &&
+              ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS].includes(name) &&
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) &&
               name !== 'stale-run',
           ),

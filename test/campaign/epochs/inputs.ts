@@ -19,6 +19,9 @@ export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> =>
   // Under `private`, 'none' is the default. It is left to the protocol so that the invariant checker tests
   // that.
   ...(!(scenario.oprf && scenario.statistics === 'none') && { statistics: scenario.statistics }),
+  ...(scenario.reconcileFunction && {
+    reconcileFunction: { name: 'campaign', version: 1, timeLimitMs: scenario.reconcileFunction.timeLimitMs },
+  }),
   ...(scenario.rateLimit === null ? {} : { disclosureRateLimit: scenario.rateLimit }),
   ...(scenario.differenceMargin === undefined
     ? {}

@@ -12,6 +12,7 @@ import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedConsortiumOptions } from '../../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { violationOf } from '../campaign.js';
+import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
 import { checkCost, costOf } from './costs.js';
@@ -48,6 +49,8 @@ export interface EpochVerdict {
   readonly earlierRun: boolean;
   /** The situations of incremental epochs that occurred. */
   readonly situations: ReadonlySet<BaseSituation>;
+  /** The situations of a reconcile function that occurred. */
+  readonly resolutions: ReadonlySet<ResolutionSituation>;
   /** The OPRF rounds; empty under the shared profile. */
   readonly oprf: readonly OprfRecord[];
   /**
@@ -73,16 +76,21 @@ export class EpochCampaign {
   #keptTable = false;
   #earlierRun = false;
   #situations = new Set<BaseSituation>();
+  #resolutions = new Set<ResolutionSituation>();
+  /** The checker of the current simulation, if that has a reconcile function. */
+  #resolutionChecker: ResolutionChecker | undefined;
 
   /**
    * @param suite the cryptography that the banks use
    * @param patience the time, in Δ, that an epoch may take after the network has healed
    * @param customStrategies strategies that scenarios may name besides the built-in ones
+   * @param keysOf returns the keys that belong to a name
    */
   constructor(
     suite: Suite,
     private readonly patience = PATIENCE,
     private readonly customStrategies: Readonly<Record<string, Adversary>> = {},
+    private readonly keysOf = (name: string): BankKeys => drawKeys(suite.bls, new Random(name)),
   ) {
     this.#suite = { ...suite, bls: provingOnce(suite.bls) };
   }
@@ -95,6 +103,7 @@ export class EpochCampaign {
     this.#keptTable = false;
     this.#earlierRun = false;
     this.#situations = new Set();
+    this.#resolutions = new Set();
     let violations: string[];
     try {
       violations = this.#check(scenario, records, acted);
@@ -113,6 +122,7 @@ export class EpochCampaign {
       laterRun: sealed.some(({ epoch, seal }) => seal.header.run !== plannedRuns(scenario, epoch)[0]?.run),
       earlierRun: this.#earlierRun,
       situations: this.#situations,
+      resolutions: this.#resolutions,
       oprf: records.flatMap(({ oprf }) => oprf ?? []),
       reconfigured: this.#reconfigured,
       keptTable: this.#keptTable,
@@ -178,7 +188,11 @@ export class EpochCampaign {
   ): SimulatedConsortiumOptions {
     const { schema, datasets } = datasetsOf(scenario, chain?.epoch ?? 0);
     const coverage = new BaseCoverage(this.#situations);
+    const checker =
+      scenario.reconcileFunction && new ResolutionChecker(scenario, this.#suite, this.#resolutions);
+    this.#resolutionChecker = checker;
     return {
+      ...(checker && { callFunction: checker.callFunction, onSend: checker.onSend }),
       schema,
       banks: datasets.map((dataset, i) => ({ id: ids[i]!, dataset })),
       faults: scenario.faults,
@@ -196,6 +210,7 @@ export class EpochCampaign {
         if (scenario.byzantine.some((each) => each.bank === bank)) return;
         this.#earlierRun ||= output.type === 'records-request';
         coverage.onOutput(bank, output);
+        checker?.onOutput(bank, output);
       },
       suite: this.#suite,
       seed: scenario.seed,
@@ -226,13 +241,17 @@ export class EpochCampaign {
   ): string[] {
     const honest = honestOf(scenario.banks, scenario.byzantine);
     const judged: EpochRecord[] = [];
+    const checker = this.#resolutionChecker;
+    if (checker) checker.simulation = simulation;
     for (let epoch = from; epoch < from + count; epoch++) {
       judged.push(simulation.runEpoch(epoch === from ? undefined : datasetsOf(scenario, epoch).datasets));
+      checker?.endEpoch(judged.at(-1)!);
       if (!judged.at(-1)!.complete) break;
     }
     records.push(...judged);
     return [
       ...simulation.checker.violations,
+      ...(checker?.violations ?? []),
       ...judged.flatMap((record) => this.#checkEvidence(simulation, record, honest)),
     ];
   }
@@ -277,8 +296,7 @@ export class EpochCampaign {
   }
 
   #keysFor(banks: number): BankKeys[] {
-    while (this.#keys.length < banks)
-      this.#keys.push(drawKeys(this.#suite.bls, new Random(`campaign/${this.#keys.length}`)));
+    while (this.#keys.length < banks) this.#keys.push(this.keysOf(`campaign/${this.#keys.length}`));
     return this.#keys.slice(0, banks);
   }
 }

@@ -79,6 +79,23 @@ export interface Scenario {
   readonly firstLeader?: number;
   /** A reconfiguration that follows the epochs. */
   readonly reconfiguration?: ReconfigurationPlan;
+  /** Makes the manifest name a reconcile function. Only the campaign `resolution` draws one. */
+  readonly reconcileFunction?: FunctionPlan;
+}
+
+/** The reconcile function of a scenario. */
+export interface FunctionPlan {
+  readonly timeLimitMs: number;
+  /** In epoch e, bank b has the behaviour at b + e, counted cyclically. */
+  readonly behaviours: readonly FunctionBehaviour[];
+  /** Whether an amount of zero makes it loop. Otherwise that key stays unresolved. */
+  readonly loopsOnZero?: boolean;
+}
+
+/** One bank's call, which ends after `afterMs`. A `late` call returns the right output after the time limit. */
+export interface FunctionBehaviour {
+  readonly kind: 'right' | 'late' | 'never' | 'throws' | 'invalid' | 'differs';
+  readonly afterMs: number;
 }
 
 /** How the table changes from epoch to epoch. */

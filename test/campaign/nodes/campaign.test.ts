@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { sweep } from '../../sweep.js';
+import { loadCryptography } from './cryptography.js';
 import { attack, REGRESSIONS, runSeed } from './regressions.js';
+import { runNodes } from './run.js';
+import { drawNodeScenario } from './scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
@@ -12,6 +15,14 @@ it('a node warns of a record that a power failure has torn', async () => {
   for (let timing = 1; timing <= 30 && !isTorn; timing++)
     isTorn = (await runSeed(151, timing))!['a torn log']!;
   expect(isTorn).toBe(true);
+});
+
+it('nodes hold the output of a reconcile function that throws at one bank', async () => {
+  const reconcileFunction = { afterMs: 400, faulty: ['a'], fault: 'throws' } as const;
+  const scenario = { ...drawNodeScenario(1), byzantine: null, changes: [], faults: [], reconcileFunction };
+  const { violations, coverage } = await runNodes(scenario, await loadCryptography());
+  expect(violations).toEqual([]);
+  expect(coverage).toMatchObject({ 'a reconcile function': true, 'a failed call': true });
 });
 
 it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', async (seed) => {

@@ -19,8 +19,11 @@ export type Cryptography = () => Required<Pick<ClusterOptions, 'suite' | 'keysOf
 const digest = (outputLength: number, ...parts: Uint8Array[]): Uint8Array =>
   new Uint8Array(createHash('shake256', { outputLength }).update(Buffer.concat(parts)).digest());
 
-/** Loads the backends. Commitments, dispersal and the OPRF stay real. */
-export async function loadCryptography(): Promise<Cryptography> {
+/**
+ * Loads the backends. Commitments, dispersal and the OPRF stay real.
+ * @param hasRealVrf keeps the VRF too, whose proofs the invariant checker reads
+ */
+export async function loadCryptography({ hasRealVrf = false } = {}): Promise<Cryptography> {
   const real = defaultSuite(await loadBls(), await loadRistretto());
   const signatures = simulatedSuite(real.bls);
   const vrfSecrets = new Map<string, Uint8Array>();
@@ -43,7 +46,7 @@ export async function loadCryptography(): Promise<Cryptography> {
     return keys;
   }
   return () => {
-    const suite: Suite = { ...memoisedSuite(real), ...signatures, vrf };
+    const suite: Suite = { ...memoisedSuite(real), ...signatures, ...(!hasRealVrf && { vrf }) };
     return { suite, keysOf };
   };
 }

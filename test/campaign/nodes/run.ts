@@ -14,9 +14,10 @@ import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from './cryptography.js';
 import { Operator } from './operator.js';
+import { FUNCTION_TERMS, functionAt } from './reconcile-function.js';
 import { MACHINE, ReplicationClient } from './replication-client.js';
 import { DELTA, type NodeScenario, PERIOD_MS } from './scenario.js';
-import { csvOf, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
+import { csvOf, DISPUTED_KEY, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
 
 /** The situations whose share the campaign reports, with the share that each must reach. */
 export const MIN_NODE_COVERAGE = {
@@ -30,6 +31,9 @@ export const MIN_NODE_COVERAGE = {
   'a skewed clock': 0.3,
   'a change of manifest': 0.3,
   'a fetched table': 0.2,
+  'a reconcile function': 0.15,
+  'a failed call': 0.05,
+  'a resolution without a certificate': 0.02,
 };
 
 /** The interval at which operators and services act. */
@@ -48,8 +52,10 @@ class NodeSimulation {
   readonly #operator: Operator;
   readonly #clients = new Map<SimulatedNode, ReplicationClient>();
   readonly #events = new Set<string>();
-  /** The root of each sealed epoch. */
-  readonly #roots: unknown[] = [];
+  /** The roots that banks report for each sealed epoch: one, or with a function the sealed and the certified one. */
+  readonly #roots: Set<unknown>[] = [];
+  /** The pairs of bank and epoch in which the function was called. */
+  readonly #calls = new Set<string>();
   /** For each bank, the last epoch that it has sealed with rows as one of the inputs. */
   readonly #included = new Map<string, number>();
   /** For each bank, the epochs whose results it has written and not pruned. */
@@ -69,7 +75,9 @@ class NodeSimulation {
     private readonly scenario: NodeScenario,
     cryptography: Cryptography,
   ) {
-    const { seed, banks, profile, hasStatistics, replicates, source, trigger, prunes } = scenario;
+    const { seed, banks, profile, hasStatistics, replicates, source, trigger, prunes, reconcileFunction } =
+      scenario;
+    const wait = (ms: number) => new Promise<void>((resolve) => this.cluster.scheduler.after(ms, resolve));
     this.cluster = new Cluster({
       ...cryptography(),
       banks,
@@ -78,7 +86,11 @@ class NodeSimulation {
       startTime: Date.UTC(2030, 0, 1) - 1000,
       terms: {
         schema: SCHEMA,
-        parameters: { delta: DELTA, statistics: hasStatistics ? 'on' : 'none' },
+        parameters: {
+          delta: DELTA,
+          statistics: hasStatistics ? 'on' : 'none',
+          ...(reconcileFunction && { reconcileFunction: FUNCTION_TERMS }),
+        },
         oprf: profile === 'private' ? {} : undefined,
       },
       configOf: () => ({
@@ -88,6 +100,7 @@ class NodeSimulation {
         ...(prunes && { keepResults: 2, keepEpochs: 2 }),
       }),
       records: (bank, { epoch }) => this.#tableAt(bank, epoch),
+      functionOf: reconcileFunction && ((bank) => functionAt(bank, reconcileFunction, wait)),
       machine: replicates ? MACHINE : undefined,
       onLog: (bank, _, event, fields) => this.#onLog(bank, event, fields),
     });
@@ -112,6 +125,9 @@ class NodeSimulation {
       'a skewed clock': occurred.has('clock-jump') || this.scenario.skewsMs.some((skew) => skew > DELTA),
       'a change of manifest': events.has('manifest changed'),
       'a fetched table': events.has('sealed table fetched'),
+      'a reconcile function': events.has('reconcile function called'),
+      'a failed call': events.has('reconcile function failed'),
+      'a resolution without a certificate': events.has('disputed keys unresolved'),
     };
   }
 
@@ -140,6 +156,10 @@ class NodeSimulation {
   }
 
   readonly #violate = (violation: string): void => void this.violations.add(violation);
+
+  get #hasLostLog(): boolean {
+    return this.scenario.faults.some(({ type }) => type === 'lost-disk' || type === 'restored-backup');
+  }
 
   get #honestMembers(): SimulatedNode[] {
     const { nodes, generations } = this.cluster;
@@ -190,8 +210,9 @@ class NodeSimulation {
   }
 
   #tableAt(bank: string, epoch: number): Table {
-    const { source, mistaken } = this.scenario;
-    const table = tableOf(source === 'feed' ? this.#fedVersion : epoch);
+    const { source, mistaken, reconcileFunction } = this.scenario;
+    const disputed = reconcileFunction ? [{ k: DISPUTED_KEY, v: bank.charCodeAt(0) }] : [];
+    const table = [...tableOf(source === 'feed' ? this.#fedVersion : epoch), ...disputed];
     return bank === mistaken && epoch === 1 ? table.with(1, { k: 1, v: -1 }) : table;
   }
 
@@ -272,18 +293,25 @@ class NodeSimulation {
     // One of the two kept results may be from a process that was killed before it could report it.
     if (event === 'results pruned' && this.scenario.prunes && epoch < this.#roots.length - 2)
       this.#written.get(bank)!.delete(epoch);
+    if (event === 'reconcile function called') {
+      if (this.#calls.has(`${bank}/${epoch}`)) this.#violate(`calls: ${text()} again`);
+      this.#calls.add(`${bank}/${epoch}`);
+    }
     if (event !== 'epoch sealed') return;
     if (!this.#roots[epoch]) this.#export(epoch + 1);
     if (Date.parse(fields.scheduled as string) < this.#changedAt) this.#beforeChange.add(epoch);
-    this.#roots[epoch] ??= fields.root;
-    if (this.#roots[epoch] !== fields.root) this.#violate(`agreement: ${text()}`);
+    this.#roots[epoch] ??= new Set();
+    if (this.#roots[epoch].add(fields.root).size > (this.scenario.reconcileFunction ? 2 : 1))
+      this.#violate(`agreement: ${text()}`);
     if (fields.state === 'complete' && (fields.inputs as string[]).includes(bank))
       this.#included.set(bank, epoch);
   }
 
   /** Reads every result that a bank has reported as written, unless it was to prune it. */
   async #checkResults({ name, handle }: SimulatedNode): Promise<void> {
-    const { prunes, source } = this.scenario;
+    const { prunes, source, reconcileFunction, byzantine } = this.scenario;
+    const isFunctionSound =
+      reconcileFunction && reconcileFunction.faulty.length + Number(byzantine !== null) <= 1;
     const checker = new ResultChecker();
     const epochs = [...this.#written.get(name)!].sort((a, b) => a - b).slice(prunes ? -2 : 0);
     for (const epoch of epochs) {
@@ -297,7 +325,9 @@ class NodeSimulation {
           this.#violate(
             `durability: ${name} gives epoch ${value!.epoch}, ${value!.state}, for epoch ${epoch}`,
           );
-        const fault = await checker.check(value!, source === 'feed' ? fedVersions : [epoch]);
+        // A bank that has lost its log may still abstain, and then counts against f too.
+        const mustResolve = isFunctionSound && mustHaveRows && epoch > this.#target && !this.#hasLostLog;
+        const fault = await checker.check(value!, source === 'feed' ? fedVersions : [epoch], mustResolve);
         if (fault) this.#violate(`validity: epoch ${epoch} at ${name} ${fault}`);
       } catch (error) {
         this.#violate(`durability: epoch ${epoch} at ${name} cannot be read: ${error}`);

@@ -53,6 +53,14 @@ export interface NodeScenario {
   readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName } | null;
   /** The honest bank that has a wrong value in epoch 1, if any. */
   readonly mistaken: string | null;
+  /** A reconcile function that takes `afterMs`, and has a fault at some banks. */
+  readonly reconcileFunction?:
+    | {
+        readonly afterMs: number;
+        readonly faulty: readonly string[];
+        readonly fault: 'throws' | 'never' | 'differs';
+      }
+    | undefined;
   /** The successors in their order, with the time that each operator takes to consent once the one before is in force. */
   readonly changes: readonly (ManifestChange & { readonly delaysMs: readonly number[] })[];
   readonly faults: readonly Fault[];
@@ -143,6 +151,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     prunes: false,
     byzantine: null,
     mistaken: null,
+    reconcileFunction: undefined,
   };
   for (const [name, value] of Object.entries(plain))
     if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };

@@ -20,6 +20,11 @@ export const tableOf = (version: number): Table => [
   { k: 2 + version, v: 0 },
 ];
 
+/** The key on which all banks differ if they have a reconcile function. */
+export const DISPUTED_KEY = -1;
+/** Returns the value that a correct function gives that key. */
+export const resolvedValueOf = (epoch: number): number => 1000 + epoch;
+
 type AnyRow = Readonly<Record<string, unknown>>;
 const lineOf = ({ k, v }: AnyRow): string => `${k},${v}`;
 
@@ -32,17 +37,22 @@ export class ResultChecker {
 
   /**
    * @param versions the versions that honest banks may have held in the epoch
+   * @param mustResolve whether the disputed key must have its value
    * @returns what is wrong with the result, or null
    */
-  async check(result: EpochResult, versions: readonly number[]): Promise<string | null> {
+  async check(result: EpochResult, versions: readonly number[], mustResolve = false): Promise<string | null> {
     if (result.state !== 'complete') return result.state === 'differs' ? 'differs from its seal' : null;
     const rows: string[] = [];
-    for await (const row of result.rows) rows.push(lineOf(row));
+    for await (const row of result.rows)
+      if (row.v !== undefined || Number(row.k) !== DISPUTED_KEY) rows.push(lineOf(row));
     this.#tables.set(result.epoch, rows.sort());
     const truths = versions.map((version) => tableOf(version).map(lineOf));
     const unanimous = truths[0]!.filter((line) => truths.every((truth) => truth.includes(line)));
+    const resolved = lineOf({ k: DISPUTED_KEY, v: resolvedValueOf(result.epoch) });
+    if (mustResolve) unanimous.push(resolved);
+    const permitted = [...truths.flat(), resolved];
     const isTrue =
-      rows.every((line) => truths.flat().includes(line)) && unanimous.every((line) => rows.includes(line));
+      rows.every((line) => permitted.includes(line)) && unanimous.every((line) => rows.includes(line));
     if (!isTrue) return `has the rows ${rows.join(' ')}`;
 
     const earlier = this.#tables.get(result.changesSince);

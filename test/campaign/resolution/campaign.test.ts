@@ -1,0 +1,24 @@
+import { describe, expect, it } from 'vitest';
+import { sweep } from '../../sweep.js';
+import { ON_RESOLUTIONS } from '../epochs/draw-scenario.js';
+import { RESOLUTION_STRATEGIES } from './adversaries.js';
+import { resolutionCampaign } from './run.js';
+
+const campaign = await resolutionCampaign();
+
+describe('epochs with a reconcile function', () => {
+  it('are drawn with every behaviour of a function and every strategy against it', () => {
+    const drawn = Array.from({ length: 100 }, (_, i) => campaign.draw(i + 1));
+    const kinds = drawn.flatMap(({ reconcileFunction }) =>
+      reconcileFunction!.behaviours.map(({ kind }) => kind),
+    );
+    expect(new Set(kinds)).toEqual(new Set(['right', 'late', 'never', 'throws', 'invalid', 'differs']));
+    const used = drawn.flatMap(({ byzantine }) => byzantine.flatMap(({ strategies }) => strategies));
+    expect(used).toEqual(expect.arrayContaining([...ON_RESOLUTIONS, ...Object.keys(RESOLUTION_STRATEGIES)]));
+    expect(JSON.parse(JSON.stringify(drawn))).toEqual(drawn);
+  });
+
+  it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
+    expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
+  });
+});

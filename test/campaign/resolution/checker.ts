@@ -1,0 +1,254 @@
+/**
+ * Plays the reconcile function of every bank of a simulation, and checks the guarantees of the resolution. It sees only the
+ * calls, the messages and the outputs. The function writes its author into each row, so a row shows where it came from.
+ */
+
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { getOrInsert } from '../../../src/data/maps.js';
+import { inputOf, resultOf } from '../../../src/data/outcome/function-call.js';
+import type { Outcome } from '../../../src/data/outcome/outcome.js';
+import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { checkReceipt } from '../../../src/protocol/seal/receipts/check-receipt.js';
+import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
+import type { ResolutionClaim } from '../../../src/protocol/seal/resolution.js';
+import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
+import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { Message } from '../../../src/protocol/wire/messages.js';
+import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
+import { createMessageReader } from '../../../src/sim/network/message-reader.js';
+import { isTimely } from '../../../src/virtual/network.js';
+import type { CallRequest, DelayedAnswer } from '../../../src/virtual/shared-call.js';
+import { networkOf } from '../epochs/draw-scenario.js';
+import { type FunctionBehaviour, honestOf, type Scenario } from '../epochs/scenario.js';
+
+/** The share of the runs in which each situation must occur. */
+export const MIN_RESOLUTION_COVERAGE = {
+  'a certified output': 0.4,
+  'a receipt for a certified value': 0.3,
+  'an output that all banks must hold': 0.08,
+  'an epoch without a certificate': 0.1,
+  'a vote for a fetched output': 0.1,
+  'an output that differs from the certified one': 0.03,
+  'an exceeded time limit': 0.1,
+  'a crash during the call': 0.03,
+} as const;
+
+export type ResolutionSituation = keyof typeof MIN_RESOLUTION_COVERAGE;
+
+/** A duration that outlasts every simulation. */
+const NEVER_MS = 2 ** 40;
+/** The beginning of every value that the function writes. */
+const MARK = 'function of ';
+
+/** The facts of one epoch. Banks are honest unless a member says otherwise. */
+class EpochFacts {
+  readonly callers = new Set<number>();
+  /** The values that the functions have returned. */
+  readonly returned = new Set<string>();
+  /** The claims that any bank has voted for, with their honest signers. */
+  readonly votes = new Map<string, { readonly claim: ResolutionClaim; readonly signers: Set<number> }>();
+  /** A bank that restarts may report an epoch again. */
+  readonly sealed: { readonly bank: number; readonly output: SealedOutput }[] = [];
+  /** The replies of each type that a bank has sent to another. */
+  readonly replies = new Map<string, { readonly since: number; count: number }>();
+  /** Whether a record makes the function loop at every bank. */
+  isPoisoned = false;
+}
+
+export class ResolutionChecker {
+  readonly violations = new Set<string>();
+  /** The simulation under observation. Set it before the first epoch. */
+  simulation!: SimulatedConsortium;
+  readonly #epochs = new Map<number, EpochFacts>();
+  readonly #honest: readonly number[];
+  readonly #read: (bytes: Uint8Array) => Message | null;
+
+  /** @param seen receives the situations */
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly suite: Suite,
+    private readonly seen: Set<ResolutionSituation>,
+  ) {
+    this.#honest = honestOf(scenario.banks, scenario.byzantine);
+    this.#read = createMessageReader(scenario.banks);
+  }
+
+  readonly callFunction = ({ epoch, call, base }: CallRequest, bank: number): DelayedAnswer => {
+    const facts = this.#factsOf(epoch);
+    const isHonest = this.#honest.includes(bank);
+    const { kind, afterMs } = this.#behaviourOf(bank, epoch);
+    const { disputes, schema } = inputOf(call, base, new AbortController().signal);
+    if (isHonest && facts.callers.has(bank)) this.#alarm('calls', epoch, `bank-${bank} calls twice`);
+    if (isHonest && disputes.length === 0)
+      this.#alarm('calls', epoch, `bank-${bank} calls without a dispute`);
+    if (isHonest) facts.callers.add(bank);
+    const hasZero = ({ sorted }: (typeof disputes)[number]) =>
+      sorted.amount!.some((each) => Number(each) === 0);
+    const loops = this.scenario.reconcileFunction!.loopsOnZero === true && disputes.some(hasZero);
+    if (isHonest) facts.isPoisoned ||= loops;
+    const deviant = isHonest ? `group ${bank % 2}` : 'the attackers';
+    const beneficiary = MARK + (kind === 'differs' ? deviant : 'the manifest');
+    const output = disputes.map((dispute) =>
+      hasZero(dispute)
+        ? { key: dispute.key, unresolved: 'an amount is zero' }
+        : { row: { ...dispute.versions[0]!.row, beneficiary } },
+    );
+    return {
+      after: kind === 'never' || loops ? NEVER_MS : Math.ceil(afterMs),
+      take() {
+        if (kind === 'throws') return 'error';
+        if (isHonest && kind !== 'invalid') facts.returned.add(beneficiary);
+        return resultOf(schema, call, kind === 'invalid' ? [...output, ...output] : output).answer;
+      },
+    };
+  };
+
+  readonly onSend = (from: number, to: number, bytes: Uint8Array): void => {
+    const message = this.#read(bytes);
+    if (message?.type !== 'resolution-vote' && message?.type !== 'resolution-output') return;
+    const isHonest = this.#honest.includes(from);
+    if (isHonest) this.#countReply(`bank-${from} sends bank-${to} its ${message.type}`, message.epoch);
+    if (message.type === 'resolution-output' || !message.vote) return;
+    const { claim } = message.vote;
+    const name = `${toHex(claim.root)}/${toHex(claim.digest)}/${claim.unresolved}`;
+    const create = () => ({ claim, signers: new Set<number>() });
+    const { signers } = getOrInsert(this.#factsOf(message.epoch).votes, name, create);
+    if (isHonest) signers.add(from);
+    if (isHonest && message.failure) this.seen.add('a vote for a fetched output');
+  };
+
+  /** Takes an output of an honest bank. */
+  onOutput(bank: number, output: Output): void {
+    if (output.type === 'sealed') this.#factsOf(output.epoch).sealed.push({ bank, output });
+    if (output.type !== 'function-failed') return;
+    if (output.failure === 'restart') this.seen.add('a crash during the call');
+    if (output.failure === 'time-limit') this.seen.add('an exceeded time limit');
+    if (output.failure === 'differs') this.seen.add('an output that differs from the certified one');
+  }
+
+  /** Checks an epoch that has just ended. */
+  endEpoch(record: EpochRecord): void {
+    const { epoch } = record;
+    const { votes, sealed, returned } = this.#factsOf(epoch);
+    const { faults, byzantine } = this.scenario;
+    const certifiable = [...votes.values()].filter(
+      ({ signers }) => signers.size + byzantine.length > 2 * faults,
+    );
+    // An outage may come with one Byzantine bank too many, which signs like an honest one.
+    if (certifiable.length > 1 && byzantine.length <= faults)
+      this.#alarm('agreement', epoch, 'two resolutions can be certified');
+    const seal = sealed[0]?.output.seal;
+    if (!seal || seal.totals.disputed === 0) return;
+    const isCertified = sealed.some(({ output }) => output.seal.resolution);
+    this.seen.add(isCertified ? 'a certified output' : 'an epoch without a certificate');
+    for (const { bank, output } of sealed)
+      for (const value of chosenValues(output.outcome))
+        if (!output.seal.resolution || !returned.has(value))
+          this.#alarm('validity', epoch, `bank-${bank} holds "${value}", uncertified or from no honest bank`);
+    const hasReceipts = this.#checkReceipts(epoch);
+    const due = this.#banksOwedTheOutput(record, seal);
+    if (due.length === 0) return;
+    this.seen.add('an output that all banks must hold');
+    for (const bank of due) {
+      const output = sealed.find((each) => each.bank === bank)?.output;
+      const isRight = chosenValues(output?.outcome).every((value) => value === `${MARK}the manifest`);
+      if (!output?.outcome || !output.seal.resolution || !isRight)
+        this.#alarm('resolution', epoch, `bank-${bank} ends without the function's output`);
+    }
+    if (!hasReceipts) this.#alarm('resolution', epoch, 'the output has no receipts');
+  }
+
+  /**
+   * Returns the banks that must hold the function's output. On a timely network these are all honest banks that are up, if at
+   * most f executors are faulty in any way, or if f + 1 have the output and no honest one has another.
+   */
+  #banksOwedTheOutput({ epoch, oprf }: EpochRecord, { header }: Seal): readonly number[] {
+    const { faults, crashes, runs, outages = [] } = this.scenario;
+    if (!isTimely(networkOf(this.scenario)) || crashes.length > 0 || runs) return [];
+    const down = outages.filter(({ from, until }) => from <= epoch && epoch <= until).map(({ bank }) => bank);
+    const present = this.#honest.filter((bank) => !down.includes(bank) && !oprf?.sittingOut.includes(bank));
+    const kinds = executorsOf(header, 3 * faults + 1)
+      .filter((bank) => present.includes(bank))
+      .map((bank) => this.#behaviourOf(bank, epoch).kind);
+    const right = this.#factsOf(epoch).isPoisoned ? 0 : kinds.filter((kind) => kind === 'right').length;
+    const isAdopted = right > faults && kinds.length > 2 * faults && !kinds.includes('differs');
+    return right > 2 * faults || isAdopted ? present : [];
+  }
+
+  /**
+   * Tries to issue receipts for each root that a bank holds or has voted for. Honest banks sign the seals that they report, and
+   * Byzantine ones sign everything. Returns whether the certified root has receipts.
+   */
+  #checkReceipts(epoch: number): boolean {
+    const { manifest, secrets } = this.simulation.consortium;
+    const { votes, sealed } = this.#factsOf(epoch);
+    const sign = (seal: Seal, bank: number) => signRoot(manifest, seal, bank, secrets[bank]!, this.suite);
+    const honestSignatures = sealed.map(({ bank, output }) => sign(output.seal, bank));
+    const { resolution: _, ...bare } = sealed[0]!.output.seal;
+    const certified = sealed.find(({ output }) => output.seal.resolution)?.output.seal.resolution?.claim.root;
+    let hasReceipts = false;
+    for (const claim of [null, ...[...votes.values()].map((each) => each.claim)]) {
+      const root = toHex((claim ?? bare).root);
+      const isCertified = certified !== undefined && root === toHex(certified);
+      const seal = claim ? { ...bare, resolution: { claim, signers: [], signature: bare.signature } } : bare;
+      const signatures = [
+        ...honestSignatures,
+        ...this.scenario.byzantine.map(({ bank }) => sign(seal, bank)),
+      ];
+      const outcome = sealed.find(({ output }) => output.outcome && toHex(output.outcome.root) === root)
+        ?.output.outcome;
+      let issuer: ReceiptIssuer;
+      try {
+        issuer = new ReceiptIssuer({ ...outcome!, manifest, seal }, signatures, this.suite);
+      } catch (error) {
+        if (isConcordatError(error) && error.code === 'RECEIPT_NOT_SIGNED') continue;
+        if (outcome) throw error;
+        if (claim && !isCertified) this.#alarm('receipts', epoch, 'a quorum has signed an uncertified root');
+        continue;
+      }
+      hasReceipts ||= isCertified;
+      for (const { values } of outcome!.list.rows.slice(0, 4)) {
+        const key = manifest.schema.keyIndexes.map((f) => String(values[f]));
+        const proven = checkReceipt(manifest, issuer.receipt(key), this.suite).claim;
+        if (proven.state !== 'present' || !String(proven.row.beneficiary).startsWith(MARK)) continue;
+        if (isCertified) this.seen.add('a receipt for a certified value');
+        else this.#alarm('receipts', epoch, 'a receipt proves an uncertified value');
+      }
+    }
+    return hasReceipts;
+  }
+
+  /**
+   * Checks the rate limit: two messages unasked, and in this epoch and the next a burst of two and one more for each doubling
+   * of 4Δ. A restarted bank has forgotten what it sent.
+   */
+  #countReply(what: string, epoch: number): void {
+    const { now, consortium } = this.simulation;
+    const sent = getOrInsert(this.#factsOf(epoch).replies, what, () => ({ since: now, count: 0 }));
+    const doublings = Math.log2(1 + (now - sent.since) / (4 * consortium.manifest.parameters.delta));
+    const lives = 1 + this.scenario.crashes.length;
+    if (++sent.count > lives * (2 + 2 * (3 + doublings))) this.#alarm('bytes', epoch, `${what} too often`);
+  }
+
+  #behaviourOf(bank: number, epoch: number): FunctionBehaviour {
+    const { behaviours } = this.scenario.reconcileFunction!;
+    return behaviours[(bank + epoch) % behaviours.length]!;
+  }
+
+  #factsOf(epoch: number): EpochFacts {
+    return getOrInsert(this.#epochs, epoch, () => new EpochFacts());
+  }
+
+  #alarm(guarantee: string, epoch: number, what: string): void {
+    this.violations.add(`${guarantee}: epoch ${epoch}: ${what}`);
+  }
+}
+
+/** Returns the values in a result that a function has written. */
+const chosenValues = (outcome: Outcome | null | undefined): string[] =>
+  (outcome?.list.rows ?? []).flatMap(({ values }) =>
+    values.map(String).filter((value) => value.startsWith(MARK)),
+  );

@@ -1,0 +1,32 @@
+import type { Campaign } from '../campaign.js';
+import { EpochCampaign } from '../epochs/run.js';
+import type { Scenario } from '../epochs/scenario.js';
+import { loadCryptography } from '../nodes/cryptography.js';
+import { RESOLUTION_STRATEGIES } from './adversaries.js';
+import { MIN_RESOLUTION_COVERAGE, type ResolutionSituation } from './checker.js';
+import { drawResolutionScenario, smallerResolutionScenarios } from './scenario.js';
+
+/** Whole epochs with a reconcile function, with simulated signatures. */
+export async function resolutionCampaign() {
+  const cryptography = await loadCryptography({ hasRealVrf: true });
+  const situations = Object.keys(MIN_RESOLUTION_COVERAGE) as ResolutionSituation[];
+  return {
+    draw: drawResolutionScenario,
+    run(scenario: Scenario) {
+      const { suite, keysOf } = cryptography();
+      const verdict = new EpochCampaign(suite, undefined, RESOLUTION_STRATEGIES, keysOf).run(scenario);
+      const coverage: Record<string, boolean> = {
+        ...Object.fromEntries(situations.map((name) => [name, verdict.resolutions.has(name)])),
+        'a lost disk': verdict.lost > 0,
+        'a history sync': verdict.caughtUp > 0,
+        'a reconfiguration': verdict.reconfigured,
+        'the private profile': verdict.oprf.length > 0,
+        'banks that are no executors': scenario.banks > 3 * scenario.faults + 1,
+      };
+      return { ...verdict, coverage };
+    },
+    smaller: smallerResolutionScenarios,
+    maxShrinkRuns: 40,
+    minCoverage: MIN_RESOLUTION_COVERAGE,
+  } satisfies Campaign<Scenario>;
+}
