@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, resolution
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -22,6 +22,8 @@ import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
 import { CHAIN_WEAKENINGS, type Search, searchChain } from './pair-chain/search.js';
+import { sealEpoch } from './resolution/executor.js';
+import { searchResolution } from './resolution/search.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
@@ -56,7 +58,7 @@ function worldOf(bounds: Bounds, property: 'agreement' | 'contents' = 'agreement
   return new World(space, new BankMachine(space), property);
 }
 
-const parts: Record<string, () => void> = {
+const parts: Record<string, () => void | Promise<void>> = {
   consensus() {
     for (const [banks, faults, views, slots] of BOUNDS)
       report(`agreement and liveness: n = ${banks}, ${views} views of ${slots} slots`, () => {
@@ -205,6 +207,14 @@ const parts: Record<string, () => void> = {
       });
   },
 
+  async resolution() {
+    const epoch = await sealEpoch();
+    report('the resolution: n = 4, functions that differ', () => {
+      const { states, bankStates, found } = searchResolution(epoch, 2);
+      return { counts: `${states} states, ${bankStates} of a bank`, failure: found };
+    });
+  },
+
   'holder-threshold'() {
     for (const faults of [1, 2, 3, 4])
       report(`the holder threshold: n = ${3 * faults + 1}`, () => {
@@ -246,5 +256,5 @@ function golden(): void {
 
 const asked = process.argv.slice(2);
 if (asked.includes('golden')) golden();
-else for (const name of asked.length > 0 ? asked : Object.keys(parts)) parts[name]!();
+else for (const name of asked.length > 0 ? asked : Object.keys(parts)) await parts[name]!();
 process.exitCode = failures > 0 ? 1 : 0;

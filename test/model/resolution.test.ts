@@ -1,0 +1,26 @@
+import { describe, expect, it } from 'vitest';
+import { IS_LONG } from '../sweep.js';
+import { sealEpoch } from './resolution/executor.js';
+import { searchResolution } from './resolution/search.js';
+
+const epoch = await sealEpoch();
+
+describe('the resolution among four executors, in every state', () => {
+  it('certifies only an honest output, which f + 1 honest banks store, and never gives it up early', () => {
+    expect(searchResolution(epoch, 1)).toEqual({
+      states: 123,
+      bankStates: 1611,
+      certified: [0],
+      found: null,
+    });
+  });
+
+  it.runIf(IS_LONG)('does so if honest functions differ', () => {
+    expect(searchResolution(epoch, 2)).toEqual({
+      states: 394,
+      bankStates: 5836,
+      certified: [0, 1],
+      found: null,
+    });
+  });
+});
