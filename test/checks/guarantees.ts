@@ -444,6 +444,47 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'base-not-in-result-root',
       ],
     },
+    {
+      rule: "A reconcile function's output needs the votes of 2f + 1 executors, which cover the sealed root.",
+      attack: 'A seal gets two outputs.',
+      code: {
+        'src/protocol/finalize/resolver.ts': ['Resolver.onVote'],
+        'src/protocol/seal/seal.ts': ['checkResult'],
+        'src/protocol/seal/resolution.ts': ['resolutionStatement'],
+      },
+      tests: { 'test/protocol/finalize/resolver.test.ts': [], 'test/model/resolution.test.ts': [] },
+      mutations: [
+        'resolution-of-2f',
+        'resolution-vote-of-anybody',
+        'resolution-signers-not-counted',
+        'resolution-of-any-root',
+      ],
+    },
+    {
+      rule: "An executor signs another's output only if f + 1 have signed its digest.",
+      attack: 'A Byzantine bank invents the output.',
+      code: { 'src/protocol/finalize/resolver.ts': ['Resolver.onVote', 'Resolver.onOutput'] },
+      tests: { 'test/model/resolution.test.ts': ['certifies only an honest output'] },
+      mutations: ['output-adopted-from-f', 'fetched-output-unchecked'],
+    },
+    {
+      rule: 'An executor logs its call before it calls, and an output before it votes.',
+      attack: 'A crash repeats the call, or loses a certified output.',
+      code: { 'src/protocol/finalize/resolver.ts': ['Resolver.onComputed', 'Resolver.#storeAndVote'] },
+      tests: { 'test/model/resolution.test.ts': ['which f + 1 honest banks store'] },
+      mutations: ['call-not-logged', 'output-not-logged'],
+    },
+    {
+      rule: "A bank that awaits the function's output does not leave its epoch for a peer's seal.",
+      attack: 'One bank makes the others drop the output.',
+      code: { 'src/protocol/sync/epoch-sync.ts': ['EpochSync.onTimer', 'isResolving'] },
+      tests: {
+        'test/protocol/finalize/resolver-attacks.ts': [
+          'a peer serves the bare seal as history while the function runs',
+        ],
+      },
+      mutations: ['resolution-skipped-for-history'],
+    },
   ],
   Confidentiality: [
     {

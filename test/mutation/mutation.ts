@@ -74,6 +74,7 @@ export interface ScriptedCampaign {
     | 'pairs'
     | 'match-receipts'
     | 'rejoining'
+    | 'resolution'
     | 'runs'
     | 'restart'
     | 'voting';

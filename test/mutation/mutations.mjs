@@ -11,6 +11,7 @@ import { log } from './mutations/log.mjs';
 import { matching } from './mutations/matching.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
+import { resolution } from './mutations/resolution.mjs';
 import { validity } from './mutations/validity.mjs';
 
 /** The mutations, by the guarantee or the feature whose rules they break. Their members are described in mutation.ts. */
@@ -18,6 +19,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Agreement: agreement,
   Integrity: integrity,
   Validity: validity,
+  'The reconcile function': resolution,
   Confidentiality: confidentiality,
   Freshness: freshness,
   'Recovery and reconfiguration': recovery,

@@ -25,6 +25,7 @@ const SCRIPTED = {
   pairs: ['attacks/pairs.ts', 'pairAttacks'],
   'match-receipts': ['attacks/match-receipts.ts', 'matchReceiptAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
+  resolution: ['../protocol/finalize/resolver-attacks.ts', 'resolverAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
   voting: ['attacks/voting.ts', 'votingAttacks'],
 };
