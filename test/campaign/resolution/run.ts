@@ -1,3 +1,4 @@
+import { identity } from '../../../src/crypto/keys/identity.js';
 import type { Campaign } from '../campaign.js';
 import { EpochCampaign } from '../epochs/run.js';
 import type { Scenario } from '../epochs/scenario.js';
@@ -13,7 +14,9 @@ export async function resolutionCampaign() {
   return {
     draw: drawResolutionScenario,
     run(scenario: Scenario) {
-      const { suite, keysOf } = cryptography();
+      const { suite: simulated, keysOf } = cryptography();
+      // The checker of the OPRF verifies evidence with real identity keys.
+      const suite = scenario.oprf ? { ...simulated, identity } : simulated;
       const verdict = new EpochCampaign(suite, undefined, RESOLUTION_STRATEGIES, keysOf).run(scenario);
       const coverage: Record<string, boolean> = {
         ...Object.fromEntries(situations.map((name) => [name, verdict.resolutions.has(name)])),
