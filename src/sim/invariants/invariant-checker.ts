@@ -169,7 +169,7 @@ export class InvariantChecker {
     this.#slots = new SlotChecker(this.facts, this.#alarm);
     this.#symbols = new SketchChecker(this.facts, this.#alarm);
     this.#outliers = findOutliers(this.facts, datasets);
-    this.#timing = new TimingChecker(this.facts, this.#alarm, this.#outliers.size);
+    this.#timing = new TimingChecker(this.facts, this.#alarm, () => this.#lostViews);
     this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm, this.#baseRows);
   }
 
@@ -434,6 +434,11 @@ export class InvariantChecker {
       this.#alarm('integrity', `${this.#name(bank)} accepted a decision of ${commit.signers.length} banks`);
   }
 
+  /** The views that honest leaders may lose: one for each outlier, and those in which a sketch did not decode. */
+  get #lostViews(): number {
+    return this.#outliers.size + this.#symbols.undecodedViews;
+  }
+
   #checkTermination(): void {
     const names = (banks: readonly number[]): string => banks.map((b) => this.#name(b)).join(', ');
     // If the honest banks that are not outliers form no quorum, the epoch need not terminate.
@@ -446,8 +451,8 @@ export class InvariantChecker {
       (bank) => !this.#sealed.get(bank)!.outcome && !this.#outliers.has(bank),
     );
     if (behind.length > 0) this.#alarm('termination', `${names(behind)} sealed without the result`);
-    // Each Byzantine bank and each outlier may waste one view before another bank leads.
-    const bound = ids.length - honest.length + this.#outliers.size + 1;
+    // Each Byzantine bank may waste one view before another bank leads.
+    const bound = ids.length - honest.length + this.#lostViews + 1;
     if (this.#views > bound) this.#alarm('termination', `${this.#views} views, where ${bound} suffice`);
   }
 

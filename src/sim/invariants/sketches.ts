@@ -23,6 +23,9 @@ export const ITEM_BYTES = 24;
 /** The limit on the alternative sketches that are tracked for a leader that sends conflicting parts. */
 const MAX_READINGS = 64;
 
+/** The number of the last part of a sketch that a leader may request. */
+const LAST_PART = 3;
+
 /** The symbols exchanged between a leader and one bank in a view. */
 interface SymbolExchange {
   /** The item counts of the symbols that the bank has sent. */
@@ -43,6 +46,15 @@ interface SymbolExchange {
  */
 export class SketchChecker extends GuaranteeChecker {
   readonly #exchanges = new Map<string, SymbolExchange>();
+  readonly #exhausted = new Set<number>();
+
+  /**
+   * The number of views in which an honest leader needed the last part of an honest bank's sketch, and made no draft. Two
+   * items share all of m symbols with probability 170/m⁴, and such a pair does not decode.
+   */
+  get undecodedViews(): number {
+    return this.#exhausted.size;
+  }
 
   /** Checks a message that any bank sends. */
   onMessage(from: number, to: number, message: Message): void {
@@ -54,7 +66,10 @@ export class SketchChecker extends GuaranteeChecker {
       exchange.counts = [...(symbolCounts(message.sketch.symbols, true) ?? [])];
       exchange.first = exchange.counts.length;
     }
-    if (message.type === 'sketch') this.#onPart(from, to, message);
+    if (message.type === 'draft') this.#exhausted.delete(message.draft.header.slot.view);
+    if (message.type !== 'sketch') return;
+    if (message.part === LAST_PART && this.facts.honest.includes(to)) this.#exhausted.add(message.view);
+    this.#onPart(from, to, message);
   }
 
   #onRequest(

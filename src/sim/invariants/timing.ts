@@ -23,13 +23,12 @@ export class TimingChecker {
 
   /**
    * Creates the checker for an epoch that begins now.
-   * @param outliers the number of honest banks that differ too much to lead. Each may cost a view, like a
-   * Byzantine bank.
+   * @param lostViews returns the number of views that honest leaders may have lost because of their data
    */
   constructor(
     private readonly facts: CheckerFacts,
     private readonly alarm: Alarm,
-    private readonly outliers = 0,
+    private readonly lostViews = () => 0,
   ) {
     this.#began = facts.clock?.now() ?? 0;
   }
@@ -73,7 +72,7 @@ export class TimingChecker {
     const { ids, honest, faults } = this.facts;
     let bound = 0;
     // Views 0 to f have the same length. Each later view is twice as long as the previous one.
-    for (let view = 0; view <= ids.length - honest.length + this.outliers; view++)
+    for (let view = 0; view <= ids.length - honest.length + this.lostViews(); view++)
       bound += (30 + this.#provingAllowance(view)) * 2 ** Math.max(0, view - faults);
     return bound;
   }

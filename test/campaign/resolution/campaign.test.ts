@@ -18,6 +18,10 @@ describe('epochs with a reconcile function', () => {
     expect(JSON.parse(JSON.stringify(drawn))).toEqual(drawn);
   });
 
+  it('allow a further view to an honest leader whose sketches by chance do not decode', () => {
+    expect(campaign.run(campaign.draw(45)).violations).toEqual([]);
+  });
+
   it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
     expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
   });
