@@ -15,12 +15,12 @@ import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import type { ResolutionClaim } from '../../../src/protocol/seal/resolution.js';
 import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
-import type { Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
+import type { CallRequest, Output, SealedOutput } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { isTimely } from '../../../src/virtual/network.js';
-import type { CallRequest, DelayedAnswer } from '../../../src/virtual/shared-call.js';
+import type { DelayedAnswer } from '../../../src/virtual/shared-call.js';
 import { networkOf } from '../epochs/draw-scenario.js';
 import { type FunctionBehaviour, honestOf, type Scenario } from '../epochs/scenario.js';
 
