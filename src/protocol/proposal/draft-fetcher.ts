@@ -123,9 +123,7 @@ export class DraftFetcher {
       finalizer.sendSeal(from);
       return null;
     }
-    // A draft can be larger than all else in an epoch, so a copy is repeated at once only if it may have further headers.
-    const resource = `draft/${toHex(value)}/${this.#isDecided(value)}`;
-    if (!this.context.rateLimiter.take({ to: from, resource, burst: 1 })) return null;
+    if (!this.context.rateLimiter.take({ to: from, resource: `draft/${toHex(value)}` })) return null;
     const agreed = new Set(contents.agreed.holdings.map(({ dealer }) => dealer));
     const known = this.#isDecided(value)
       ? finalizer.headers
