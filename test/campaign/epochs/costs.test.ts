@@ -46,7 +46,7 @@ describe('what Byzantine banks cost the others', () => {
   });
 });
 
-it('a bank that gets itself left out of a tiny table, and begs for the large partial draft, stays within these bounds', async () => {
+it('the sketch in the draft that leaves a bank out of a tiny table does not count towards these bounds', async () => {
   const byzantine = [
     { bank: 1, strategies: ['bad-opening', 'beggar'], trigger: { kind: 'always' } as const },
   ];

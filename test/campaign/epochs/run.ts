@@ -14,7 +14,7 @@ import { violationOf } from '../campaign.js';
 import { ResolutionChecker, type ResolutionSituation } from '../resolution/checker.js';
 import { slowestNetwork } from '../worst-case-networks.js';
 import { BaseCoverage, type BaseSituation } from './base-coverage.js';
-import { checkCost, costOf } from './costs.js';
+import { checkCost, costOf, draftSketchBytes } from './costs.js';
 import { networkOf, startsOf } from './draw-scenario.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
@@ -134,10 +134,17 @@ export class EpochCampaign {
     const { banks, epochs, reconfiguration } = scenario;
     const first: Configuration = { scenario, ids: idsOf(banks), keys: this.#genesisKeys(scenario) };
     const options = this.#optionsOf(first, acted);
-    const simulation = new SimulatedConsortium(options);
+    let sketchBytes = 0;
+    const simulation = new SimulatedConsortium({
+      ...options,
+      onTrace(event) {
+        if (scenario.compared && event.kind === 'deliver' && !options.adversaries.has(event.from))
+          sketchBytes += draftSketchBytes(event, banks);
+      },
+    });
     const violations = this.#runEpochs(simulation, scenario, 0, epochs, records);
     if (scenario.compared && violations.length === 0)
-      violations.push(...this.#compare(scenario, options, records));
+      violations.push(...this.#compare(scenario, options, records, sketchBytes));
     if (!reconfiguration || !records.at(-1)!.complete || violations.length > 0) return violations;
     const spare = (count: number): BankKeys[] => this.#keysFor(banks + count).slice(banks);
     const change = new ReconfigurationRun(simulation, scenario, this.#suite, first.keys, spare);
@@ -163,6 +170,7 @@ export class EpochCampaign {
     scenario: Scenario,
     options: SimulatedConsortiumOptions,
     records: readonly EpochRecord[],
+    sketchBytes: number,
   ): string[] {
     const { banks, byzantine, crashes, outages } = scenario;
     if (byzantine.length === 0 || crashes.length > 0 || outages) return [];
@@ -178,7 +186,11 @@ export class EpochCampaign {
     const honest = honestOf(banks, byzantine);
     // Compare with the cost of all banks, because an honest bank repeats a Byzantine leader's work in the
     // next view.
-    return checkCost(costOf(records, honest), costOf(alone, honestOf(banks, [])), byzantine.length);
+    return checkCost(
+      costOf(records, honest, sketchBytes),
+      costOf(alone, honestOf(banks, [])),
+      byzantine.length,
+    );
   }
 
   #optionsOf(
