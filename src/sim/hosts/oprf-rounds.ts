@@ -9,7 +9,7 @@ import type { Consortium } from '../../protocol/local/consortium.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 import type { Random } from '../../protocol/local/random.js';
 import type { OprfFault } from '../../protocol/oprf/evidence.js';
-import { OPRF_BATCH_SIZE, signOprfMessage } from '../../protocol/oprf/messages.js';
+import { OPRF_BATCH_SIZE, OPRF_WINDOW, signOprfMessage } from '../../protocol/oprf/messages.js';
 import { type OprfParty, oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { split32 } from '../../protocol/oprf/participant.js';
 import { healedAtMs } from '../../virtual/network.js';
@@ -41,8 +41,8 @@ export interface OprfRoundsOptions
 const MAX_INTERCEPTED = 1024;
 /** The limit on events in one round, for each pair of banks. */
 const MAX_EVENTS_PER_PAIR = 200_000;
-/** The most consecutive days that an epoch waits without any new OPRF output. An empty bucket fills in four. */
-const MAX_STALLED_DAYS = 4;
+/** The days in which an empty bucket fills. An epoch waits no longer without any new OPRF output. */
+const REFILL_DAYS = 4;
 
 /** Returns the records for which the cache has both OPRF elements, as a dataset with OPRF outputs. */
 function recordsWithOprfOutputs(dataset: Dataset, cache: OprfElementCache): Dataset {
@@ -126,6 +126,10 @@ export class OprfRounds {
     let crashes = 0;
     let daysWaited = 0;
     let stalledDays = 0;
+    // If requests overtake each other, servers may spend a whole bucket on different batches of the client's window.
+    const { loss, reorder, partitions, unstable } = this.options.network;
+    const keepsOrder = loss === 0 && reorder === 0 && partitions.length === 0 && !unstable;
+    const maxStalledDays = REFILL_DAYS * (keepsOrder ? 1 : OPRF_WINDOW);
     let short: number[];
     for (;;) {
       this.#checker.beginRound(wanted, this.#today.day);
@@ -148,7 +152,7 @@ export class OprfRounds {
       wanted = left;
       short = honest.filter((bank) => count(left[bank]) > 0);
       stalledDays = honest.some((bank) => got[bank]! > 0) ? 0 : stalledDays + 1;
-      if (short.length <= maxSittingOut || stalledDays > MAX_STALLED_DAYS) break;
+      if (short.length <= maxSittingOut || stalledDays > maxStalledDays) break;
       this.#nextDay();
       daysWaited++;
     }
