@@ -10,7 +10,7 @@ const PATIENCE = 100;
 
 /**
  * Takes banks through the start barrier of their next epoch, and returns its cost. The barrier has a network and a clock
- * of its own, without partitions or instability, so the epoch's figures do not depend on it.
+ * of its own, so the epoch's figures do not depend on it. That network keeps messages in order, as a node's links do.
  * @param processes the process of each bank, or null if it does not take part
  */
 export function gather(
@@ -21,7 +21,7 @@ export function gather(
 ): BarrierRecord {
   const world = new World({
     nodes: processes.map((process) => process ?? SILENT_NODE),
-    network: { ...model, partitions: [] },
+    network: { ...model, partitions: [], loss: 0, duplicate: 0, reorder: 0 },
     random,
     label: () => 'status',
   });

@@ -47,7 +47,7 @@ const FIRST_REPEAT_MS = FORWARD_INTERVAL_MS + 1000;
 /**
  * One bank's start barrier under one manifest, as a deterministic state machine without clock, network or
  * disk. f banks can neither start an epoch nor hold it up, and ready honest banks begin within two message
- * delays of each other.
+ * delays of each other. A status replaces the one before it, so links that reorder messages would delay the start.
  *
  * The host carries out the effects of a step in this order: a `store` output, `persist`, `send`, and the other
  * outputs. Only a `tick` persists or sends.
