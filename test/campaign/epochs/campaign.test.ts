@@ -179,6 +179,14 @@ describe('whole epochs with real cryptography', () => {
     expect(runs.some(({ acted }) => acted.size > 0)).toBe(true);
   }, 240_000);
 
+  it.each([
+    [740914, 'exactly a quorum meets at the barrier, and the network of the epoch reorders'],
+    [740896, 'OPRF requests overtake each other, and a bucket holds one batch'],
+  ])('keep them in seed %i, where %s', async (seed) => {
+    const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
+    expect(campaign.run(drawScenario(seed)).violations).toEqual([]);
+  });
+
   it('end at a bank that restarts without the headers of what is decided', async () => {
     const scenario: Scenario = {
       ...calm,

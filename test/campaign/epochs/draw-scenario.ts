@@ -90,20 +90,23 @@ export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Sc
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number): Scenario {
-  const drawn = withAuthority(drawWithoutRuns(seed));
+  const drawn = drawWithoutRuns(seed);
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
-  const scenario = hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn;
+  const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
 }
 
-/** Makes a quarter of the schemas trust one or two banks. */
+/** Makes a quarter of the schemas trust one or two banks. A manifest must have them, so they are not among those that leave. */
 function withAuthority(scenario: Scenario): Scenario {
   const random = new Random(scenario.seed).fork('authority');
   if (!random.chance(0.25)) return scenario;
-  return { ...scenario, authority: random.shuffle(idsOf(scenario.banks)).slice(0, 1 + random.int(2)) };
+  const ids = idsOf(scenario.banks);
+  const leaving = scenario.reconfiguration?.leaving.map((bank) => ids[bank]) ?? [];
+  const staying = random.shuffle([...ids]).filter((id) => !leaving.includes(id));
+  return staying.length > 0 ? { ...scenario, authority: staying.slice(0, 1 + random.int(2)) } : scenario;
 }
 
 /** Draws the scenario of a seed as it is before a history and runs are added. */
