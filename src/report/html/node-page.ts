@@ -2,11 +2,12 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
-import { resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
+import { resolutionOf, resultRootOf, type Seal, totalsOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Differences } from '../model/differences.js';
 import type { nameOutcome } from '../model/outcome-details.js';
 import type { BankState } from '../model/report.js';
+import { resolutionInWords } from '../model/resolution-words.js';
 import { statisticsReport, statisticsWithheld } from '../model/statistics-report.js';
 import { evidenceInWords } from '../text/bank-words.js';
 import { differingInWords, NO_FINDINGS, type ResultSummary } from '../text/findings.js';
@@ -45,7 +46,7 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
     findings: { ...NO_FINDINGS, differences: shown.differences, reportOf: bank },
     overview: overviewOfSeal({
       banks: manifest.size,
-      signers: sealed.seal.executors.length,
+      signers: signersOfRoot(sealed.seal).length,
       root: toHex(resultRootOf(sealed.seal)),
       proven: sealed.seal.evidence.map((evidence) => ({
         bank: manifest.banks[evidence.accused]!.id,
@@ -67,6 +68,9 @@ export function outcomePage({ manifest, bank, sealed, details }: NamedResult): s
   return pageShell({ title, first, sections, figures: [figure] });
 }
 
+/** Returns the banks that signed the root which the page shows. */
+const signersOfRoot = ({ resolution, executors }: Seal) => resolution?.signers ?? executors;
+
 /** Summarises a result from its seal. A bank counts as silent if its records are not among the inputs. */
 function summaryOf(manifest: Manifest, { seal, inputs, outcome }: NamedResult['sealed']): ResultSummary {
   const totals = totalsOf(seal);
@@ -80,6 +84,7 @@ function summaryOf(manifest: Manifest, { seal, inputs, outcome }: NamedResult['s
     quorum: manifest.quorum,
     profile: manifest.profile,
     keys: { ...totals, total: totals.unanimous + totals.settled + totals.disputed + totals.unvouched },
+    ...resolutionOf(manifest, seal),
     statistics: statisticsReport(manifest, outcome.statistics),
     statisticsWithheld: statisticsWithheld(manifest, seal, outcome),
     perBank: manifest.banks.map(({ id }, bank) => ({ id, state: stateOf(bank) })),
@@ -95,7 +100,7 @@ function partsTable(
   const rows = banks.map(({ id }, bank) => {
     const parts = [
       ...(seal.commit.signers.includes(bank) ? ['voted for the inputs'] : []),
-      ...(seal.executors.includes(bank) ? ['signed the result'] : []),
+      ...(signersOfRoot(seal).includes(bank) ? ['signed the result'] : []),
       differingInWords(byBank.find((each) => each.bank === id)?.keys ?? 0),
       ...seal.evidence
         .filter(({ accused }) => accused === bank)
@@ -109,13 +114,16 @@ function partsTable(
   });
 }
 
-const sealTable = ({ body, consortiumId }: Manifest, { root, header }: SealedOutput['seal']): Html =>
-  parametersTable(
+function sealTable(manifest: Manifest, seal: Seal): Html {
+  const { resolution } = resolutionOf(manifest, seal);
+  return parametersTable(
     {
-      consortium: body.name,
-      'consortium id': toHex(consortiumId),
-      epoch: header.epoch,
-      'result root': toHex(root),
+      consortium: manifest.body.name,
+      'consortium id': toHex(manifest.consortiumId),
+      epoch: seal.header.epoch,
+      'result root': toHex(resultRootOf(seal)),
+      ...(resolution && { 'reconcile function': resolutionInWords(resolution) }),
     },
     'Identifiers of the result',
   );
+}

@@ -20,6 +20,7 @@ export interface ResultSummary
         'protocol' | 'seed' | 'invariantsChecked' | 'violations' | 'tooDifferent' | 'accuracy' | 'resultRoot'
       >
     > {
+  readonly resolution?: { readonly isCertified: boolean };
   readonly perBank: readonly (Pick<BankReport, 'id' | 'state'> & Partial<Pick<BankReport, 'adversary'>>)[];
 }
 

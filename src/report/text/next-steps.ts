@@ -83,7 +83,11 @@ function stepsOfOpenKeys(
   const { keys } = report;
   const attackers = knownAttackers(report);
   const steps: string[] = [];
-  if (keys.unresolved > 0)
+  if (report.resolution?.isCertified === false)
+    steps.push(
+      `Find out why no output of the reconcile function was certified, which left ${counted(keys.unresolved, 'key')} unresolved`,
+    );
+  else if (keys.unresolved > 0)
     steps.push(
       `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${breaksLocation}; correct the records, and run it again`,
     );

@@ -143,6 +143,12 @@ it('seals the next epoch whatever the function does in its process, and tells ev
       },
     ]);
   }
+  expect(world.report('a', 0, 'report.html')).toContain('Find out why no output of the reconcile function');
+  const certified = world.report('a', 1, 'report.html');
+  expect(certified).toContain('model@1, whose output');
+  expect(certified).toContain(
+    `result root</td><td><code>${world.json('a/results/000001/seal.json').resultRoot}`,
+  );
   expect(isRunning(callsAt('a')[0]!)).toBe(false);
   expect(world.text('b/state/function-errors.txt')).toContain('its process ended with 3');
   expect(world.text('c/state/function-errors.txt')).toContain('confidential undefined');
