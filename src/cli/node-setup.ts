@@ -22,6 +22,7 @@ import type { Schema } from '../data/schema/schema.js';
 import { inspectNode } from '../node/jobs/inspect.js';
 import { genesisConfiguration, kindOf, sideJobs } from '../node/jobs/registry.js';
 import { sharesBeside } from '../node/oprf/share-file.js';
+import { expectFunction } from '../node/reconciliation/function-runner.js';
 import {
   address,
   CheckedFile,
@@ -641,6 +642,13 @@ async function signSuccessor(
     change.type === 'terms'
       ? changedTerms(consortium.manifest, change)
       : successorTerms(consortium.manifest, change, fingerprint);
+  // Without a module, a program may pass the function to `openBank`, which this command cannot check.
+  if (existsSync(config.reconcileFunction))
+    await expectFunction(terms.agreed, undefined, config.reconcileFunction);
+  else if (terms.agreed.parameters?.reconcileFunction)
+    warn(
+      `${config.reconcileFunction} is not there: the node needs it, unless your program passes the function`,
+    );
   if (change.type === 'terms') showPrivacyNotice({ ...terms.agreed, banks: consortium.manifest.banks });
   const inheritance = describeInheritance(
     consortium.manifest.body,

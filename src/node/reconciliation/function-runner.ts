@@ -52,11 +52,11 @@ async function askChild(request: FunctionRequest, signal: AbortSignal): Promise<
  * @throws `OPTION_INVALID`, `INPUT_UNREADABLE`
  */
 export async function expectFunction(
-  { parameters }: Manifest,
+  { parameters }: { readonly parameters?: Manifest['parameters'] | undefined },
   closures: NodeSetup['reconcileFunction'],
   module: string,
 ): Promise<void> {
-  const terms = parameters.reconcileFunction;
+  const terms = parameters?.reconcileFunction;
   if (!terms) return;
   if (closures) return void findFunction(closures, terms);
   if (!existsSync(module))

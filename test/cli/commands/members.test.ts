@@ -98,6 +98,14 @@ describe('the guide to changing members and terms, under the private profile', (
     expect(await refusal(`${add.replace('central', 'west')} --address $ADDRESS`)).toContain(
       'already a member',
     );
+    folder.write(
+      'north/reconcile-function.mjs',
+      "export default { name: 'model', version: 1, run: () => [] };",
+    );
+    expect(await refusal('node change --config north/node.json --reconcile-function model@2')).toContain(
+      'has model@1, but the manifest names model@2',
+    );
+    rmSync(`${folder.path}/north/reconcile-function.mjs`);
     expect(folder.text('north/node.json')).toBe(before);
   });
 
