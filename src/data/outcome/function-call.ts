@@ -129,13 +129,13 @@ export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown
 
 /** Calls a reconcile function. It never rejects, and never resolves if the function does not. */
 export async function callFunction(
-  { run }: ReconcileFunction,
+  given: ReconcileFunction,
   call: FunctionCall,
   base: Base,
   signal: AbortSignal,
 ): Promise<CallResult> {
   try {
-    return resultOf(base.format.schema, call, await run(inputOf(call, base, signal)));
+    return resultOf(base.format.schema, call, await given.run(inputOf(call, base, signal)));
   } catch (error) {
     return { answer: 'error', errors: [error] };
   }

@@ -284,3 +284,16 @@ describe('perField', () => {
     expect(String(errors[0])).toContain('did you mean "amount"');
   });
 });
+
+it('calls `run` as a method, so that the function may be an instance of a class', async () => {
+  class Model {
+    readonly name = 'model';
+    readonly version = 1;
+    readonly #resolutions = [];
+    run() {
+      return this.#resolutions;
+    }
+  }
+  const { errors } = await callFunction(new Model(), sealed.call, sealed.outcome.base, signal);
+  expect(errors).toEqual([]);
+});
