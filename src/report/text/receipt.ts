@@ -45,7 +45,7 @@ export function describeReceipt(
   const redacted = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
   return {
     json: { valid: true, ...verified, key, claim: redacted },
-    verdict: `✔ the receipt is valid: its key is ${claim.state}`,
+    verdict: `✔ the receipt is valid: its key is ${verified.claim.state === 'partial' ? 'only partly decided' : claim.state}`,
     facts,
   };
 }

@@ -49,6 +49,9 @@ describe('reconcile --function-module', () => {
       claim: { row: { price: '77' } },
     });
 
+    await run('receipt', '--key', 'C');
+    expect((await verify('--receipt', 'receipt.json')).stdout).toContain('its key is only partly decided');
+
     folder.write('out/reconciled.csv', folder.text('out/reconciled.csv').replace('B,77', 'B,78'));
     refusal(await verify('--result', 'out/reconciled.csv', 'out/seal.json'), 1);
   });
