@@ -46,6 +46,6 @@ describe('the settings of the reconcile function', () => {
   it('are refused for a consortium without a table', () => {
     expect(() =>
       termsOf({ name: 'log', reconcileFunction: 'prices@1' }, { ...first, schema: NO_TABLE }),
-    ).toThrow('needs a table');
+    ).toThrow('needs a schema with a key');
   });
 });

@@ -169,6 +169,7 @@ describe('evidence', () => {
       'two-timeouts',
       'two-results',
       'two-successions',
+      'two-resolutions',
     ]);
     const encoded = encode(evidenceCodec, proof('commit'));
     expect(decode(evidenceCodec, encoded)).toEqual(proof('commit'));
