@@ -164,6 +164,32 @@ it('a bank that was down gets the certificate with the history, and a new bank g
   expect(await rowsAt([...BANKS, 'centre'], epoch)).toEqual(Array(5).fill([AGREED, RESOLVED]));
 });
 
+it('warns the operator of a bank whose function never ends while the others certify theirs', async () => {
+  const warnings: string[] = [];
+  const ignore = (): void => {};
+  const warn = ({ bank }: { bank?: unknown }, event: string) => void warnings.push(`${bank}: ${event}`);
+  const logger = { debug: ignore, info: ignore, warn, error: warn };
+  // A call follows at once on the line that announces it.
+  const callers = new Set<string>();
+  const { consortium } = await create(
+    async (input) => {
+      if (callers.delete(`west/${input.epoch}`)) await consortium.clock.advance(50_000);
+      return median(input);
+    },
+    {
+      logger: {
+        ...logger,
+        info: ({ bank, epoch }, event) =>
+          event === 'reconcile function called' && callers.add(`${bank}/${epoch}`),
+      },
+    },
+  );
+  for (let epoch = 0; epoch < 4; epoch++) await consortium.runEpoch();
+  expect(warnings).toEqual([]);
+  await consortium.runEpoch();
+  expect(warnings).toEqual(['west: reconcile function cut short']);
+});
+
 it('the signal aborts when the bank closes', async () => {
   const signals: AbortSignal[] = [];
   const { consortium } = await create(async ({ signal }) => {

@@ -145,10 +145,10 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     stored?.results.close();
     scratch?.close();
   }
-  const { json } = describeReceipt(manifest, receipt, suite);
+  const { json, state } = describeReceipt(manifest, receipt, suite);
   writeFile(out, jsonText(receipt));
   const shows = {
-    present: 'It shows all values of that row, and nothing of other rows.',
+    present: 'It shows all decided values of that row, and nothing of other rows.',
     undecided: manifest.oprf
       ? `It shows no values, and only the OPRF output of this key${receipt.gap ? ' and of two neighbours' : ''}.`
       : `It shows no values; its reader can compute the id of any key in this epoch${receipt.gap ? ', and guess two neighbouring keys' : ''}.`,
@@ -157,7 +157,7 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
       : 'It lets its reader guess up to six neighbouring keys, but none of their values.',
   }[receipt.claim.state];
   printLines(flags, { ...json, file: out }, [
-    `${out}: the key is ${receipt.claim.state} in epoch ${receipt.epoch}.`,
+    `${out}: the key is ${state} in epoch ${receipt.epoch}.`,
     shows,
   ]);
 }

@@ -40,7 +40,15 @@ export interface NodeStatus {
  * The phases of an epoch, in order. The session reports the first two; the others follow from the bank's
  * outputs.
  */
-export const PHASES = ['asked', 'gathering', 'agreeing', 'opening', 'sealing', 'sealed'] as const;
+export const PHASES = [
+  'asked',
+  'gathering',
+  'agreeing',
+  'opening',
+  'sealing',
+  'resolving',
+  'sealed',
+] as const;
 
 /** One of {@link PHASES}. */
 export type ProgressPhase = (typeof PHASES)[number];
@@ -175,6 +183,9 @@ export class Monitor {
         break;
       case 'reconcile':
         this.phase(event.epoch, 'sealing');
+        break;
+      case 'call-function':
+        this.phase(event.epoch, 'resolving');
         break;
       case 'sealed':
         this.#sealed(event.epoch, event.outcome !== null);

@@ -30,6 +30,7 @@ const MAX_BREAKS_ROWS = 50;
 const whole = v.pipe(v.number(), v.safeInteger());
 const sealSummary = v.object({
   resultRoot: v.string(),
+  resolution: v.optional(v.object({ isCertified: v.boolean() })),
   totals: v.object({
     unanimous: whole,
     settled: whole,

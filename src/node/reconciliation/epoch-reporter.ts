@@ -155,12 +155,15 @@ export class EpochReporter {
           reason: this.#describe(output),
         });
         return;
-      case 'missed':
+      case 'missed': {
+        const { reconcileFunction } = this.consortium.manifest.parameters;
+        const slow = reconcileFunction ? 'the reconcile function may outlast the schedule; otherwise ' : '';
         log.alert('warn', 'scheduled times missed', {
           missed: output.missedTimes,
-          reason: `compare the clocks and schedules: ${describeBanks(output, (bank) => this.nameOf(bank))}`,
+          reason: `${slow}compare the clocks and schedules: ${describeBanks(output, (bank) => this.nameOf(bank))}`,
         });
         return;
+      }
       case 'read-cancelled': {
         const { epoch, isLate } = output;
         if (!isLate) return;

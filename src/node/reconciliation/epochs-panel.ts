@@ -101,6 +101,7 @@ const STEPS: Readonly<Record<ProgressPhase, readonly [name: string, meaning: str
   agreeing: ['Agree', 'banks compare, and vote on the inputs'],
   opening: ['Open', 'disputed records are opened'],
   sealing: ['Compute', 'the result is computed and signed'],
+  resolving: ['Function', 'the reconcile function runs, and its output is certified'],
   sealed: ['Seal', 'sealed'],
 };
 
@@ -120,6 +121,7 @@ function progressSection(monitor: Monitor, { nextAt, manifest, missedTimes }: Ep
   const isUnderWay = reached >= PHASES.indexOf('agreeing') && progress?.phase !== 'sealed';
   const starts = PHASES.map((phase) => progress?.began[phase]);
   const steps = PHASES.map((phase, i) => {
+    if (phase === 'resolving' && !manifest.parameters.reconcileFunction) return '';
     const name = html`<b>${STEPS[phase][0]}</b>`;
     if (i > reached) return html`<li>${name} to come</li>`;
     if (phase === 'sealed') return html`<li class="done">${name} done</li>`;
@@ -171,6 +173,7 @@ const openKeys = ({ totals }: PastEpoch): number => totals.unresolved + totals.u
 function epochBadge(past: PastEpoch, bank: string): Html {
   if (past.differs) return badge('bad', 'ours differs');
   if (!past.files.includes('reconciled.csv')) return badge('odd', 'seal only');
+  if (past.resolution?.isCertified === false) return badge('odd', 'function failed');
   return past.inputs.includes(bank) ? badge('good', 'sealed') : badge('odd', 'without us');
 }
 
@@ -201,9 +204,7 @@ function epochsSection(
 
 async function breaksTable(results: ResultReader, past: PastEpoch): Promise<Html> {
   if (past.differs)
-    return remark(
-      'This bank computed a different result from the sealed one. Compare its rules with those of the other banks.',
-    );
+    return remark('This bank computed a different result from the sealed one, which indicates a fault.');
   if (!past.files.includes('breaks.csv'))
     return remark('This bank has the seal but not the rows, because it was offline or late.');
   const { rows, isAll } = await results.breaks(past.epoch);

@@ -32,6 +32,9 @@ const ERROR_FILE = 'function-errors.txt';
 /** The time for loading a module when the configuration is checked. */
 const LOAD_MS = 60_000;
 
+/** The number of calls in a row that the end of their epoch must cut short, before the operator is warned. */
+const MAX_CUT_SHORT = 5;
+
 /** Sends a request to a new child process, which gets neither the keystore's password nor the token's PIN. */
 async function askChild(request: FunctionRequest, signal: AbortSignal): Promise<CallResult> {
   const { CONCORDAT_PASSWORD: _password, CONCORDAT_PIN: _pin, ...env } = process.env;
@@ -70,6 +73,8 @@ export class FunctionRunner {
   #running: AbortController | null = null;
   /** The errors of the call that the bank is about to report as failed. */
   #errors: readonly unknown[] = [];
+  /** The number of calls since the last that ended by itself. */
+  #cutShort = 0;
 
   /** @param bases the path of the bank's store of bases */
   constructor(
@@ -84,6 +89,7 @@ export class FunctionRunner {
     if (event.type === 'call-function') void this.#call(event, answer);
     if (event.type === 'function-failed') this.#reportFailure(event.epoch, event.failure, this.#errors);
     if (event.type === 'sealed') this.#reportUncertified(event);
+    if (event.type === 'sealed' && this.#running) this.#reportCutShort(event.epoch);
     if (event.type === 'function-failed' || event.type === 'sealed' || event.type === 'skipped') this.stop();
   }
 
@@ -103,6 +109,8 @@ export class FunctionRunner {
       (error): CallResult => ({ answer: 'error', errors: [error] }),
     );
     if (signal.aborted) return;
+    this.#running = null;
+    this.#cutShort = 0;
     this.service.log.write('info', 'reconcile function ended', { epoch });
     if (typeof result.answer === 'string') this.#errors = result.errors;
     else if (result.errors.length > 0) this.#reportFailure(epoch, 'key', result.errors);
@@ -125,6 +133,14 @@ export class FunctionRunner {
     if (file) void attempt('errors not written', () => replaceFile(file, text, { mode: SECRET_FILE }));
     log.alert('error', 'reconcile function failed', { epoch, reason: `it ${FAILURE_WORDS[failure]}`, file });
     report(functionError(epoch, failure, errors));
+  }
+
+  /** The slowest bank's call is often cut short. One that always is may hang, and would be missed when another bank fails. */
+  #reportCutShort(epoch: number): void {
+    const { log } = this.service;
+    const reason = `the other banks had answered first, as in ${this.#cutShort++} earlier epochs in a row`;
+    if (this.#cutShort < MAX_CUT_SHORT) log.write('info', 'reconcile function cut short', { epoch, reason });
+    else log.alert('warn', 'reconcile function cut short', { epoch, reason });
   }
 
   #reportUncertified(sealed: SealedOutput): void {

@@ -19,7 +19,7 @@ export function uncertifiedInWords(
   if (seal.resolution || !executorReports) return null;
   const groups = new Map<string, string[]>();
   for (const { bank, digest, failure } of executorReports) {
-    const output = digest ? `returned the output ${digest.slice(0, 8)}` : 'has not answered';
+    const output = digest ? `returned the output ${digest.slice(0, 8)}` : 'had not answered yet';
     getOrInsert(groups, failure ? FAILURE_WORDS[failure] : output, () => []).push(banks[bank]!.id);
   }
   const causes = [...groups].map(([what, names]) => `at ${listedNames(names)} it ${what}`);

@@ -16,7 +16,7 @@ export function describeReceipt(
   manifest: Manifest,
   document: unknown,
   suite: Suite,
-): { json: object; verdict: string; facts: [string, string][] } {
+): { json: object; state: string; verdict: string; facts: [string, string][] } {
   const verified = checkReceipt(manifest, document, suite);
   const { fields, keyIndexes } = manifest.schema;
   const { undecidedFields } = verified;
@@ -43,9 +43,11 @@ export function describeReceipt(
   if (claim.state === 'undecided') facts.push(['Class', claim.class]);
   if (verified.dryRun) facts.unshift(DRY_RUN_FACT);
   const redacted = claim.state === 'present' ? { ...claim, row: Object.fromEntries(cells) } : claim;
+  const state = verified.claim.state === 'partial' ? 'only partly decided' : claim.state;
   return {
+    state,
     json: { valid: true, ...verified, key, claim: redacted },
-    verdict: `✔ the receipt is valid: its key is ${verified.claim.state === 'partial' ? 'only partly decided' : claim.state}`,
+    verdict: `✔ the receipt is valid: its key is ${state}`,
     facts,
   };
 }
