@@ -22,6 +22,10 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(45)).violations).toEqual([]);
   });
 
+  it('go on when the twin of a bank that makes false claims falls behind', () => {
+    expect(campaign.run(campaign.draw(580095)).violations).toEqual([]);
+  });
+
   it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
     expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
   });

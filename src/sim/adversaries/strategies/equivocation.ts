@@ -9,6 +9,7 @@ import {
   type QuorumCertificate,
 } from '../../../consortium/consensus/certificate.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
+import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import type { Effects, Input } from '../../../protocol/wire/effects.js';
 import type { Message } from '../../../protocol/wire/messages.js';
@@ -207,6 +208,9 @@ function createTwins({ bank, create, index, manifest, random }: CoreContext): By
       return { ...effects, send: effects.send.filter(({ to }) => sides[to] !== 'twin') };
     },
     twin: (input: Input): Effects => {
+      // Claims are made against the first instance's base, which the twin lacks once it has fallen behind.
+      const claimed = 'claims' in input && input.claims?.base.summary.root;
+      if (claimed && !(twin.base && equalBytes(twin.base.summary.root, claimed))) return NO_CORE_EFFECTS;
       const effects = twin.step(input.type === 'start' && differs ? withoutFirstRecord(input) : input);
       return {
         ...effects,
