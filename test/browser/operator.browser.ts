@@ -79,6 +79,17 @@ describe('the operator’s page, in one visit by keyboard', () => {
     expect(await focused()).toBe('Breaks of epoch 11');
   });
 
+  it('shows that the reconcile function runs, and an epoch in which it failed', async () => {
+    const { manifest } = bank;
+    const parameters = { ...manifest.parameters, reconcileFunction: { name: 'median', version: 1 } };
+    bank.node.status = { manifest: Object.create(manifest, { parameters: { value: parameters } }) };
+    addEpoch(13);
+    bank.folder.alter('000013/seal.json', { resolution: { isCertified: false } });
+    bank.monitor.phase(14, 'resolving');
+    await shows('[aria-current=step]', 'Function');
+    await shows('#epoch-13', 'function failed');
+  });
+
   it.each([
     [1280, 'light'],
     [1280, 'dark'],

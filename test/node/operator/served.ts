@@ -64,5 +64,5 @@ export async function served(...others: Panel[]) {
       },
     );
   const close = () => server.close().then(() => folder.remove());
-  return { node, monitor, sealed, folder, options, url: server.url, ask, close };
+  return { node, manifest, monitor, sealed, folder, options, url: server.url, ask, close };
 }
