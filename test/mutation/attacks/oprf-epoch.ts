@@ -299,7 +299,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       const undecided = issuer.receipt(['7'], { transcript: transcript(keyOf(7)) });
       assert.deepEqual(
         [row, undecided, absent()].map((each) => checkReceipt(manifest, each, suite).claim.state),
-        ['present', 'undecided', 'absent'],
+        ['partial', 'undecided', 'absent'],
       );
       for (const secret of ROWS.flatMap((_, k) => [keyOf(k), elementOf(keyOf(k))]))
         assert(!JSON.stringify(absent()).includes(toHex(secret)));
