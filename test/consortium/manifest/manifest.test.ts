@@ -55,7 +55,7 @@ describe('a manifest', () => {
   it('says which parameter cannot be, and of which protocol version it is, whatever follows', () => {
     const { parameters } = body;
     for (const [change, text] of [
-      [{ delta: 0 }, 'delta is 0, not 1 or more'],
+      [{ delta: 0 }, 'delta is 0, not from 1'],
       [{ maxDifferences: 31 }, 'not from 32'],
       [{ maxDifferences: 2 ** 18 + 1 }, 'to 262144'],
     ] as const)
