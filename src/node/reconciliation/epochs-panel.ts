@@ -121,7 +121,7 @@ function progressSection(monitor: Monitor, { nextAt, manifest, missedTimes }: Ep
   const isUnderWay = reached >= PHASES.indexOf('agreeing') && progress?.phase !== 'sealed';
   const starts = PHASES.map((phase) => progress?.began[phase]);
   const steps = PHASES.map((phase, i) => {
-    if (phase === 'resolving' && !manifest.parameters.reconcileFunction) return '';
+    if (phase === 'resolving' && !manifest.parameters.reconcileFunction) return html``;
     const name = html`<b>${STEPS[phase][0]}</b>`;
     if (i > reached) return html`<li>${name} to come</li>`;
     if (phase === 'sealed') return html`<li class="done">${name} done</li>`;
