@@ -52,7 +52,7 @@ export interface BankState {
 
 type Effects = ReturnType<Executor['step']>;
 
-export const RESTART: Move = { name: 'restart', input() {} };
+const RESTART: Move = { name: 'restart', input() {} };
 
 export class BankMachine {
   readonly moves: readonly Move[];
