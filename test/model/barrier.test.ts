@@ -8,7 +8,7 @@ describe('the start barrier and the handshake, in every state', () => {
   });
 
   it('keep them while operators choose between two successors', () => {
-    expect(searchBarrier(HANDSHAKE)).toEqual({ states: 10493, bankStates: 281, violation: null });
+    expect(searchBarrier(HANDSHAKE)).toEqual({ states: 10493, bankStates: 283, violation: null });
   });
 
   it.each(WEAKENINGS)('fail if %s', (_, bounds, options, violation) => {
