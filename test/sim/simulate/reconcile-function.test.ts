@@ -62,7 +62,7 @@ describe('simulate with a reconcile function', () => {
     expect([rows, partialRows]).toEqual([[{ id: 2n, price: 5n }], [{ id: 1n }]]);
     expect(report.resolution).toMatchObject({
       isCertified: false,
-      problem: expect.stringMatching(/north, south.* it threw an error/),
+      problem: expect.stringMatching(/at north.* it threw an error/),
       error: expect.stringContaining('Division by zero'),
     });
   });
