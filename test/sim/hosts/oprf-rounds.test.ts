@@ -19,7 +19,7 @@ import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type GeneratedPlanOptions, simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
-import { drawScenario, ON_OPENINGS } from '../../campaign/epochs/draw-scenario.js';
+import { drawScenario, ON_OPENINGS, ON_RESOLUTIONS } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
 import { datasetsOutcome } from '../../sim/remembered.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
@@ -316,7 +316,8 @@ describe('attacks on the OPRF', () => {
   it('are drawn by the campaign under private, beside all others', () => {
     const drawn = Array.from({ length: 3000 }, (_, seed) => drawScenario(seed)).filter(({ oprf }) => oprf);
     const strategies = drawn.flatMap(({ byzantine }) => byzantine.flatMap((bank) => bank.strategies));
-    const applicable = Object.keys(adversaries).filter((name) => !ON_OPENINGS.includes(name));
+    const elsewhere: readonly string[] = [...ON_OPENINGS, ...ON_RESOLUTIONS];
+    const applicable = Object.keys(adversaries).filter((name) => !elsewhere.includes(name));
     expect(new Set(strategies)).toEqual(new Set(applicable));
   });
 });
