@@ -57,7 +57,10 @@ export interface ReconcileInput<S extends Schema = Schema> {
   /** The same records, grouped by key. */
   readonly disputes: readonly DisputedKey<S>[];
   /** The rows that the epoch has agreed without the function. They are read on demand, and only until the call ends. */
-  readonly agreed: Iterable<Row<S>> & { get(key: KeyInput<S>): Row<S> | undefined };
+  readonly agreed: Iterable<Row<S>> & {
+    /** Returns the agreed row with this key, or undefined if there is none. */
+    get(key: KeyInput<S>): Row<S> | undefined;
+  };
   /** Aborts when the output is no longer needed: the time is over, other banks have certified theirs, or the bank closes. */
   readonly signal: AbortSignal;
 }
