@@ -169,7 +169,7 @@ describe('an epoch with OPRF outputs', () => {
       return describeReceipt(manifest, JSON.parse(folder.text('receipt.json')), suite).verdict;
     };
     requestOprfTranscript.mockImplementation((_, digest) => transcript(digest));
-    expect(await said('1', { node: 'node.json' })).toMatch(/present$/);
+    expect(await said('1', { node: 'node.json' })).toMatch(/only partly decided$/);
     await expect(said('9')).rejects.toThrow('--node');
     for (const flags of [{ node: 'node.json' }, { oprfFrom: out }])
       expect(await said('9', flags)).toMatch(/absent$/);
