@@ -81,7 +81,8 @@ export function rowValues(
 ): (row: unknown) => Value[] {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
   if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
-  const { fields } = schema;
+  // The schema's list is frozen, and V8 maps over a frozen array more slowly.
+  const fields = [...schema.fields];
   const known = ignore === true ? null : new Set([...fields.map(({ name }) => name), ...ignore]);
   return (row) => {
     if (!isRowObject(row)) return shapeError(`is of type ${typeName(row)}, not an object of fields`);

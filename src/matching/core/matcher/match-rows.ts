@@ -46,6 +46,9 @@ interface History {
   readonly withdrawn: readonly GradedRows[];
 }
 
+/** The history of rows that no earlier run has seen. */
+export const NO_HISTORY: History = { handOnly: { first: [], second: [] }, withdrawn: [] };
+
 /**
  * Matches the rows of a pair. Both lists must be in the first bank's orientation. Of rows that are equal in all
  * shared fields, the earlier ones are matched first. Otherwise the order of the lists changes only the indexes.
@@ -60,7 +63,7 @@ export function matchRows(
   rules: MatchingRules,
   rows: PairRows,
   manual: readonly ManualMatch[] = [],
-  history: History = { handOnly: { first: [], second: [] }, withdrawn: [] },
+  history: History = NO_HISTORY,
 ): PairMatches & { readonly takesEffect: readonly ManualMatch[] } {
   const matches: IndexedMatch[] = [];
   const order = mapSides((side) =>

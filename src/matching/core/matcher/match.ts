@@ -3,17 +3,18 @@
 import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
 import { formatAmount } from '../../../data/matching-rules/amounts.js';
 import { matchingRules } from '../../../data/matching-rules/compile.js';
+import { mirrorRow } from '../../../data/matching-rules/rules.js';
 import { optionError } from '../../../data/option-error.js';
 import { rowLoader } from '../../../data/records/row-loader.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { checkValue, type Value, valueError } from '../../../data/schema/value.js';
-import { pick, sharedRow } from '../rows.js';
+import { pick, type Side, sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, MatchKind } from '../types.js';
 import { allMatches } from './candidates.js';
-import { matchRows, toleratedTotals } from './match-rows.js';
-import { fillReference, findOffsets } from './preparation.js';
+import { matchRows, NO_HISTORY, toleratedTotals } from './match-rows.js';
+import { fillReference, findOffsets, repeatedReferences } from './preparation.js';
 
 /**
  * Rows of the two parties.
@@ -128,17 +129,14 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   if (!Array.isArray(schema?.fields))
     optionError('rules', 'is not a schema from defineSchema or parseSchema');
   const rules = matchingRules(schema);
-  const { open: ours, offset: ourOffsets } = loadRows(schema, 'ours', options.ours);
-  const { open: theirs, offset: theirOffsets } = loadRows(schema, 'theirs', options.theirs);
-  const rows = {
-    first: ours.map(({ values }) => sharedRow(rules, values, 'first')),
-    second: theirs.map(({ values }) => sharedRow(rules, values, 'second')),
-  };
-  const result = matchRows(rules, rows);
+  const ours = loadRows(schema, 'first', options.ours);
+  const theirs = loadRows(schema, 'second', options.theirs);
+  const rows = { first: ours.shared, second: theirs.shared };
+  const result = matchRows(rules, rows, [], { ...NO_HISTORY, isSorted: true });
 
   const given = ({ first, second }: BothSides<readonly number[]>) => ({
-    ours: first.map((index) => ours[index]!.given),
-    theirs: second.map((index) => theirs[index]!.given),
+    ours: first.map((index) => ours.open[index]!),
+    theirs: second.map((index) => theirs.open[index]!),
   });
   const names = (fields: readonly number[]): string[] => fields.map((field) => rules.fields[field]!.name);
   return {
@@ -148,7 +146,7 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
       differences: names(each.differences),
       ...given(each),
     })),
-    offsets: { ours: ourOffsets, theirs: theirOffsets },
+    offsets: { ours: ours.offsets, theirs: theirs.offsets },
     ambiguous: given(result.ambiguous),
     unpaired: given(result.unpaired),
     tolerated: toleratedTotals(rules, rows, result.matches).map(({ currency, total }) => ({
@@ -164,38 +162,42 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   };
 }
 
-/** Checks one party's rows, sorts them so that their given order decides nothing, and takes out the offsets. */
-function loadRows<R>(schema: Schema, party: string, rows: Iterable<R>) {
+/** Checks one party's rows, takes out the offsets, and sorts the rest so that their given order decides nothing. */
+function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
+  const party = side === 'first' ? 'ours' : 'theirs';
   if (typeof rows?.[Symbol.iterator] !== 'function') optionError(party, 'is not a list of rows');
   const rules = matchingRules(schema);
   const { counterparty, shared, unshared } = rules;
-  const loaded: { readonly given: R; readonly values: readonly Value[] }[] = [];
-  let given: R;
+  const given: R[] = [];
+  const loaded: (readonly Value[])[] = [];
   const load = rowLoader(schema, {}, (values) => {
-    for (const [index, field] of schema.fields.entries()) checkValue(field, values[index] as Value);
-    if (counterparty !== null && values[counterparty] !== (loaded[0]?.values ?? values)[counterparty])
+    for (let index = 0; index < values.length; index++)
+      checkValue(schema.fields[index]!, values[index] as Value);
+    if (counterparty !== null && values[counterparty] !== (loaded[0] ?? values)[counterparty])
       valueError(schema.fields[counterparty]!.name, 'differs from the rows before: match one pair at a time');
-    loaded.push({ given, values: fillReference(rules, values) });
+    loaded.push(fillReference(rules, values));
   });
   try {
-    for (given of rows) load(given);
+    for (const row of rows) {
+      load(row);
+      given.push(row);
+    }
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     throw new ConcordatError(error.detail, `${party}, ${error.message}`, { cause: error });
   }
-  const { order } = sortRows(
-    loaded.map(({ values }) => values),
-    rules.reference === null ? unshared : [...unshared, ...shared],
-  );
-  const sorted = pick(loaded, order);
-  const offset = new Set(
-    findOffsets(
-      rules,
-      sorted.map(({ values }) => values),
-    ).flat(),
-  );
+  // Offsets are chosen in the party's own orientation, so they do not depend on who calls.
+  const repeated = repeatedReferences(rules, loaded);
+  const candidates = pick(repeated, sortRows(pick(loaded, repeated), [...unshared, ...shared]).order);
+  const offsets = new Set(pick(candidates, findOffsets(rules, pick(loaded, candidates)).flat()));
+  const oriented = side === 'first' ? loaded : loaded.map((values) => mirrorRow(rules, values));
+  const order = sortRows(oriented, [...shared, ...unshared]).order.filter((index) => !offsets.has(index));
   return {
-    open: sorted.filter((_, at) => !offset.has(at)),
-    offset: [...offset].map((at) => sorted[at]!.given),
+    open: pick(given, order),
+    shared: pick(
+      oriented.map((values) => sharedRow(rules, values, 'first')),
+      order,
+    ),
+    offsets: pick(given, [...offsets]),
   };
 }

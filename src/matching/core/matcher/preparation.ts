@@ -26,6 +26,18 @@ export function fillReference(rules: MatchingRules, values: readonly Value[]): r
 /** The most dates of the open rows under one payment's reference. With more, it is a label, such as RENT. */
 const MAX_DATES = 4;
 
+/** Returns the indexes of the rows whose reference is filled and occurs in another row too. Only they can offset. */
+export function repeatedReferences({ reference }: MatchingRules, rows: readonly SharedRow[]): number[] {
+  if (reference === null) return [];
+  const seen = new Set<Value>();
+  const repeated = new Set<Value>();
+  for (const row of rows) if (seen.size === seen.add(row[reference]!).size) repeated.add(row[reference]!);
+  repeated.delete(null);
+  return repeated.size === 0
+    ? []
+    : [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
+}
+
 /**
  * Returns the indexes of each booking and its reversal: two rows with one filled reference, account and currency, whose
  * amounts cancel. Of several such rows, the earliest by date and then by place offset each other. Rows under a label do
@@ -35,12 +47,7 @@ export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): n
   const { reference, account, currency, date } = rules;
   if (reference === null) return [];
   const amountAt = (index: number): bigint => signedAmount(rules, rows[index]!) ?? 0n;
-  const seen = new Set<Value>();
-  const repeated = new Set<Value>();
-  for (const row of rows) if (seen.size === seen.add(row[reference]!).size) repeated.add(row[reference]!);
-  repeated.delete(null);
-  if (repeated.size === 0) return [];
-  const candidates = [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
+  const candidates = repeatedReferences(rules, rows);
   if (date !== null) candidates.sort((a, b) => compareValues(rows[a]![date]!, rows[b]![date]!));
 
   const scope = [reference, account, currency].filter((field) => field !== null);
