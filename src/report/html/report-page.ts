@@ -196,7 +196,7 @@ const SCALE_NOTE = html`<p class="soft">The scale is logarithmic: each line is t
 
 const COMPARISON_NOTE = html`<p class="soft">The scale is logarithmic: each line is ten times the one before. Naive broadcast
 uses the same encoding and is measured in the same simulator. The lower bound is the size of the parts of the result that
-the honest banks did not already hold.</p>`;
+the banks did not already hold.</p>`;
 
 function keysNote({ keys, records }: Report): Html {
   return html`<p class="soft">${grouped(records)} keys in the union. Unanimous: all inputs hold the same record. Settled:

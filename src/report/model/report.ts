@@ -58,7 +58,7 @@ export interface BankReport {
   readonly naiveBytes: number | null;
   /**
    * A lower bound on the bytes that the bank had to receive: the encoded size of the parts of the result that
-   * it lacked. Null for a Byzantine bank, and if the baseline was not measured.
+   * it lacked. Null for a Byzantine bank that did not obtain the result, and if the baseline was not measured.
    */
   readonly lowerBoundBytes: number | null;
   /** The number of signatures and VRF proofs that the bank made. */
@@ -170,7 +170,7 @@ export interface EpochReport {
     readonly byStep: Readonly<Record<string, number>>;
   };
   /**
-   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that honest banks
+   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that the banks
    * lacked. Null if the baseline was not measured.
    */
   readonly lowerBoundBytes: number | null;
@@ -314,7 +314,7 @@ export interface SimulationReport extends Report {
   /** The cost of naive broadcast. */
   readonly naive: NaiveReport;
   /**
-   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that honest banks
+   * A lower bound on the traffic in bytes: the encoded size of the parts of the result that the banks
    * lacked.
    */
   readonly lowerBoundBytes: number;

@@ -61,7 +61,7 @@ export interface SweepRow extends SweepPoint {
    * `lowerBoundBytes` of corrections. No signatures or digests are counted. Null in a runtime without brotli.
    */
   readonly hubBytes: number | null;
-  /** The encoded size of the records of the result that honest banks lacked, and so had to receive. */
+  /** The encoded size of the records of the result that the banks lacked, and so had to receive. */
   readonly lowerBoundBytes: number;
 }
 

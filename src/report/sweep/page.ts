@@ -77,7 +77,7 @@ const DEFINITIONS = [
   'Compressed broadcast: the same, with each dataset compressed by brotli at quality 9.',
   'Changed rows: naive broadcast in the first epoch. In later ones, every bank sends only its changed rows and the digests of its removed keys, uncompressed.',
   'Trusted hub: every bank uploads its compressed dataset in each epoch, and the hub returns to each bank only the records that it lacks. The hub sees all data, and nobody can check it.',
-  'Lower bound: the encoded size of the records of the result that honest banks lacked. A logarithmic plot cannot show it where it is zero.',
+  'Lower bound: the encoded size of the records of the result that the banks lacked. A logarithmic plot cannot show it where it is zero.',
   'Divergence: the share of keys on which one honest bank has an error.',
   'Disputed keys: the share of further keys on which so many banks differ that no version settles, so the banks open their records.',
   'Churn: the share of records that change between epochs. Banks also fix their old errors and make new ones.',

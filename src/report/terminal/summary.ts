@@ -313,7 +313,9 @@ function baselineLines(report: Report): string[] {
   const scope = withOprf === null ? '' : 'without the OPRF, ';
   return [
     ...(saving === null ? [] : [`${scope}${saving} (${byteSize(naive.bytes)})`, compressed]),
-    ...(bound === null ? [] : [`${bound} the lower bound (${byteSize(lowerBoundBytes!)})`]),
+    ...(bound === null
+      ? []
+      : [`${bound} the lower bound, the records that banks lacked (${byteSize(lowerBoundBytes!)})`]),
     ...(withOprf === null ? [] : [withOprf]),
   ];
 }

@@ -38,16 +38,22 @@ export function measureEpoch(
   };
 }
 
-/** Returns, for each bank, the canonical bytes of the result's records that it lacked and so had to receive. Null for a Byzantine bank. */
+/**
+ * Returns, for each bank, the canonical bytes of the result's records that it lacked and so had to receive. Byzantine banks
+ * count, as they do in the traffic, but one that did not obtain the result had to receive nothing, and gets null.
+ */
 export function lowerBounds(record: EpochRecord, honest: readonly number[]): (number | null)[] {
   const { datasets } = record;
-  const bounds = datasets.map((_, bank) => (honest.includes(bank) ? 0 : null));
+  const receivers = [...datasets.keys()].filter(
+    (bank) => honest.includes(bank) || record.sealed[bank]?.outcome,
+  );
+  const bounds = datasets.map((_, bank) => (receivers.includes(bank) ? 0 : null));
   const outcome = outcomeOf(record, honest);
   if (!outcome) return bounds;
   const count = (keyDigest: Uint8Array, bytes: Uint8Array): void => {
     // Simulated banks share the entries of equal records, which spares most comparisons.
     let right: Entry | undefined;
-    for (const bank of honest) {
+    for (const bank of receivers) {
       const held = datasets[bank]!.get(keyDigest);
       if (held && (held === right || equalBytes(held.bytes, bytes))) right = held;
       else bounds[bank]! += bytes.length;
