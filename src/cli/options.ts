@@ -145,10 +145,7 @@ export function shellQuoted(word: string): string {
 
 /** `--compress`, for commands that measure naive broadcast. */
 export function compressOption(): Option {
-  return new Option(
-    '--compress',
-    'measure compressed naive broadcast for datasets of any size (default: only up to 2 MiB)',
-  );
+  return new Option('--compress', 'also measure naive broadcast with compressed datasets');
 }
 
 /** `--as-of`, for commands that read banks' files. */

@@ -243,8 +243,8 @@ export interface NaiveReport {
   /** The bytes sent. */
   readonly bytes: number;
   /**
-   * The bytes sent if records are compressed by brotli at quality 9. Null if this was not measured: in a
-   * browser, if the option `compress` is false, or by default for datasets above 2 MiB.
+   * The bytes sent if records are compressed by brotli at quality 9. Null without the option `compress`,
+   * and in a browser.
    */
   readonly compressedBytes: number | null;
 }

@@ -2,37 +2,17 @@ import { type NodeZlib, nodeZlib } from '../../crypto/hashes/node-crypto.js';
 import { type NaiveOptions, runNaive } from './naive.js';
 
 const QUALITY = 9;
-/**
- * The largest total of canonical record bytes that is compressed by default. Compressing this much takes less
- * than a second.
- */
-const DEFAULT_COMPRESSION_LIMIT = 2 << 20;
 
 /**
  * Runs naive broadcast with every message of records compressed by brotli (RFC 7932) at quality 9, and
  * returns the bytes on the wire. The figure is measured, never estimated.
  *
- * @param asked whether to measure. By default only small datasets are measured.
- * @returns null if nothing was measured, or the runtime has no brotli
+ * @returns null if the runtime has no brotli
  */
-export function compressedNaiveBytes(options: NaiveOptions, asked?: boolean): number | null {
+export function compressedNaiveBytes(options: NaiveOptions): number | null {
   const zlib = nodeZlib();
-  if (zlib === null || !(asked ?? isSmall(options))) return null;
+  if (zlib === null) return null;
   return runNaive({ ...options, pack: (message) => brotli(zlib, message) }).bytes;
-}
-
-/**
- * Returns whether the datasets are within the default limit. A dataset that several banks share counts once,
- * because it is compressed once.
- */
-function isSmall({ datasets }: NaiveOptions): boolean {
-  let size = 0;
-  for (const { entries } of new Set(datasets))
-    for (const { bytes } of entries) {
-      size += bytes.length;
-      if (size > DEFAULT_COMPRESSION_LIMIT) return false;
-    }
-  return true;
 }
 
 /**

@@ -42,7 +42,7 @@ export interface NetworkOptions {
   readonly latencyMs?: number;
   /**
    * Whether naive broadcast is also measured compressed, for `naive.compressedBytes` of the report. That takes about
-   * a second for 3 MB, so by default it is done only if the distinct datasets have at most 2 MiB together.
+   * a second for 3 MB, so it is false by default.
    */
   readonly compress?: boolean;
 }
@@ -292,7 +292,7 @@ function measureBaseline(
   });
   const { messages, bytes, traffic } = runNaive(broadcast());
   return {
-    naive: { messages, bytes, compressedBytes: compressedNaiveBytes(broadcast(), options.compress) },
+    naive: { messages, bytes, compressedBytes: options.compress ? compressedNaiveBytes(broadcast()) : null },
     perBank: bounds.map((lowerBoundBytes, bank) => ({
       naiveBytes: traffic.sent[bank]!.bytes + traffic.received[bank]!.bytes,
       lowerBoundBytes,

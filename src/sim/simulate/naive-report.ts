@@ -51,7 +51,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       silent,
     });
     const result = runNaive(broadcast());
-    if (epoch === epochs.length - 1) compressedBytes = compressedNaiveBytes(broadcast(), options.compress);
+    if (options.compress && epoch === epochs.length - 1) compressedBytes = compressedNaiveBytes(broadcast());
     traffic = result.traffic;
     const total = new Set(datasets.flatMap(({ entries }) => entries.map(({ keyDigest }) => toHex(keyDigest))))
       .size;

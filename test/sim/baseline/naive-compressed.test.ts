@@ -1,7 +1,5 @@
 import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
 import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
@@ -38,21 +36,8 @@ describe('naive broadcast, compressed', () => {
     );
   });
 
-  it('is measured of large datasets only when asked for, and of small ones unless refused', () => {
-    const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 1000 } };
-    const schema = parseSchema({ name: 'long', version: 1, absence: 'vote', key: ['id'], fields });
-    const dataset = Dataset.fromRecords(
-      schema,
-      Array.from({ length: 2200 }, (_, i) => [BigInt(i), 'a'.repeat(1000)]),
-    );
-    const large = { datasets: datasets.map(() => dataset) };
-    expect(compressedNaiveBytes(broadcast(large))).toBeNull();
-    expect(compressedNaiveBytes(broadcast(large), true)).toBeGreaterThan(0);
-    expect(compressedNaiveBytes(broadcast(), false)).toBeNull();
-  });
-
   it('has no figure on a host without brotli', () => {
     vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
-    expect(compressedNaiveBytes(broadcast(), true)).toBeNull();
+    expect(compressedNaiveBytes(broadcast())).toBeNull();
   });
 });

@@ -107,6 +107,16 @@ describe('a run without faults', () => {
     expect(perBank.every(({ signatures, verifications }) => signatures > 0 && verifications > 0)).toBe(true);
   });
 
+  it.each(['concordat', 'naive'] as const)(
+    'compresses the baseline only on request, for %s',
+    async (protocol) => {
+      expect((await simulationReport({ ...small, protocol })).naive.compressedBytes).toBeNull();
+      const { naive } = await simulationReport({ ...small, protocol, compress: true });
+      expect(naive.compressedBytes).toBeGreaterThan(0);
+      expect(naive.compressedBytes).toBeLessThan(naive.bytes);
+    },
+  );
+
   it('opens no statistics or their sums, by mode', async () => {
     const [none, on] = [
       await simulationReport({ ...small, statistics: 'none' }),
@@ -262,7 +272,7 @@ describe('naive broadcast', () => {
     expect(naive.naive).toEqual({
       messages: naive.messages.total,
       bytes: naive.bytes.total,
-      compressedBytes: beside.naive.compressedBytes,
+      compressedBytes: null,
     });
     expect(beside.naive.messages).toBe(naive.messages.total);
   });

@@ -34,6 +34,7 @@ describe('sweep', () => {
         seed,
         epochs: epoch,
         change: churn,
+        compress: true,
       });
       expect(row).toMatchObject({
         agreement: true,

@@ -97,7 +97,6 @@ export async function compare(options: CompareOptions = {}): Promise<Comparison>
           records: parameters.records,
           adversaries,
           statistics: 'none',
-          compress: false,
         });
         reconciliation.push(rowOf(report, fault));
       }
