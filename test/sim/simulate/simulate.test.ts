@@ -117,6 +117,14 @@ describe('a run without faults', () => {
     },
   );
 
+  it('counts in the lower bound the records that a falsifying bank lacks, as it does in the traffic', async () => {
+    const report = await simulationReport({ ...small, divergence: 0, adversaries: ['falsify'] });
+    const bounds = (honest: boolean) =>
+      report.perBank.filter((bank) => bank.honest === honest).map((bank) => bank.lowerBoundBytes);
+    expect(report.lowerBoundBytes).toBeGreaterThan(0);
+    expect([bounds(true), bounds(false)]).toEqual([[0, 0, 0], [report.lowerBoundBytes]]);
+  });
+
   it('opens no statistics or their sums, by mode', async () => {
     const [none, on] = [
       await simulationReport({ ...small, statistics: 'none' }),
