@@ -135,8 +135,8 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   const result = matchRows(rules, rows, [], { ...NO_HISTORY, isSorted: true });
 
   const given = ({ first, second }: BothSides<readonly number[]>) => ({
-    ours: first.map((index) => ours.open[index]!),
-    theirs: second.map((index) => theirs.open[index]!),
+    ours: ours.given(first),
+    theirs: theirs.given(second),
   });
   const names = (fields: readonly number[]): string[] => fields.map((field) => rules.fields[field]!.name);
   return {
@@ -192,8 +192,12 @@ function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
   const offsets = new Set(pick(candidates, findOffsets(rules, pick(loaded, candidates)).flat()));
   const oriented = side === 'first' ? loaded : loaded.map((values) => mirrorRow(rules, values));
   const order = sortRows(oriented, [...shared, ...unshared]).order.filter((index) => !offsets.has(index));
+  const byId = (indexes: number[]) =>
+    indexes.length < 2 ? indexes : pick(indexes, sortRows(pick(loaded, indexes), unshared).order);
   return {
-    open: pick(given, order),
+    /** Returns the objects at some places of `shared`, in the order of their ids and local fields. */
+    given: (places: readonly number[]) =>
+      byId(places.map((place) => order[place]!)).map((index) => given[index]!),
     shared: pick(
       oriented.map((values) => sharedRow(rules, values, 'first')),
       order,

@@ -72,7 +72,7 @@ describe('match', () => {
       },
     ]);
     expect(result.unpaired.ours).toContain(ours[1]);
-    expect(result.ambiguous).toEqual({ ours: [ours[8]], theirs: [theirs[9], theirs[8]] });
+    expect(result.ambiguous).toEqual({ ours: [ours[8]], theirs: [theirs[8], theirs[9]] });
     expect(result.tolerated).toEqual([{ currency: null, total: '0.03' }]);
     expectTypeOf(result.unpaired.ours[0]!.amount).toEqualTypeOf<string>();
   });
