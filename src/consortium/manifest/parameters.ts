@@ -86,6 +86,10 @@ export interface FunctionTerms {
   readonly timeLimitMs: number;
 }
 
+/** Returns the name and version of a function as settings and messages write them, such as `prices@1`. */
+export const functionLabel = ({ name, version }: Pick<FunctionTerms, 'name' | 'version'>): string =>
+  `${name}@${version}`;
+
 /** The time limit of a reconcile function that states none: ten minutes. */
 export const DEFAULT_TIME_LIMIT_MS = 600_000;
 const MAX_TIME_LIMIT_MS = 86_400_000;
@@ -137,10 +141,7 @@ export const parametersCodec: Codec<ProtocolParameters> = withOptionalMember<
 
 /** Returns the parameters as documents and reports list them, under the names of their settings. */
 export function parameterValues({ reconcileFunction: terms, ...others }: ProtocolParameters) {
-  const named = terms && {
-    reconcileFunction: `${terms.name}@${terms.version}`,
-    functionTimeLimit: terms.timeLimitMs,
-  };
+  const named = terms && { reconcileFunction: functionLabel(terms), functionTimeLimit: terms.timeLimitMs };
   return { ...others, ...named };
 }
 

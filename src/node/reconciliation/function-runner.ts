@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { functionLabel } from '../../consortium/manifest/parameters.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import {
   type CallResult,
@@ -63,7 +64,7 @@ export async function expectFunction(
   if (!terms) return;
   if (closures) return void findFunction(closures, terms);
   if (!existsSync(module))
-    inputError(module, `it is not there, but the manifest names the function ${terms.name}@${terms.version}`);
+    inputError(module, `it is not there, but the manifest names the function ${functionLabel(terms)}`);
   const [error] = (await askChild({ module, terms }, AbortSignal.timeout(LOAD_MS))).errors;
   if (error) inputError(module, (error as Error).message, {}, { cause: error });
 }

@@ -7,6 +7,7 @@ import {
   DEFAULT_TIME_LIMIT_MS,
   defaultStatistics,
   type FunctionTerms,
+  functionLabel,
   type Profile,
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
@@ -101,7 +102,7 @@ function functionOf(
   { predecessor, spell }: NewConsortium,
 ): { reconcileFunction?: FunctionTerms } {
   const before = predecessor?.parameters.reconcileFunction;
-  const named = given ?? (before ? `${before.name}@${before.version}` : 'none');
+  const named = given ?? (before ? functionLabel(before) : 'none');
   if (named === 'none')
     return functionTimeLimit
       ? usageError(`${spell('functionTimeLimit')} requires ${spell('reconcileFunction')}`)

@@ -3,6 +3,7 @@
 import {
   DEFAULT_TIME_LIMIT_MS,
   type FunctionTerms,
+  functionLabel,
   functionTermsFault,
 } from '../../consortium/manifest/parameters.js';
 import { optionError } from '../../data/option-error.js';
@@ -25,15 +26,13 @@ export function termsOfFunction(given: ReconcileFunction): FunctionTerms {
  */
 export function findFunction(
   given: ReconcileFunction | readonly ReconcileFunction[],
-  { name, version }: FunctionTerms,
+  terms: FunctionTerms,
 ): ReconcileFunction {
   const all = [given].flat();
-  const names = all.map(termsOfFunction).map((each) => `${each.name}@${each.version}`);
+  const names = all.map(termsOfFunction).map(functionLabel);
+  const wanted = functionLabel(terms);
   return (
-    all[names.indexOf(`${name}@${version}`)] ??
-    optionError(
-      'reconcileFunction',
-      `has ${names.join(', ') || 'none'}, but the manifest names ${name}@${version}`,
-    )
+    all[names.indexOf(wanted)] ??
+    optionError('reconcileFunction', `has ${names.join(', ') || 'none'}, but the manifest names ${wanted}`)
   );
 }

@@ -1,6 +1,7 @@
 /** The words for the output of a reconcile function. */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { functionLabel } from '../../consortium/manifest/parameters.js';
 import { getOrInsert } from '../../data/maps.js';
 import { FAILURE_WORDS } from '../../data/outcome/function-call.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
@@ -8,8 +9,8 @@ import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 
 /** Says whether a seal has a certified output, and who signed it. */
-export const resolutionInWords = ({ name, version, isCertified, signers }: ResolutionSummary): string =>
-  `${name}@${version}, ${isCertified ? `whose output ${listedNames(signers)} certified` : 'with no certified output: the disputed keys are unresolved'}`;
+export const resolutionInWords = ({ isCertified, signers, ...terms }: ResolutionSummary): string =>
+  `${functionLabel(terms)}, ${isCertified ? `whose output ${listedNames(signers)} certified` : 'with no certified output: the disputed keys are unresolved'}`;
 
 /** Says what the function did at each executor, if no output was certified. Returns null otherwise. */
 export function uncertifiedInWords(
