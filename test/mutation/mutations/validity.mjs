@@ -186,14 +186,17 @@ export const validity = [
     replace: 'if (round !== undefined) hold();',
     campaign: 'epochs',
     settings: { ...WITH_PROOFS, strategies: ['withhold-proof'] },
-    alarm: /^proofs: .*do not match the datasets/,
+    alarm: /^proofs: .*proven totals are left out/,
   },
   {
     name: 'pairings-ignored',
-    fault: 'accepts a proof whatever the result of its pairing check',
+    fault: 'accepts a proof whatever the result of its pairing check, and seals impossible totals',
     file: 'protocol/statistics/proof-exchange.ts',
     find: 'if (at === null)',
     replace: 'if (at !== -1)',
+    furtherEdits: [
+      { file: 'protocol/finalize/finalizer.ts', find: '&& areTotalsFeasible(', replace: '&& Boolean(' },
+    ],
     campaign: 'epochs',
     settings: { ...WITH_PROOFS, strategies: ['forge-proof'] },
     alarm: /^proofs: .*do not match the datasets/,
@@ -206,7 +209,7 @@ export const validity = [
     replace: 'if (dealer < 0 && !linksTo(',
     campaign: 'epochs',
     settings: { ...WITH_PROOFS, strategies: ['forge-stats'] },
-    alarm: /^proofs: .*do not match the datasets/,
+    alarm: /^proofs: .*proven totals are left out/,
   },
   {
     name: 'row-commitments-unchecked',
@@ -223,7 +226,7 @@ export const validity = [
       strategies: ['false-row-commitment'],
       noise: 1,
     },
-    alarm: /^proofs: .*do not match the datasets/,
+    alarm: /^proofs: .*proven totals are left out/,
   },
   {
     name: 'commitment-to-other-base',
