@@ -13,6 +13,8 @@ export type ClosedReason = 'too-few-holders' | 'rate-limit';
  * alone, so every bank computes the same plan.
  */
 export interface DisclosurePlan {
+  /** The fault tolerance f. */
+  readonly faults: number;
   /**
    * The dealers (the inputs that disperse the record) of each version of every disputed row that is opened,
    * at index `version − 1`, as ascending input indexes. They are the first f + 1 holders that are below their
@@ -61,6 +63,8 @@ export interface DealtVersion {
   readonly row: ConflictRow;
   /** The number of the version, from 1. */
   readonly version: number;
+  /** Whether more than f inputs hold the version, so that an honest one does. */
+  readonly isVouched: boolean;
 }
 
 /**
@@ -123,7 +127,7 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
       charge(serving);
     }
   }
-  return { dealers, servers, closed };
+  return { faults, dealers, servers, closed };
 }
 
 /** Returns whether a key is settled in favour of a record rather than of absence. */
@@ -141,6 +145,7 @@ export function dealtBy(table: ConflictTable, plan: DisclosurePlan, input: numbe
   return table.rows.flatMap((row) => {
     const version = row.column[input] ?? 0;
     const deals = version > 0 && plan.dealers.get(row)?.[version - 1]?.includes(input);
-    return deals ? [{ row, version }] : [];
+    if (!deals) return [];
+    return [{ row, version, isVouched: row.column.filter((each) => each === version).length > plan.faults }];
   });
 }

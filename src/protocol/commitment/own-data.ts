@@ -30,7 +30,8 @@ import {
   numberClaims,
   tableStatistics,
 } from '../../data/sketch/numbered-claims.js';
-import type { OpenedRecord, StatisticsOpening } from './commitment.js';
+import type { Payload } from '../slices/slice-payload.js';
+import type { StatisticsOpening } from './commitment.js';
 import { CommonClaims, KeyedClaims } from './keyed-claims.js';
 
 /** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
@@ -48,12 +49,9 @@ function noRecord(id: string): never {
 }
 
 /** Records of one bank, with the proof that it committed to them. */
-export interface RecordOpenings {
-  readonly records: readonly OpenedRecord[];
+export interface RecordOpenings extends Payload {
   /** The sketch item of each record (24 bytes), in the same order. */
   readonly items: readonly Uint8Array[];
-  /** The Merkle multiproof of the records' leaves, by ascending index. */
-  readonly proof: readonly Uint8Array[];
 }
 
 /**
@@ -145,18 +143,21 @@ export class OwnData implements Erasable {
    * leaves.
    *
    * @param ids distinct key ids under `sketchKey`, 8 bytes each; the records are returned in this order
+   * @param vouched the number of records at the end that get neither a salt nor a proof
    * @throws `OWN_DATA_NO_RECORD` for an unknown id; `MerkleError` for a repeated one.
    */
-  openings(sketchKey: Uint8Array, ids: readonly Uint8Array[]): RecordOpenings {
+  openings(sketchKey: Uint8Array, ids: readonly Uint8Array[], vouched = 0): RecordOpenings {
     const keyed = this.keyed(sketchKey);
     const found = ids.map((id) => keyed.find(toHex(id)) ?? noRecord(toHex(id)));
-    const indices = found.map(({ index }) => index).sort((a, b) => a - b);
+    const proven = found.slice(0, found.length - vouched);
+    const indices = proven.map(({ index }) => index).sort((a, b) => a - b);
     return {
-      records: found.map(({ index, entry }) => ({
+      records: proven.map(({ index, entry }) => ({
         index,
         salt: this.#salts(index, 1),
         record: encodeWireRecord(entry),
       })),
+      vouched: found.slice(proven.length).map(({ entry }) => encodeWireRecord(entry)),
       items: found.map(({ version }, i) => concatBytes(ids[i]!, version)),
       proof: indices.length === 0 ? [] : this.#dataTree().multiproof(indices),
     };

@@ -56,10 +56,11 @@ export interface DealSlicesOptions {
   /** The sketch key of the view, 32 bytes. */
   readonly key: Uint8Array;
   /**
-   * The key ids (8 bytes each) of the records that the bank must disperse, in the order of the conflict
-   * table.
+   * The key ids (8 bytes each) of the records that the bank must disperse, in the order of its claims.
    */
   readonly ids: readonly Uint8Array[];
+  /** See {@link ClaimedVersions.vouched}; 0 by default. */
+  readonly vouched?: number;
   /**
    * The bank's `namedRowsDigest` (32 bytes), if the manifest requires proofs. It binds the bank's commitments
    * to the rows whose version the conflict table shows.
@@ -99,6 +100,7 @@ export function dealSlices({
   slot,
   key,
   ids,
+  vouched = 0,
   namedRows,
 }: DealSlicesOptions): DealtSlices {
   const statistics = own.statisticsCommitment(manifest.statistics);
@@ -107,10 +109,10 @@ export function dealSlices({
       { code: 'DEALER_OTHER_COMMITMENT' },
       'the commitment does not match these records',
     );
-  const openings = own.openings(key, ids);
-  const claims = { key, items: openings.items };
+  const openings = own.openings(key, ids, vouched);
+  const claims = { key, items: openings.items, vouched };
   const { epoch, bank: dealer } = commitment;
-  const position = { epoch, slot, dealer, draft, claims: claimsDigest(key, claims.items) };
+  const position = { epoch, slot, dealer, draft, claims: claimsDigest(claims) };
   const context = dispersalContext(manifest, position, commitment.dataRoot);
 
   const dealt = ids.length > 0 ? dealPayload(manifest, own, openings, context) : null;
@@ -129,17 +131,11 @@ export function dealSlices({
   return { header, root: slicesRoot(header), claims, fragments };
 }
 
-function dealPayload(
-  manifest: Manifest,
-  own: OwnData,
-  { records, proof }: RecordOpenings,
-  context: Uint8Array,
-) {
-  const parts = { records, proof };
+function dealPayload(manifest: Manifest, own: OwnData, openings: RecordOpenings, context: Uint8Array) {
   const payload =
     manifest.profile === 'private'
-      ? encodePadded(parts, paddedRecordLength(manifest, own))
-      : encode(payloadCodec(records.length), parts);
+      ? encodePadded(openings, paddedRecordLength(manifest, own))
+      : encode(payloadCodec(openings.items.length), openings);
   if (payload.length > MAX_PAYLOAD)
     throw new ConcordatError<DealerError>(
       { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: payload.length },

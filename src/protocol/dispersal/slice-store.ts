@@ -76,6 +76,7 @@ export class SliceStore {
     const { manifest, self, own, wal, sender, chain } = this.context;
     if (!read.dealers.includes(self)) return;
     const { slot } = read.draft.header;
+    const { items, vouched } = claimsOf(read, self);
     const { header, root, fragments } = dealSlices({
       manifest,
       own,
@@ -84,7 +85,8 @@ export class SliceStore {
       slot,
       key: read.newView.sketchKey,
       namedRows: ownNamedRows(manifest, own, read, self),
-      ids: claimsOf(read, self).items.map((item) => item.subarray(0, 8)),
+      ids: items.map((item) => item.subarray(0, 8)),
+      vouched,
     });
     const statement = slicesStatement(header);
     // Before a crash this bank may have dealt under another draft in the same slot. It must not sign a second
@@ -265,8 +267,8 @@ interface ExpectedDispersals {
 
 function expectedUnder(read: DecodedDraft): ExpectedDispersals {
   const dealers = read.dealers.map((dealer) => {
-    const { key, items } = claimsOf(read, dealer);
-    return [dealer, { claims: claimsDigest(key, items), commitment: commitmentIn(read, dealer) }] as const;
+    const claims = claimsDigest(claimsOf(read, dealer));
+    return [dealer, { claims, commitment: commitmentIn(read, dealer) }] as const;
   });
   return { draft: read.digest, dealers: new Map(dealers) };
 }
@@ -274,7 +276,6 @@ function expectedUnder(read: DecodedDraft): ExpectedDispersals {
 /** Rebuilds a dealer's whole header from the part that it sent and from the draft. */
 export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderPart): SlicesHeader {
   const { epoch, slot } = read.draft.header;
-  const { key, items } = claimsOf(read, dealer);
   const { dispersal, statistics } = part;
   const run = inRun(runOf(read.draft.header));
   return {
@@ -283,7 +284,7 @@ export function headerOf(read: DecodedDraft, dealer: number, part: SlicesHeaderP
     slot,
     dealer,
     draft: read.digest,
-    claims: claimsDigest(key, items),
+    claims: claimsDigest(claimsOf(read, dealer)),
     dispersal,
     statistics,
   };

@@ -93,10 +93,12 @@ function baseRowsOf(base: Base, key: SketchKey, { rows }: ConflictTable): Map<Co
  */
 export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: number): ClaimedVersions {
   const place = draft.header.inputs.indexOf(dealer);
-  const items = dealtBy(table, plan, place).map(({ row, version }) =>
+  const dealt = dealtBy(table, plan, place);
+  const vouched = dealt.filter(({ isVouched }) => isVouched);
+  const items = [...dealt.filter(({ isVouched }) => !isVouched), ...vouched].map(({ row, version }) =>
     concatBytes(row.id, row.digests[version - 1]!),
   );
-  return { key: newView.sketchKey, items };
+  return { key: newView.sketchKey, items, vouched: vouched.length };
 }
 
 /** Returns the commitment of one of the draft's inputs. */

@@ -167,7 +167,7 @@ function openedRefusal(
   suite: Suite,
   { kind, slices: { header }, commitment, claims, opened }: BadSlices | FalseAttestation,
 ): SliceRefusal | null {
-  if (!equalBytes(claimsDigest(claims.key, claims.items), header.claims)) return 'other-claims';
+  if (!equalBytes(claimsDigest(claims), header.claims)) return 'other-claims';
   if (opened.length !== dispersalShape(manifest).k) return 'wrong-count';
   const accepted = acceptSlices(manifest, suite, header, commitment);
   if (typeof accepted === 'string') return 'header-refused';

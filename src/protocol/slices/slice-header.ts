@@ -16,6 +16,7 @@ import {
   struct,
   u16,
   u53,
+  varint,
 } from '../../crypto/encoding/encoding.js';
 import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
@@ -56,8 +57,13 @@ export function maxFragment(banks: number): number {
 export interface ClaimedVersions {
   /** The view's sketch key (32 bytes), under which the items are computed. */
   readonly key: Uint8Array;
-  /** The key id and version digest (together 24 bytes) of each version, in row order. */
+  /** The key id and version digest (together 24 bytes) of each version: the vouched ones last, otherwise in row order. */
   readonly items: readonly Uint8Array[];
+  /**
+   * The number of vouched versions, which more than f inputs hold. One of those is honest, so the version's digest
+   * suffices to check a copy, and the dealer opens no leaf of its Merkle tree for it.
+   */
+  readonly vouched: number;
 }
 
 /**
@@ -195,6 +201,7 @@ export function sliceCodecs(banks: number): {
 export const claimsCodec: Codec<ClaimedVersions> = struct<ClaimedVersions>({
   key: fixed(32, 'key'),
   items: list(fixed(SKETCH_ITEM_LENGTH, 'item'), MAX_CLAIMS, 'items'),
+  vouched: varint,
 });
 
 /**
@@ -211,17 +218,15 @@ const COUNT_LENGTH = 3;
  * was asked for others. The first 3 bytes are the count, so that the header alone bounds the length of the
  * payload. The other 29 are a hash, for which a collision takes 2^116 attempts.
  *
- * @param key the view's sketch key, 32 bytes
- * @param items 24 bytes each, in row order
  * @returns 32 bytes; {@link NO_CLAIMS} if there are no items
  * @throws `BYTES_WRONG_LENGTH`
  */
-export function claimsDigest(key: Uint8Array, items: readonly Uint8Array[]): Uint8Array {
+export function claimsDigest({ key, items, vouched }: ClaimedVersions): Uint8Array {
   expectBytes(key, 32, 'key');
   for (const item of items) expectBytes(item, SKETCH_ITEM_LENGTH, 'item');
   if (items.length === 0) return NO_CLAIMS.slice();
   const count = uint64(items.length).subarray(8 - COUNT_LENGTH);
-  return concatBytes(count, hash('claims', key, joinBytes(items)).subarray(COUNT_LENGTH));
+  return concatBytes(count, hash('claims', key, uint64(vouched), joinBytes(items)).subarray(COUNT_LENGTH));
 }
 
 /** Returns the number of versions that a claims digest covers. */

@@ -36,16 +36,25 @@ import type { ClaimedVersions } from './slice-header.js';
 
 /** The data that a dealer disperses: records, with the proof that its commitment covers them. */
 export interface Payload {
-  /** One record for each claim, in the same order. */
+  /** One record for each claimed version that is not vouched, in the order of the claims. */
   readonly records: readonly OpenedRecord[];
   /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
   readonly proof: readonly Uint8Array[];
+  /** The record of each vouched version, in the order of the claims, without a salt or a proof. */
+  readonly vouched: readonly Uint8Array[];
 }
 
+/** Returns the bytes of all records in a payload, in the order of the claims. */
+export const recordsIn = ({ records, vouched }: Payload): Uint8Array[] => [
+  ...records.map(({ record }) => record),
+  ...vouched,
+];
+
+const recordBytes = bytes(MAX_WIRE_RECORD_BYTES, 'record');
 const recordCodec = struct<OpenedRecord>({
   index: varint,
   salt: fixed(32, 'salt'),
-  record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
+  record: recordBytes,
 });
 
 /**
@@ -56,6 +65,7 @@ export function payloadCodec(records: number): Codec<Payload> {
   return struct<Payload>({
     records: list(recordCodec, records, 'records'),
     proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof'),
+    vouched: list(recordBytes, records, 'vouched records'),
   });
 }
 
@@ -65,11 +75,12 @@ export function payloadCodec(records: number): Codec<Payload> {
  */
 export function encodePadded(payload: Payload, recordLength: number): Uint8Array {
   const withPrefix = (length: number): number => encode(varint, length).length + length;
-  const padding = payload.records.reduce(
-    (sum, { record }) => sum + withPrefix(recordLength) - withPrefix(record.length),
+  const records = recordsIn(payload);
+  const padding = records.reduce(
+    (sum, record) => sum + withPrefix(recordLength) - withPrefix(record.length),
     0,
   );
-  return concatBytes(encode(payloadCodec(payload.records.length), payload), new Uint8Array(padding));
+  return concatBytes(encode(payloadCodec(records.length), payload), new Uint8Array(padding));
 }
 
 /**
@@ -119,9 +130,9 @@ export interface OpenedPayload {
  * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
  * order:
  * - `malformed`: the bytes do not decode, or the number of records does not fit the claims.
- * - `not-under-root`: the records are not at distinct indices under the data root, in a tree of the committed
- * size.
- * - `malformed` again: a record is under the root but does not fit the schema.
+ * - `not-under-root`: the records that are not vouched are not at distinct indices under the data root, in a tree
+ * of the committed size.
+ * - `malformed` again: a record does not fit the schema.
  * - `contradicts-claims`: the records or their OPRF elements are not those that the dealer claimed to hold.
  *
  * Never throws. It does not show that a record is true, or that it is the only one that the bank committed to
@@ -138,9 +149,10 @@ export function checkPayload(
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
   const parts = unlessRefused(() => decodePadded(count, payload));
-  if (parts?.records.length !== count) return { verdict: 'malformed' };
+  if (parts?.vouched.length !== claims.vouched || parts.records.length !== count - claims.vouched)
+    return { verdict: 'malformed' };
   if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };
-  const entries = parts.records.map(({ record }) => decodeWireRecord(manifest, record));
+  const entries = recordsIn(parts).map((record) => decodeWireRecord(manifest, record));
   if (!entries.every((entry) => entry !== null)) return { verdict: 'malformed' };
   const key = new SketchKey(claims.key);
   const asClaimed = (entry: Entry, i: number) => isRecordOfItem(key, entry, claims.items[i]!);
@@ -162,8 +174,7 @@ function isUnderRoot(
   { records: size, dataRoot }: Commitment,
   { records, proof }: Payload,
 ): boolean {
-  // The codec accepts only an empty proof when there are no records.
-  if (records.length === 0) return true;
+  if (records.length === 0) return proof.length === 0;
   const ascending = [...records].sort((a, b) => a.index - b.index);
   const holds = unlessRefused(() => {
     verifyMultiproof({

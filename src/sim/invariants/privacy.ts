@@ -10,7 +10,7 @@ import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_CLAIMS } from '../../protocol/slices/slice-header.js';
-import { decodePadded } from '../../protocol/slices/slice-payload.js';
+import { decodePadded, recordsIn } from '../../protocol/slices/slice-payload.js';
 import { STEP_HEIGHT } from '../../protocol/wire/base-messages.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts, PrivacyFacts } from './facts.js';
@@ -196,7 +196,7 @@ export class PrivacyChecker {
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
     const payload = decodePadded(MAX_CLAIMS, opening.payload);
-    const entries = payload.records.flatMap(({ record }) => this.#protectedEntry(epoch, record) ?? []);
+    const entries = recordsIn(payload).flatMap((record) => this.#protectedEntry(epoch, record) ?? []);
     if (entries.length === 0) {
       roots.delete(toHex(dealing.header.fragmentRoot));
       return;

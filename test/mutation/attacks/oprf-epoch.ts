@@ -199,8 +199,8 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
             records: ROWS.length,
             statistics: own.statisticsCommitment('none'),
           },
-          { key: MADE_UP, items },
-          encode(payloadCodec(1), { records: [{ ...opened!, record }], proof }),
+          { key: MADE_UP, items, vouched: 0 },
+          encode(payloadCodec(1), { records: [{ ...opened!, record }], proof, vouched: [] }),
         ).verdict;
       const { record } = opened!;
       assert.equal(judged(record), 'opened');

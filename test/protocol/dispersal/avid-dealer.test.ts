@@ -60,7 +60,7 @@ describe.each(STATISTICS_MODES)('slices of an honest dealer, statistics %s', (mo
       dealing.envelopes.forEach((envelope, receiver) => {
         expect(checkFragment(taken, receiver, envelope)).toBe('valid');
       });
-      expect(taken.header.claims).toEqual(claimsDigest(KEY, dealing.claims.items));
+      expect(taken.header.claims).toEqual(claimsDigest({ ...dealing.claims, key: KEY }));
       const own = ownData(fixture, 1);
       const expected = {
         verdict: 'opened',
@@ -211,7 +211,7 @@ describe('a dealer', () => {
       override openings(): RecordOpenings {
         const record = new Uint8Array(MAX_RECORD_BYTES);
         const records = Array.from({ length: this.count }, (_, index) => ({ index, salt: KEY, record }));
-        return { records, items: records.map(() => new Uint8Array(24)), proof: [] };
+        return { records, items: records.map(() => new Uint8Array(24)), proof: [], vouched: [] };
       }
     }
     const most = Math.floor(MAX_PAYLOAD / (MAX_RECORD_BYTES + 40));

@@ -48,7 +48,7 @@ const LIES: readonly (readonly [string, 'none' | 'on', Opened['kind'], (fixture:
     'of records that contradict its claims',
     'none',
     'false-attestation',
-    () => ({ claims: ({ key, items }) => ({ key, items: [...items].reverse() }) }),
+    () => ({ claims: (claims) => ({ ...claims, items: claims.items.toReversed() }) }),
   ],
 ];
 

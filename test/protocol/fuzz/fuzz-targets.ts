@@ -132,7 +132,9 @@ function structures(corpus: Corpus): Target[] {
     coded('conflict table', conflictTableCodec(columns, classRule(fixture.manifest), 1 << 19), [whole.table]),
     coded('slice', sliceCodec, spread(given, 8)),
     coded('dealing', slicesHeaderPartCodec, spread(headers, 8)),
-    coded('payload', payloadCodec(4), [encode(payloadCodec(4), payload)]),
+    coded('payload', payloadCodec(4), [
+      encode(payloadCodec(4), { ...payload, vouched: entries.slice(0, 1) }),
+    ]),
     coded('chain', chainCodec, [encode(chainCodec, genesisChain(fixture.manifest))]),
     bytewise({
       name: 'record',

@@ -252,6 +252,7 @@ describe('slices of a Byzantine dealer', () => {
         payload: () => ({
           records: [{ index: 0, salt: zeros, record: bytes }],
           proof: [],
+          vouched: [],
         }),
       };
       expect(await verdictsOf('none', lie, [17])).toEqual(only('malformed'));
@@ -264,9 +265,9 @@ describe('slices of a Byzantine dealer', () => {
     const others = own.openings(KEY, idsOf(fixture, 1, [1, 2, 4]));
     const item = new SketchKey(KEY).item(zeros, zeros);
     const lies: Lie[] = [
-      { claims: ({ key, items }) => ({ key, items: [item, ...items.slice(1)] }) },
-      { claims: ({ key, items }) => ({ key, items: [...items].reverse() }) },
-      { claims: ({ items }) => ({ key: zeros, items }) },
+      { claims: (claims) => ({ ...claims, items: claims.items.with(0, item) }) },
+      { claims: (claims) => ({ ...claims, items: claims.items.toReversed() }) },
+      { claims: (claims) => ({ ...claims, key: zeros }) },
       { payload: () => ({ ...others }) },
       { payload: (payload) => ({ ...payload, records: [...payload.records].reverse() }) },
     ];
@@ -279,12 +280,42 @@ describe('slices of a Byzantine dealer', () => {
     const key = new SketchKey(KEY);
     expect(mine.some(({ keyDigest }) => String(keyDigest) === String(theirs.keyDigest))).toBe(true);
     const lie: Lie = {
-      claims: ({ items }) => ({
-        key: KEY,
-        items: [key.item(theirs.keyDigest, theirs.digest), ...items.slice(1)],
+      claims: (claims) => ({
+        ...claims,
+        items: claims.items.with(0, key.item(theirs.keyDigest, theirs.digest)),
       }),
     };
     expect(await verdictsOf('none', lie)).toEqual(only('contradicts-claims'));
+  });
+});
+
+describe('slices with versions that more than f banks hold', () => {
+  it.each([1, 3])('open without a proof for those %i versions', async (vouched) => {
+    expect(await verdictsOf('none', { vouched })).toEqual(only('opened'));
+    const fixture = await dealers(4, 1, 'none');
+    const length = (count: number) => honest(fixture, { vouched: count }).signed.header.dispersal!.length;
+    expect(length(vouched)).toBeLessThan(length(0) - 32 * vouched);
+  });
+
+  it('contradict the claims if another record takes the place of one', async () => {
+    const payloads: ((payload: Payload) => Payload)[] = [
+      (payload) => ({ ...payload, vouched: payload.vouched.with(0, record) }),
+      (payload) => ({ ...payload, vouched: payload.vouched.toReversed() }),
+    ];
+    for (const payload of payloads)
+      expect(await verdictsOf('none', { vouched: 2, payload })).toEqual(only('contradicts-claims'));
+  });
+
+  it('are malformed if a version that needs a proof has none, or one that needs none has it', async () => {
+    for (const vouched of [0, 1, 3, 4]) {
+      const lie: Lie = { vouched: 2, claims: (claims) => ({ ...claims, vouched }) };
+      expect(await verdictsOf('none', lie)).toEqual(only('malformed'));
+    }
+  });
+
+  it('are not under the root if they have a proof of nothing', async () => {
+    const lie: Lie = { vouched: 3, payload: (payload) => ({ ...payload, proof: [zeros] }) };
+    expect(await verdictsOf('none', lie)).toEqual(only('not-under-root'));
   });
 });
 
@@ -309,9 +340,9 @@ describe('a payload', () => {
   it('is never thrown over, whatever bytes it is', async () => {
     const fixture = await dealers(4, 1, 'on');
     const own = ownData(fixture, 1);
-    const openings = own.openings(KEY, idsOf(fixture, 1, [5, 6]));
+    const openings = own.openings(KEY, idsOf(fixture, 1, [5, 6]), 1);
     const payload = encode(payloadCodec(2), openings);
-    const claims = { key: KEY, items: openings.items };
+    const claims = { key: KEY, items: openings.items, vouched: 1 };
     const commitment = commitmentOf(fixture, 1);
     const verdict = (bytes: Uint8Array) => checkPayload(fixture.manifest, commitment, claims, bytes).verdict;
     expect(verdict(payload)).toBe('opened');
@@ -333,10 +364,10 @@ describe('a payload', () => {
 
   it('is read for no more records than were claimed', () => {
     const record = { index: 0, salt: zeros, record: new Uint8Array(1) };
-    const two = encode(payloadCodec(2), { records: [record, record], proof: [] });
+    const two = encode(payloadCodec(2), { records: [record, record], proof: [], vouched: [] });
     expect(() => decode(payloadCodec(1), two)).toThrow();
     const proof = Array.from({ length: 54 }, () => zeros);
-    const long = encode(payloadCodec(2), { records: [record], proof });
+    const long = encode(payloadCodec(2), { records: [record], proof, vouched: [] });
     expect(() => decode(payloadCodec(1), long)).toThrow();
   });
 });

@@ -33,24 +33,31 @@ const envelopeCodec = sliceCodecs(4).envelope;
 const item = (byte: number): Uint8Array => new Uint8Array(24).fill(byte);
 
 describe('the digest of claims', () => {
+  const digestOf = (key: Uint8Array, items: Uint8Array[], vouched = 0) =>
+    claimsDigest({ key, items, vouched });
+
+  it('binds the number of versions that need no proof, so that evidence cannot misstate it', () => {
+    expect(digestOf(KEY, [item(1)], 1)).not.toEqual(digestOf(KEY, [item(1)], 0));
+  });
+
   it('is another for another key, order, number or item', () => {
     const lists = [[item(1)], [item(2)], [item(1), item(2)], [item(2), item(1)], [item(1), item(1)]];
-    const digests = [zeros, KEY].flatMap((key) => lists.map((items) => String(claimsDigest(key, items))));
+    const digests = [zeros, KEY].flatMap((key) => lists.map((items) => String(digestOf(key, items))));
     expect(new Set([String(NO_CLAIMS), ...digests]).size).toBe(11);
   });
 
   it('of no claims is the same under every key, and not the shared constant', () => {
     for (const key of [zeros, KEY]) {
-      const digest = claimsDigest(key, []);
+      const digest = digestOf(key, []);
       expect(digest).toEqual(new Uint8Array(32));
       digest.fill(1);
-      expect(claimsDigest(key, [])).toEqual(NO_CLAIMS);
+      expect(digestOf(key, [])).toEqual(NO_CLAIMS);
     }
   });
 
   it('is taken over whole items under a whole key only', () => {
-    expect(() => claimsDigest(KEY, [item(1), item(1).subarray(1)])).toThrow(/item/);
-    expect(() => claimsDigest(KEY.subarray(1), [])).toThrow(/key/);
+    expect(() => digestOf(KEY, [item(1), item(1).subarray(1)])).toThrow(/item/);
+    expect(() => digestOf(KEY.subarray(1), [])).toThrow(/key/);
   });
 });
 

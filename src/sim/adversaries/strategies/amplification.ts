@@ -119,7 +119,8 @@ export const heavyProof = defineAdversary({
     const key = new Uint8Array(32);
     const items = Array.from({ length: JUNK_CLAIMS }, (_, i) => new Uint8Array(24).fill(i & 255));
     const place = { epoch, slot: { view: 0, index: 0 }, dealer: index, draft: key };
-    const claimed = { ...place, claims: claimsDigest(key, items) };
+    const claims = { key, items, vouched: 0 };
+    const claimed = { ...place, claims: claimsDigest(claims) };
     const binding = dispersalContext(manifest, claimed, commitment.dataRoot);
     const payload = new Uint8Array(Math.min(JUNK_BYTES, payloadLimit(manifest, JUNK_CLAIMS)));
     const shape = dispersalShape(manifest);
@@ -127,7 +128,7 @@ export const heavyProof = defineAdversary({
     const header = { ...claimed, dispersal: junk.header, statistics: null };
     const slices = { header, signature: sign(slicesStatement(header)) };
     const opened = junk.slices.slice(0, shape.k);
-    const evidence = { accused: index, slices, commitment, claims: { key, items }, opened } as const;
+    const evidence = { accused: index, slices, commitment, claims, opened } as const;
     const bytes = encode({ type: 'evidence', evidence: { kind: 'bad-slices', ...evidence } });
     return [...outgoing, { to: first.to, bytes }];
   },

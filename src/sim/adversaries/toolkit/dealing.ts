@@ -45,6 +45,7 @@ function findDealtDraft(
 
 /** Deals slices under a draft as the core does, but from the given data. */
 export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: AttackContext): DealtSlices {
+  const { items, vouched } = claimsOf(read, index);
   return dealSlices({
     manifest,
     own,
@@ -53,7 +54,8 @@ export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: 
     slot: read.draft.header.slot,
     key: read.newView.sketchKey,
     namedRows: ownNamedRows(manifest, own, read, index),
-    ids: claimsOf(read, index).items.map((item) => item.subarray(0, 8)),
+    ids: items.map((item) => item.subarray(0, 8)),
+    vouched,
   });
 }
 
