@@ -9,7 +9,7 @@
  * is quadratic.
  *
  * Three things are our own. A view has several slots, so that a leader can replace its proposal without a
- * view change. A prepare vote can name an electorate, all of which must vote. With up to 32 banks, final
+ * view change. A prepare vote can name an electorate, all of which must vote. With up to 16 banks, final
  * votes (those after which an honest leader proposes no other value in the view) go to all banks, which saves
  * two message delays.
  *

@@ -115,7 +115,7 @@ export class VotePool {
  * Decides where votes and certificates are sent, and counts votes. Safety does not depend on it: a
  * certificate is equally valid whoever aggregates it.
  *
- * The leader receives every vote and broadcasts its certificates. With up to 32 banks, every bank also
+ * The leader receives every vote and broadcasts its certificates. With up to 16 banks, every bank also
  * receives the final votes, those after which an honest leader proposes no other value in the view, and need
  * not wait for the leader.
  */

@@ -385,7 +385,7 @@ export class Manifest {
   }
 
   /**
-   * @internal The recipients of the votes for a view's last proposal: all banks in a consortium of up to 32, otherwise
+   * @internal The recipients of the votes for a view's last proposal: all banks in a consortium of up to 16, otherwise
    * only the leader.
    */
   get votes(): VoteRoute {

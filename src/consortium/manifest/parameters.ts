@@ -38,7 +38,7 @@ export type TotalsRoute = 'none' | 'leader' | 'sharing';
  * from every bank to every other. In a larger one they go to the leader, so that the number of consensus
  * messages is linear in n.
  */
-export const MAX_BANKS_VOTING_TO_ALL = 32;
+export const MAX_BANKS_VOTING_TO_ALL = 16;
 
 /**
  * The protocol parameters. They are part of the manifest, so all banks use the same.

@@ -477,7 +477,7 @@ export type MessageTypes = {
   'proposal-notice': ProposalNotice;
   /** A bank to all, when another may hold a conflicting statement. */
   'signed-statement': SignedStatementMessage;
-  /** A bank to the leader. With up to 32 banks, final votes go to all banks. */
+  /** A bank to the leader. With up to 16 banks, final votes go to all banks. */
   vote: VoteMessage;
   /** Leader to all; any bank to the leader, or to a bank that is behind. */
   certificate: CertificateMessage;

@@ -3,7 +3,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 
 /**
  * Returns the same manifest, but with votes sent to all banks or only to the leader, as `route` says. Real
- * consortia use the leader route only above 32 banks; this lets campaigns and tests run it cheaply, among a
+ * consortia use the leader route only above 16 banks; this lets campaigns and tests run it cheaply, among a
  * few.
  */
 export function withVoteRoute(manifest: Manifest, route: VoteRoute = manifest.votes): Manifest {

@@ -52,7 +52,7 @@ describe('the size of messages', () => {
     ).toBeGreaterThan(1);
   });
 
-  it('above 32 banks votes go to the leader, so messages are linear in the banks where nothing is sliced', async () => {
+  it('above 16 banks votes go to the leader, so messages are linear in the banks where nothing is sliced', async () => {
     const report = await simulationReport({ banks: 33, records: 20, divergence: 0, statistics: 'none' });
     expectSound(report);
     expect(report.messages.total).toBeLessThanOrEqual(12 * 33);
