@@ -11,6 +11,7 @@ import { runOf } from '../../consortium/signing/run.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
+import { tableSize } from '../../data/base/claims.js';
 import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import {
   buildConflictTable,
@@ -49,10 +50,14 @@ import { hashSymbols, sketchStatement } from '../wire/statements.js';
 const maxFirstSymbols = (base: Base, claims: number, initial = FIRST_SYMBOLS): number =>
   Math.max(initial, Math.floor((base.summary.rows + claims) / 4));
 
+/** The differing items that a first sketch expects for each key. Two versions of a key are two items. */
+const EXPECTED_ITEMS_PER_KEY = 0.02;
+
 /**
  * Returns the number of symbols to send with this bank's commitment. They cover this bank's differences from
- * the leader in the previous epoch, or the median input's if that had more. Without that history it is
- * `initialSymbols`. This is only a heuristic: too few symbols cost one more request.
+ * the leader in the previous epoch, or the median input's if that had more. Without that history they cover
+ * different versions of one key in a hundred, up to `initialSymbols`. This is only a heuristic: too few symbols cost
+ * one more request.
  */
 function firstSymbols(
   { manifest, lastAgreed, self, own, initialSymbols }: EpochContext,
@@ -61,7 +66,8 @@ function firstSymbols(
   const inputs = lastAgreed?.draft.header.inputs ?? [];
   const ownColumn = inputs.indexOf(self);
   const leaderColumn = inputs.indexOf(leader);
-  if (!lastAgreed || ownColumn < 0 || leaderColumn < 0) return initialSymbols;
+  if (!lastAgreed || ownColumn < 0 || leaderColumn < 0)
+    return Math.min(initialSymbols, symbolsForRepeat(EXPECTED_ITEMS_PER_KEY * tableSize(own.claims)));
   const items = inputs.map(() => 0);
   for (const row of lastAgreed.table.rows) {
     const leaderVersion = row.column[leaderColumn]!;
