@@ -57,7 +57,7 @@ describe('openings', () => {
   });
 
   it('of none are none, and of an unknown id are refused', () => {
-    expect(own.openings(KEY, [])).toEqual({ records: [], items: [], proof: [] });
+    expect(own.openings(KEY, [])).toEqual({ records: [], vouched: [], items: [], proof: [] });
     const code = (run: () => unknown) => {
       try {
         return run();

@@ -30,7 +30,7 @@ function epoch(net: Net, datasets: readonly Dataset[]) {
 describe('the first sketch', () => {
   it('shrinks and grows with the differences of the epoch before, and a wrong guess costs a request', () => {
     const net = new Net(four);
-    expect(epoch(net, datasetsWith(1))).toEqual({ first: [256], asked: 0 });
+    expect(epoch(net, datasetsWith(1))).toEqual({ first: [113], asked: 0 });
     expect(epoch(net, datasetsWith(1))).toEqual({ first: [32], asked: 0 });
     expect(epoch(net, datasetsWith(80))).toEqual({ first: [32], asked: 3 });
     expect(epoch(net, datasetsWith(80))).toEqual({ first: [294], asked: 0 });

@@ -287,35 +287,35 @@ describe('slices of a Byzantine dealer', () => {
     };
     expect(await verdictsOf('none', lie)).toEqual(only('contradicts-claims'));
   });
-});
 
-describe('slices with versions that more than f banks hold', () => {
-  it.each([1, 3])('open without a proof for those %i versions', async (vouched) => {
-    expect(await verdictsOf('none', { vouched })).toEqual(only('opened'));
-    const fixture = await dealers(4, 1, 'none');
-    const length = (count: number) => honest(fixture, { vouched: count }).signed.header.dispersal!.length;
-    expect(length(vouched)).toBeLessThan(length(0) - 32 * vouched);
-  });
+  describe('with versions that more than f banks hold', () => {
+    it.each([1, 3])('open without a proof for those %i versions', async (vouched) => {
+      expect(await verdictsOf('none', { vouched })).toEqual(only('opened'));
+      const fixture = await dealers(4, 1, 'none');
+      const length = (count: number) => honest(fixture, { vouched: count }).signed.header.dispersal!.length;
+      expect(length(vouched)).toBeLessThan(length(0) - 32 * vouched);
+    });
 
-  it('contradict the claims if another record takes the place of one', async () => {
-    const payloads: ((payload: Payload) => Payload)[] = [
-      (payload) => ({ ...payload, vouched: payload.vouched.with(0, record) }),
-      (payload) => ({ ...payload, vouched: payload.vouched.toReversed() }),
-    ];
-    for (const payload of payloads)
-      expect(await verdictsOf('none', { vouched: 2, payload })).toEqual(only('contradicts-claims'));
-  });
+    it('contradict the claims if another record takes the place of one', async () => {
+      const payloads: ((payload: Payload) => Payload)[] = [
+        (payload) => ({ ...payload, vouched: payload.vouched.with(0, record) }),
+        (payload) => ({ ...payload, vouched: payload.vouched.toReversed() }),
+      ];
+      for (const payload of payloads)
+        expect(await verdictsOf('none', { vouched: 2, payload })).toEqual(only('contradicts-claims'));
+    });
 
-  it('are malformed if a version that needs a proof has none, or one that needs none has it', async () => {
-    for (const vouched of [0, 1, 3, 4]) {
-      const lie: Lie = { vouched: 2, claims: (claims) => ({ ...claims, vouched }) };
-      expect(await verdictsOf('none', lie)).toEqual(only('malformed'));
-    }
-  });
+    it('are malformed if a version that needs a proof has none, or one that needs none has it', async () => {
+      for (const vouched of [0, 1, 3, 4]) {
+        const lie: Lie = { vouched: 2, claims: (claims) => ({ ...claims, vouched }) };
+        expect(await verdictsOf('none', lie)).toEqual(only('malformed'));
+      }
+    });
 
-  it('are not under the root if they have a proof of nothing', async () => {
-    const lie: Lie = { vouched: 3, payload: (payload) => ({ ...payload, proof: [zeros] }) };
-    expect(await verdictsOf('none', lie)).toEqual(only('not-under-root'));
+    it('are not under the root if they have a proof of nothing', async () => {
+      const lie: Lie = { vouched: 3, payload: (payload) => ({ ...payload, proof: [zeros] }) };
+      expect(await verdictsOf('none', lie)).toEqual(only('not-under-root'));
+    });
   });
 });
 
