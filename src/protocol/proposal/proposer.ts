@@ -252,11 +252,11 @@ export class Proposer {
   }
 
   #progress(from: number, progress: SketchProgress): void {
-    const { chain, wal, sender, outbox, own, manifest } = this.context;
+    const { chain, wal, sender, outbox, manifest } = this.context;
     const { view } = this.#slot;
     if (progress.state === 'need-symbols') {
-      const symbols = own.keyed(this.#newView.sketchKey).sketch.symbols(progress.from, progress.count);
-      const request = { epoch: chain.epoch, view, part: progress.part, symbols };
+      const { part, estimate, surplus } = progress;
+      const request = { epoch: chain.epoch, view, part, estimate, surplus };
       const signature = wal.sign(sketchRequestStatement(request));
       sender.send(from, { type: 'sketch-request', ...request, signature });
     }

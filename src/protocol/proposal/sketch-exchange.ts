@@ -2,15 +2,14 @@
  * Set reconciliation between a view's leader and each other bank. A bank sends coded symbols of a rateless
  * invertible Bloom lookup table (Yang, Gilad and Alizadeh, "Practical Rateless Set Reconciliation", SIGCOMM
  * 2024), and the leader subtracts its own and decodes the difference. In the paper, symbols are streamed until
- * the receiver has decoded. Here the leader may be Byzantine, so they come in at most four parts whose sizes
- * both sides compute, and the leader must reveal its own symbols to get more.
+ * the receiver has decoded. Here the leader may be Byzantine, so they come in at most four parts, whose sizes
+ * both sides compute from the difference that the leader states. The agreed draft shows whether that was true.
  */
 
 import { leaderOf } from '../../consortium/manifest/chain.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Base } from '../../data/base/base.js';
 import { tableSize } from '../../data/base/claims.js';
 import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import {
@@ -22,7 +21,6 @@ import {
 } from '../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import {
-  FIRST_SYMBOLS,
   minDifferences,
   symbolsFor,
   symbolsForBound,
@@ -40,15 +38,6 @@ import { differenceLimit } from '../draft/draft.js';
 import type { VerifiedNewView } from '../draft/new-view.js';
 import type { MessageOf, SketchPart } from '../wire/messages.js';
 import { hashSymbols, sketchStatement } from '../wire/statements.js';
-
-/**
- * Returns the most symbols that may accompany a commitment to `claims` claims. The leader has revealed
- * nothing of its own yet, and may have inflated the difference in the previous epoch to get more symbols now.
- * So these symbols must decode only a small part of the bank's table, which has at most as many
- * records as the base and the claims together.
- */
-const maxFirstSymbols = (base: Base, claims: number, initial = FIRST_SYMBOLS): number =>
-  Math.max(initial, Math.floor((base.summary.rows + claims) / 4));
 
 /** The differing items that a first sketch expects for each key. Two versions of a key are two items. */
 const EXPECTED_ITEMS_PER_KEY = 0.02;
@@ -76,7 +65,9 @@ function firstSymbols(
       if (version !== leaderVersion) items[place]! += itemsOf(version) + itemsOf(leaderVersion);
   }
   const median = items.toSorted((a, b) => a - b)[inputs.length >> 1]!;
-  const limit = maxFirstSymbols(own.base, own.claimCount, initialSymbols);
+  // The leader may have inflated the difference in the previous epoch to get more symbols now. So these must decode
+  // only a small part of the table, which has at most as many records as the base and the claims together.
+  const limit = Math.max(initialSymbols, Math.floor((own.base.summary.rows + own.claimCount) / 4));
   return Math.min(
     symbolsForRepeat(Math.max(items[ownColumn]!, median)),
     limit,
@@ -86,10 +77,10 @@ function firstSymbols(
 
 /** The most requests for more symbols that a leader may send to one bank in a view. */
 export const MAX_PARTS = 3;
-/** The most symbols in one part for each symbol that the leader has revealed so far. */
+/** The most symbols in one part for each symbol of the parts before it. */
 const MAX_GROWTH = 16;
 /**
- * The number of symbols (120 kB) that a part may have however few the leader has revealed. With so many, the
+ * The number of symbols (120 kB) that a part may have however few came before it. With so many, the
  * difference can be estimated to a few per cent.
  */
 const ALWAYS_ALLOWED = 1 << 12;
@@ -105,19 +96,15 @@ const MIN_GROWTH = 1 / 4;
 
 /**
  * Returns the size of the next part of a sketch that has not decoded yet, or null if the two banks differ on
- * too many keys. Both sides compute it from the same symbols, so the leader cannot ask for more, nor the bank
- * send fewer.
+ * too many keys. Both sides compute it from the leader's estimate.
  *
- * A part has at most 16 times as many symbols as the leader revealed, or 4,096 if that is more. All parts
+ * A part has at most 16 times as many symbols as the parts before it, or 4,096 if that is more. All parts
  * together have at most three for each estimated difference plus 64, or a quarter more than before if that is
  * more. Starting from 8 symbols, three parts decode 2^18 changed keys.
  *
  * @param keys the most keys on which a bank may differ from the leader
  */
-export function furtherSymbols(
-  { estimate, surplus, received }: { estimate: number; surplus: number; received: number },
-  keys: number,
-): number | null {
+export function furtherSymbols({ estimate, surplus, received }: Observation, keys: number): number | null {
   const limit = symbolsForBound(keys);
   if (minDifferingKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
   const wanted = Math.min(symbolsFor(estimate, received), MAX_PER_DIFFERENCE * estimate + MAX_EXTRA);
@@ -143,20 +130,23 @@ const LIST_MARGIN = 128;
  */
 const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
-/**
- * Returns a decoder's estimate of the number of differing items, with the difference between the sizes of the
- * two sets (`surplus`) and the number of symbols received.
- */
-export function observedDifference(decoder: SketchDecoder): {
+/** What the symbols received so far say about the difference of two sets. */
+interface Observation {
+  /** The estimated number of differing items. */
   readonly estimate: number;
+  /** The difference between the sizes of the two sets. */
   readonly surplus: number;
+  /** The number of symbols. */
   readonly received: number;
-} {
+}
+
+/** Returns what a decoder has observed so far. */
+export function observedDifference(decoder: SketchDecoder): Observation {
   return { estimate: decoder.estimate(), surplus: decoder.surplus, received: decoder.received };
 }
 
 /** Returns a lower bound on the number of differing keys that allows for the error of the estimate. */
-const minDifferingKeys = (observed: { estimate: number; surplus: number; received: number }): number =>
+const minDifferingKeys = (observed: Observation): number =>
   estimateDifferingKeys({
     estimate: minDifferences(observed.estimate, observed.received),
     surplus: observed.surplus,
@@ -199,20 +189,17 @@ export function makeSketchPart(...[context, ...which]: Parameters<typeof sketchP
  */
 export type SketchResponse =
   /**
-   * `differences` is a lower bound on the number of keys on which the leader's symbols differ from this
-   * bank's.
+   * `differences` is a lower bound on the number of keys on which the leader claims to differ from this
+   * bank.
    */
   | { readonly part: SketchPart; readonly differences: number }
   | { readonly refused: string | null; readonly suspected?: string };
 
 /**
- * A follower's side of set reconciliation in one view. It sends the first symbols unasked. Before it sends
- * more, the leader must reveal as many symbols as it has received, from which the follower computes how many
- * the leader needs. A leader thus gets no more than its claimed difference requires;
- * {@link LeaderSketchAudit} checks that claim afterwards.
+ * A follower's side of set reconciliation in one view. It sends the first symbols unasked, and further ones for
+ * the difference that the leader states. {@link LeaderSketchAudit} checks that statement afterwards.
  */
 export class SketchResponder {
-  readonly #decoder: SketchDecoder;
   /** The number of symbols that this bank has sent. */
   #sent: number;
   /** The number of those that were sent on request. */
@@ -223,11 +210,6 @@ export class SketchResponder {
     private readonly context: EpochContext,
     private readonly newView: VerifiedNewView,
   ) {
-    const { manifest, own } = context;
-    this.#decoder = new SketchDecoder(
-      own.keyed(newView.sketchKey).sketch,
-      symbolsForBound(differenceLimit(manifest)),
-    );
     this.#sent = firstSymbols(context, leaderOf(context.chain, newView.view));
   }
 
@@ -243,7 +225,7 @@ export class SketchResponder {
   }
 
   /** Answers a request for the next part, whose signature the caller has verified. Each part is sent once. */
-  answer({ part, symbols }: MessageOf<'sketch-request'>): SketchResponse {
+  answer({ part, estimate, surplus }: MessageOf<'sketch-request'>): SketchResponse {
     const { wal, chain, manifest } = this.context;
     const place = {
       type: 'sketch',
@@ -254,15 +236,7 @@ export class SketchResponder {
     // lost.
     if (part > MAX_PARTS || part !== this.#parts + 1 || wal.signed(place)) return { refused: null };
     this.#parts = part;
-    const decoder = this.#decoder;
-    if (!addSymbols(decoder, symbols)) return { refused: 'symbols-invalid' };
-    if (decoder.received !== this.#sent) return { refused: 'symbols-invalid' };
-    if (decoder.complete)
-      return {
-        refused: 'symbols-too-many',
-        suspected: 'asked for symbols of a difference that it could list already',
-      };
-    const observed = observedDifference(decoder);
+    const observed = { estimate, surplus, received: this.#sent };
     const count = furtherSymbols(observed, differenceLimit(manifest));
     if (count === null)
       return {
@@ -279,9 +253,9 @@ export class SketchResponder {
 }
 
 /**
- * Detects leaders that requested symbols for a dataset other than their own. At the time of a request, nobody
+ * Detects leaders that overstated a difference to get more symbols. At the time of a request, nobody
  * knows which records the leader holds. The agreed conflict table later shows on how many keys the leader
- * differs from this bank; if its symbols differed on more, it made this bank reveal records needlessly.
+ * differs from this bank; if it claimed more, it made this bank reveal records needlessly.
  */
 export class LeaderSketchAudit {
   readonly #differences = new Map<number, number>();
@@ -290,7 +264,7 @@ export class LeaderSketchAudit {
 
   constructor(private readonly context: EpochContext) {}
 
-  /** Records that a leader's symbols differed from this bank's on at least `keys` keys. */
+  /** Records that a leader claimed to differ from this bank on at least `keys` keys. */
   record(leader: number, keys: number): void {
     const { run } = this.context.own;
     if (run !== this.#run) this.#differences.clear();
@@ -299,7 +273,7 @@ export class LeaderSketchAudit {
   }
 
   /**
-   * Reports as `suspected` each leader whose symbols do not fit its column of the agreed draft. This is not
+   * Reports as `suspected` each leader whose requests do not fit its column of the agreed draft. This is not
    * provable to others.
    */
   report({ draft, table }: DecodedDraft): void {
@@ -319,7 +293,7 @@ export class LeaderSketchAudit {
           type: 'suspected',
           epoch: chain.epoch,
           bank,
-          reason: `requested symbols for a dataset other than its own: they differ on at least ${keys} keys, but its input differs on ${limit}`,
+          reason: `requested symbols for a difference of at least ${keys} keys, but its input differs on ${limit}`,
         });
     }
     this.#differences.clear();
@@ -356,10 +330,13 @@ type ItemDifference = Pick<SketchDecoder, 'localOnly' | 'remoteOnly'>;
 /** The result of adding a bank's symbols. */
 export type SketchProgress =
   | { readonly state: 'decoded' }
-  /**
-   * The leader must request part `part`, and reveal its own symbols `from … from + count − 1` in the request.
-   */
-  | { readonly state: 'need-symbols'; readonly part: number; readonly from: number; readonly count: number }
+  /** The leader must request part `part`, with this estimate of the difference. */
+  | {
+      readonly state: 'need-symbols';
+      readonly part: number;
+      readonly estimate: number;
+      readonly surplus: number;
+    }
   /** The bank differs on too many keys: at least `keys`. */
   | { readonly state: 'too-different'; readonly keys: number }
   | { readonly state: 'undecodable' };
@@ -454,10 +431,6 @@ export class SketchCollector {
     if (decoder.remoteCount !== entry.commitment.records) return this.#giveUp(bank);
     if (entry.parts > 0 && decoder.received !== before + entry.due) return this.#giveUp(bank);
     if (decoder.complete) return this.#found(bank, entry, decoder);
-    // The leader must reveal as many symbols as it received, so without this bound the sender could choose
-    // how many it reveals.
-    const limit = maxFirstSymbols(this.own.claims.base, entry.commitment.records);
-    if (entry.parts === 0 && decoder.received > limit) return this.#giveUp(bank);
     const observed = observedDifference(decoder);
     const count = furtherSymbols(observed, this.maxDifferences);
     if (count === null) return this.#tooDifferent(bank, estimateDifferingKeys(observed));
@@ -466,8 +439,12 @@ export class SketchCollector {
     entry.due = count;
     entry.further += count;
     entry.overdue = false;
-    const from = entry.parts === 1 ? 0 : before;
-    return { state: 'need-symbols', part: entry.parts, from, count: decoder.received - from };
+    return {
+      state: 'need-symbols',
+      part: entry.parts,
+      estimate: observed.estimate,
+      surplus: observed.surplus,
+    };
   }
 
   /**

@@ -86,10 +86,7 @@ export interface CommitmentMessage {
   readonly sketch: SketchPart;
 }
 
-/**
- * The leader's request for more symbols. The leader must reveal as many symbols of its own as it has
- * received.
- */
+/** The leader's request for more symbols. Both sides compute the size of the next part from its numbers. */
 export interface SketchRequestMessage {
   /** The epoch of the view. */
   readonly epoch: number;
@@ -97,12 +94,10 @@ export interface SketchRequestMessage {
   readonly view: number;
   /** The number of the requested part, from 1. */
   readonly part: number;
-  /**
-   * The leader's own symbols, continuing where its last request to this bank ended, until it has revealed as
-   * many as it has received. Both sides then have the same estimate of their difference, and compute the size
-   * of the next part from it.
-   */
-  readonly symbols: Uint8Array;
+  /** The number of items in which the two sketches differ, as the leader estimates it from the symbols so far. */
+  readonly estimate: number;
+  /** The difference between the two banks' numbers of items. */
+  readonly surplus: number;
   /** The leader's Ed25519 signature over the request, 64 bytes. */
   readonly signature: Uint8Array;
 }

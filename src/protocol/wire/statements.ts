@@ -38,7 +38,8 @@ export const hashSymbols = (symbols: Uint8Array): Uint8Array => hash('statement'
 /** Returns the statement that the leader signs to request more symbols. */
 export function sketchRequestStatement(request: Omit<SketchRequestMessage, 'signature'>): Statement {
   const slot = { view: request.view, index: request.part };
-  return { type: 'symbols', epoch: request.epoch, slot, body: hash('statement', request.symbols) };
+  const body = concatBytes(uint64(request.estimate), uint64(request.surplus));
+  return { type: 'symbols', epoch: request.epoch, slot, body };
 }
 
 /** Returns the statement that a bank signs to request a draft or a seal. */

@@ -2,7 +2,6 @@ import { slotKey } from '../../consortium/signing/slot.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { evidenceCodec } from '../../protocol/evidence/format.js';
 import {
   epochOf,
@@ -12,7 +11,7 @@ import {
   type MessageType,
 } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, GuaranteeChecker } from './facts.js';
-import { ITEM_BYTES, symbolCounts } from './sketches.js';
+import { ITEM_BYTES } from './sketches.js';
 
 /**
  * The message types that banks send on request, each with the number of times that it is also sent
@@ -142,9 +141,6 @@ export class MessageSizeChecker {
       case 'forward':
         for (const request of message.draft.inclusionRequests) this.#onInclusionRequest(from, request);
         break;
-      case 'sketch-request':
-        this.#onSymbols(from, message);
-        break;
       case 'common-sketch':
         this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#claims);
         break;
@@ -167,16 +163,6 @@ export class MessageSizeChecker {
     const limit =
       MAX_SYMBOL_BYTES * (SYMBOLS_PER_KEY * 2 * this.#claims + EXTRA_SYMBOLS) + 2 * ITEM_BYTES * this.#claims;
     this.#expect(from, 'an inclusion request', ITEM_BYTES * rows.length + symbols.length, limit);
-  }
-
-  /**
-   * Checks a leader's first sketch request, which must not contain more symbols than an honest bank sends
-   * with its commitment.
-   */
-  #onSymbols(from: number, { part, symbols }: MessageOf<'sketch-request'>): void {
-    const count = symbolCounts(symbols, part === 1)?.length ?? 0;
-    if (part === 1)
-      this.#expect(from, 'its first request', count, Math.max(FIRST_SYMBOLS, this.#claims / 4), 'symbols');
   }
 
   /** Checks that each record goes to a bank only a few times, which allows for retransmissions. */

@@ -1,8 +1,7 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
-import { estimateDifferences } from '../../data/sketch/sketch-estimate.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../data/sketch/sketch-symbols.js';
-import type { Message } from '../../protocol/wire/messages.js';
+import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 
 /**
@@ -12,16 +11,14 @@ import { GuaranteeChecker } from './facts.js';
 const SYMBOLS_PER_DIFFERENCE = 5;
 /** The symbols that a bank may send on top of those: 64, with the same margins. */
 const EXTRA_SYMBOLS = 100;
-/** The symbols that one reply may contain for each symbol that the leader has sent. */
-const SYMBOLS_PER_LEADER_SYMBOL = 16;
-/** The symbols that one reply may contain however few the leader has sent. */
+/** The symbols that one reply may contain for each symbol that the bank sent before. */
+const SYMBOLS_PER_EARLIER_SYMBOL = 16;
+/** The symbols that one reply may contain however few it sent before. */
 const MIN_PART_LIMIT = 1 << 12;
 /** The most by which the symbols sent after the commitment may outnumber the bank's records. */
 const SYMBOLS_BEYOND_RECORDS = 128;
 /** The size of an item in the plain list that a bank sends when that is shorter than more symbols. */
 export const ITEM_BYTES = 24;
-/** The limit on the alternative sketches that are tracked for a leader that sends conflicting parts. */
-const MAX_READINGS = 64;
 
 /** The number of the last part of a sketch that a leader may request. */
 const LAST_PART = 3;
@@ -32,17 +29,14 @@ interface SymbolExchange {
   counts: number[];
   /** The number of symbols that the bank sent with its commitment. */
   first: number;
-  /**
-   * The item counts of the leader's symbols after each request. There are several alternatives if it sent
-   * conflicting parts.
-   */
-  readings: { readonly parts: number; readonly counts: readonly number[] }[];
+  /** The largest difference that the leader has stated in a request. */
+  stated: number;
 }
 
 /**
  * Checks how many sketch symbols an honest bank reveals to a leader in one epoch. The limit is a multiple of
- * the differences that the leader's own symbols indicate, and a multiple of the symbols that the leader has
- * sent. The check uses only the item counts on the wire, and nothing that the bank computed.
+ * the differences that the leader has stated, and a multiple of the symbols sent before. The check uses only
+ * the numbers on the wire, and nothing that the bank computed.
  */
 export class SketchChecker extends GuaranteeChecker {
   readonly #exchanges = new Map<string, SymbolExchange>();
@@ -72,50 +66,37 @@ export class SketchChecker extends GuaranteeChecker {
     this.#onPart(from, to, message);
   }
 
-  #onRequest(
-    from: number,
-    to: number,
-    { view, part, symbols }: Extract<Message, { type: 'sketch-request' }>,
-  ): void {
+  #onRequest(from: number, to: number, { view, estimate }: MessageOf<'sketch-request'>): void {
     const exchange = this.#between(from, to, view);
-    const counts = symbolCounts(symbols, part === 1);
-    if (!counts || exchange.readings.length >= MAX_READINGS) return;
-    const before = part === 1 ? [{ parts: 0, counts: [] }] : exchange.readings;
-    exchange.readings.push(
-      ...before
-        .filter(({ parts }) => parts === part - 1)
-        .map((reading) => ({ parts: part, counts: [...reading.counts, ...counts] })),
-    );
+    exchange.stated = Math.max(exchange.stated, estimate);
   }
 
-  #onPart(from: number, to: number, { view, part, symbols }: Extract<Message, { type: 'sketch' }>): void {
+  #onPart(from: number, to: number, { view, symbols }: MessageOf<'sketch'>): void {
     const exchange = this.#between(to, from, view);
     const records = exchange.counts[0] ?? 0;
     const isList = symbols.length === ITEM_BYTES * records;
     const given = isList ? [] : (symbolCounts(symbols, false) ?? []);
-    const readings = exchange.readings.filter(({ parts }) => parts <= part);
-    const differences = readings.map(({ counts }) =>
-      estimateDifferences(counts.map((count, i) => count - (exchange.counts[i] ?? 0))),
-    );
-    const most = Math.max(0, ...differences);
-    const shown = Math.max(0, ...readings.map(({ counts }) => counts.length));
+    const {
+      stated,
+      counts: { length: before },
+    } = exchange;
     exchange.counts.push(...given);
     const further = isList ? records : exchange.counts.length - exchange.first;
     const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;
-    if (further > SYMBOLS_PER_DIFFERENCE * most + EXTRA_SYMBOLS)
+    if (further > SYMBOLS_PER_DIFFERENCE * stated + EXTRA_SYMBOLS)
       this.alarm(
         'confidentiality',
-        `${who} ${further} further symbols, where they seem to differ in ${most}`,
+        `${who} ${further} further symbols, for a stated difference of ${stated}`,
       );
-    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_LEADER_SYMBOL * shown))
-      this.alarm('confidentiality', `${who} ${given.length} symbols at once, for ${shown} that it was shown`);
+    if (given.length > Math.max(MIN_PART_LIMIT, SYMBOLS_PER_EARLIER_SYMBOL * before))
+      this.alarm('confidentiality', `${who} ${given.length} symbols at once, after ${before}`);
     if (further > records + SYMBOLS_BEYOND_RECORDS)
       this.alarm('bytes', `${who} ${further} further symbols of ${records} records`);
   }
 
   #between(leader: number, bank: number, view: number): SymbolExchange {
     const name = `${leader}/${bank}/${view}`;
-    return getOrInsert(this.#exchanges, name, () => ({ counts: [], first: 0, readings: [] }));
+    return getOrInsert(this.#exchanges, name, () => ({ counts: [], first: 0, stated: 0 }));
   }
 }
 

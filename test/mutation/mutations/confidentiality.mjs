@@ -23,15 +23,8 @@ export const confidentiality = [
     name: 'sketch-symbols-unlimited',
     fault: 'gives a leader the symbols for the largest difference, however little the two differ',
     file: 'protocol/proposal/sketch-exchange.ts',
-    find: 'if (decoder.complete) return {',
-    replace: 'if (decoder.received < 0) return {',
-    furtherEdits: [
-      {
-        file: 'protocol/proposal/sketch-exchange.ts',
-        find: 'const count = furtherSymbols(observed, differenceLimit(manifest));',
-        replace: 'const count = furtherSymbols({ ...observed, estimate: 2000 }, differenceLimit(manifest));',
-      },
-    ],
+    find: 'const observed = { estimate, surplus,',
+    replace: 'const observed = { estimate: 2000, surplus,',
     campaign: 'epochs',
     settings: {
       records: 300,

@@ -2,10 +2,6 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
 import { slotTimeout } from '../../../src/consortium/consensus/pacemaker.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { Sketch } from '../../../src/data/sketch/sketch.js';
-import { FIRST_SYMBOLS } from '../../../src/data/sketch/sketch-estimate.js';
-import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
-import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
 import {
   agreedValue,
   type DraftProposal,
@@ -59,12 +55,6 @@ function repeatOf(fixture: Fixture, draft: DraftProposal, slot = draft.header.sl
     agreedValue(draftDigest(draft.header), NOTHING_DEALT),
   );
   return { type: 'reproposal', slot, contents, signature: fixture.sign(leader, statement) };
-}
-
-/** Symbols of records that no bank has, which differ from everybody's. */
-function foreignSymbols(seed: number, count: number): Uint8Array {
-  const items = Array.from({ length: 24 }, (_, i) => new Uint8Array(24).fill(1 + i).fill(seed, 0, 8));
-  return new Sketch(SketchItems.fromItems(new SketchKey(new Uint8Array(32)), items)).symbols(0, count);
 }
 
 describe('a Byzantine leader', () => {
@@ -215,19 +205,18 @@ describe('a Byzantine leader', () => {
     const leader = leaderOf(four, 0);
     const victim = others(four, leader)[0]!;
     const net = new Net(four).start().run();
-    const ask = (seed: number): void => {
-      const symbols = foreignSymbols(seed, FIRST_SYMBOLS);
-      const request = { epoch: 0, view: 0, part: 1, symbols };
+    const ask = (estimate: number): void => {
+      const request = { epoch: 0, view: 0, part: 1, estimate, surplus: 0 };
       const signature = four.sign(leader, sketchRequestStatement(request));
       net.post({ from: leader, to: victim, message: { type: 'sketch-request', ...request, signature } });
       net.run();
     };
-    ask(16);
+    ask(100);
     for (let epoch = 1; epoch <= 2; epoch++) {
       for (const bank of net.banks.keys()) net.input(bank, { type: 'start', dataset: net.dataset(bank) });
       net.run();
-      ask(17);
-      ask(18);
+      ask(200);
+      ask(300);
     }
     const bodies = net.packets('sketch').filter((l) => l.from === victim && l.message.epoch === 0);
     const distinct = new Set(bodies.map((l) => toHex(l.message.signature)));

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
-import { SketchChecker, symbolCounts } from '../../../src/sim/invariants/sketches.js';
+import { SketchChecker } from '../../../src/sim/invariants/sketches.js';
 import { datasetsOf, REFERENCE, run } from '../simulate/disputed-fixture.js';
 
 const RECORDS = 200;
@@ -10,9 +10,6 @@ const SETUP = { initialSymbols: 16, parameters: { statistics: 'none' } } as cons
 const datasets = datasetsOf(4, RECORDS, (truth, i, bank) =>
   i < 5 * bank ? truth.with(REFERENCE, `${truth[REFERENCE]} ${bank}`) : truth,
 );
-
-/** Symbols in a part of a sketch. */
-const countOf = (symbols: Uint8Array, part: number): number => symbolCounts(symbols, part === 0)?.length ?? 0;
 
 /** An epoch led by a greedy bank, and what passed between it and the others. */
 function greedy(seed: number) {
@@ -29,34 +26,22 @@ function greedy(seed: number) {
 }
 
 describe('a greedy leader', () => {
-  it('is shown no more than its own symbols say that it lacks, and is named if that is nothing', () => {
-    const suspected = new Set<string>();
-    let [given, shown, rounds] = [0, 0, 0];
+  it('is shown only what its stated difference needs, and is named if that was false', () => {
+    const reasons: string[] = [];
+    let rounds = 0;
     for (let seed = 1; seed <= 4; seed++) {
       const { simulation, record, attacker, sent, outputs } = greedy(seed);
       expect([record.complete, simulation.checker.violations]).toEqual([true, []]);
-      for (const { from, message } of sent) {
-        if (message.type === 'sketch-request' && from === attacker) rounds = Math.max(rounds, message.part);
-        if (message.type === 'sketch-request' && from === attacker)
-          shown += countOf(message.symbols, message.part - 1);
-        if (message.type === 'sketch') given += countOf(message.symbols, message.part);
-      }
+      for (const { message } of sent) if (message.type === 'sketch') rounds = Math.max(rounds, message.part);
       for (const output of outputs.flat())
         if (output.type === 'suspected') {
           expect(output.bank).toBe(attacker);
-          suspected.add(output.reason);
+          reasons.push(output.reason);
         }
     }
-    const another = [...suspected].filter((reason) =>
-      reason.startsWith('requested symbols for a dataset other'),
-    );
-    expect(another.length).toBeGreaterThan(0);
-    expect([...suspected].filter((reason) => !another.includes(reason))).toEqual([
-      'asked for symbols of a difference that it could list already',
-    ]);
-    // It asks until nobody answers.
-    expect(rounds).toBeGreaterThan(1);
-    expect(given).toBeLessThan(16 * shown);
+    expect(reasons.length).toBeGreaterThan(0);
+    for (const reason of reasons) expect(reason).toMatch(/^requested symbols for a difference of at least/);
+    expect(rounds).toBe(3);
   });
 
   it('rings an alarm where a bank shows it more', () => {
@@ -71,14 +56,14 @@ describe('a greedy leader', () => {
     const part = sent.find(({ message }) => message.type === 'commitment')!.message;
     if (commitment.type !== 'commitment' || part.type !== 'commitment') throw new Error('no commitment');
     checker.onMessage(1, 0, commitment);
-    checker.onMessage(0, 1, request);
+    checker.onMessage(0, 1, { ...request, estimate: 10 } as Message);
     const { symbols, ...rest } = part.sketch;
     const many = { ...rest, part: 1, symbols: repeated(symbols, 400) };
     checker.onMessage(1, 0, { type: 'sketch', ...many });
     expect(alarms[0]).toMatch(
-      /^confidentiality: b shows a 6400 further symbols, where they seem to differ in /,
+      /^confidentiality: b shows a 6400 further symbols, for a stated difference of 10/,
     );
-    expect(alarms[1]).toMatch(/^confidentiality: b shows a 6400 symbols at once, for 16 that it was shown/);
+    expect(alarms[1]).toMatch(/^confidentiality: b shows a 6400 symbols at once, after 16/);
   });
 });
 

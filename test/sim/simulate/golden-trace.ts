@@ -137,7 +137,7 @@ export class GoldenTrace {
       case 'commitment':
         return count(message.commitment.records, 'record');
       case 'sketch-request':
-        return `part ${message.part}, for ${message.symbols.length} bytes of its own symbols`;
+        return `part ${message.part}, for about ${message.estimate} differences`;
       case 'draft':
         return this.#draft(message.draft.header);
       case 'forward':

@@ -182,7 +182,7 @@ export const paddedInclusionRequest = defineAdversary({
   },
 });
 
-/** Sends a very long sketch, in the hope that the leader answers with as many symbols of its own. */
+/** Sends a very long sketch, which costs the leader work and does not decode. */
 export const longSketch = defineAdversary({
   name: 'long-sketch',
   description: 'sends thousands of sketch symbols with its commitment, the last of them invalid',

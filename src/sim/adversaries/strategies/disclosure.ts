@@ -7,22 +7,20 @@ import { compareBytes, concatBytes, toHex } from '../../../crypto/encoding/bytes
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
-import { SketchKey } from '../../../data/sketch/sketch-key.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import { commitmentStatement, type SignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
-import { verifyViewProofs } from '../../../protocol/draft/new-view.js';
 import { Random } from '../../../protocol/local/random.js';
-import type { InclusionRequest, MessageOf } from '../../../protocol/wire/messages.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
+import type { InclusionRequest } from '../../../protocol/wire/messages.js';
 import {
   fetchStatement,
   inclusionRequestStatement,
   sketchRequestStatement,
 } from '../../../protocol/wire/statements.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
-import { symbolCounts } from '../../invariants/sketches.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { decidedValue, honestBanks, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import { decidedValue, honestBanks, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 import { forgeDrafts, type SeenVersions, withHoldings } from '../toolkit/forged-leader.js';
 
@@ -256,81 +254,27 @@ export const feignedLack = defineAdversary({
   },
 });
 
-/**
- * The sketches that `greedy-leader` may present: its own, an empty one, one of random records as numerous as
- * its own, or one of far more random records.
- */
-const SKETCH_KINDS = ['own', 'none', 'foreign', 'inflated'] as const;
-/** The number of records in an inflated sketch, in addition to four for each true record. */
-const INVENTED_RECORDS = 4000;
-
 /** The number of requests to each bank in a view, which is one more than a bank answers. */
 const SYMBOL_REQUESTS = 4;
-
-/** The number of requests made to one bank in a view, and the symbols received from it and sent to it. */
-interface SymbolProgress {
-  part: number;
-  given: number;
-  shown: number;
-}
-
-/** Returns the sketch that the leader presents in a view, or null before its new-view message. */
-function sketchToShow(view: number, context: AttackContext): Sketch | null {
-  const { memory, random, manifest, suite, bank, dataset } = context;
-  const name = `greedy/${bank.chain.epoch}/${view}`;
-  const made = memory.get(name) as Sketch | undefined;
-  const open = memory.get(`${name}/open`) as MessageOf<'new-view'> | undefined;
-  if (made || !open) return made ?? null;
-  const kind = random.pick(SKETCH_KINDS);
-  const opened = verifyViewProofs({ manifest, suite, chain: bank.chain }, view, open.proof, open.saltProof);
-  if (!opened) return null;
-  const count = { own: 0, none: 0, foreign: dataset.size, inflated: 4 * dataset.size + INVENTED_RECORDS }[
-    kind
-  ];
-  const items = Array.from({ length: count }, () => random.bytes(24));
-  const distinct = [...new Map(items.map((item) => [toHex(item), item])).values()];
-  const sketch =
-    kind === 'own'
-      ? ownData(context).keyed(opened.sketchKey).sketch
-      : new Sketch(SketchItems.fromItems(new SketchKey(opened.sketchKey), distinct));
-  memory.set(name, sketch);
-  return sketch;
-}
-
-/** Returns the next sketch request to the bank whose symbols have just arrived. */
-function nextSymbolRequest(context: AttackContext): AdversarialSend[] {
-  const { input, received, memory, encode, sign } = context;
-  if (input.type !== 'message' || (received?.type !== 'commitment' && received?.type !== 'sketch')) return [];
-  const { epoch, view, symbols: given } = received.type === 'commitment' ? received.sketch : received;
-  const name = `greedy/${epoch}/${view}/${input.from}`;
-  const before = (memory.get(name) as SymbolProgress | undefined) ?? { part: 0, given: 0, shown: 0 };
-  const sketch = sketchToShow(view, context);
-  const length = symbolCounts(given, before.part === 0)?.length;
-  if (!sketch || length === undefined || before.part >= SYMBOL_REQUESTS) return [];
-  const now = { part: before.part + 1, given: before.given + length, shown: before.given + length };
-  memory.set(name, now);
-  const symbols = sketch.symbols(before.shown, now.shown - before.shown);
-  const asked = { epoch, view, part: now.part, symbols };
-  const message = {
-    type: 'sketch-request',
-    ...asked,
-    signature: sign(sketchRequestStatement(asked)),
-  } as const;
-  return [{ to: input.from, bytes: encode(message) }];
-}
 
 /** Tries to learn each bank's whole sketch, however little it really differs from the leader's. */
 export const greedyLeader = defineAdversary({
   name: 'greedy-leader',
-  description:
-    'as leader, keeps requesting sketch symbols from every bank, and presents a false sketch as its own',
+  description: 'as leader, keeps requesting sketch symbols from every bank, and states false differences',
   attack: (outgoing, context) => {
-    const kept = outgoing.filter(({ bytes }) => {
-      const message = context.decode(bytes);
-      if (message.type === 'new-view')
-        context.memory.set(`greedy/${message.epoch}/${message.view}/open`, message);
-      return message.type !== 'sketch-request';
-    });
-    return [...kept, ...nextSymbolRequest(context)];
+    const { input, received, random, dataset } = context;
+    const kept = outgoing.filter(({ bytes }) => messageTypeOf(bytes) !== 'sketch-request');
+    const given = received?.type === 'commitment' ? received.sketch : received?.type === 'sketch' && received;
+    if (input.type !== 'message' || !given || given.part >= SYMBOL_REQUESTS) return kept;
+    const { epoch, view, part } = given;
+    const estimate = remember(context, `greedy/${epoch}/${view}`, () =>
+      random.pick([0, dataset.size, 4 * dataset.size + 4000]),
+    );
+    const request = { epoch, view, part: part + 1, estimate, surplus: 0 };
+    const signature = context.sign(sketchRequestStatement(request));
+    return [
+      ...kept,
+      { to: input.from, bytes: context.encode({ type: 'sketch-request', ...request, signature }) },
+    ];
   },
 });
