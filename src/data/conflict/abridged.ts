@@ -1,10 +1,11 @@
 /**
  * Abridged conflict tables, the compact form in which a table is sent to one bank. An abridged table is
- * bit-packed, and omits the digests that its recipient can compute from its own records. The encoding is not
+ * bit-packed, and omits the digests that its recipient can compute from its own records. It names the recipient's
+ * claims by their rank, which is their position among its key ids in ascending order. The encoding is not
  * canonical: only the restored table and its digest count.
  */
 
-import { concatBytes } from '../../crypto/encoding/bytes.js';
+import { compareBytes, concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { readUint32, writeUint32 } from '../base/leaf.js';
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
@@ -19,49 +20,111 @@ import { type ClassRule, classify } from './key-class.js';
  */
 export const isAbridged = (table: Uint8Array): boolean => table.length > 1 && table[0] === 0;
 
-/**
- * Returns how many of a key id's first 32 bits are written verbatim. The bits above them are written as the
- * difference from the previous row's (Elias-Fano coding).
- */
-const lowBits = (rows: number): number => 32 - (bitsFor(rows + 2) - 1);
-
 /** Returns whether listing `positions` input indexes takes fewer bits than a bitmap of all inputs. */
 const isListShorter = (positions: number, inputs: number): boolean => positions * bitsFor(inputs) < inputs;
 
+/** The key ids of one input's claims, in ascending order. */
+export interface SortedIds {
+  readonly length: number;
+  /** Returns the id with this rank, from 0 to `length − 1`. */
+  at(rank: number): Uint8Array | undefined;
+}
+
+/** Returns whether the input at `position` has a claim on a row: it holds something else than the base. */
+const isClaimed = (row: Pick<ConflictRow, 'column' | 'baseVersion'>, isInBase: boolean, position: number) =>
+  isInBase ? !row.baseVersion || row.column[position] !== row.baseVersion : row.column[position] !== 0;
+
 /**
  * Returns a function that abridges the table for one recipient, given by its index among the inputs. With ten
- * inputs, a row in which one input differs takes 9 bytes. That input alone is sent 16 bytes more: the digest
- * of the version that it lacks.
+ * inputs and a row for one key in a hundred, a row in which one input differs takes 3 bytes, or 9 if the recipient
+ * has no claim on it. That input alone is sent 16 bytes more: the digest of the version that it lacks.
+ *
+ * @param sender any input. Its claims outside the table are those of all inputs, and so determine their ranks.
  */
-export function abridgeTable({ inputs, rows }: ConflictTable): (position: number) => Uint8Array {
-  const writer = new Writer();
-  const out = new BitWriter(writer);
+export function abridgeTable(
+  { inputs, rows }: ConflictTable,
+  sender: { readonly position: number; readonly ids: SortedIds },
+): (position: number) => Uint8Array {
+  const shared = new Writer();
+  const out = new BitWriter(shared);
   out.bits(0, 8);
   out.gamma(rows.length + 1);
-  const low = lowBits(rows.length);
-  let before = 0;
-  for (const row of rows) {
-    const prefix = readUint32(row.id, 0);
-    const high = Math.floor(prefix / 2 ** low);
-    out.unary(high - before);
-    before = high;
-    out.bits(prefix, low);
-    out.bits(readUint32(row.id, 4), 32);
+  let sendersRows = 0;
+  const commonBefore = rows.map((row) => {
+    const isInBase = isBaseRowId(row.id);
     writeColumn(out, row, inputs);
-    if (isBaseRowId(row.id)) out.bits(row.baseVersion ?? 0, bitsFor(row.digests.length + 1));
+    out.bits(isInBase ? 1 : 0, 1);
+    if (isInBase) out.bits(row.baseVersion ?? 0, bitsFor(row.digests.length + 1));
     for (const digest of row.digests) out.bits(digest ? 1 : 0, 1);
     out.gamma((row.prefixes?.bits ?? 0) + 1);
-  }
+    const common = countBelow(sender.ids, row.id) - sendersRows;
+    if (isClaimed(row, isInBase, sender.position)) sendersRows++;
+    return common;
+  });
   out.finish();
   return (position) => {
-    const unknown = new Writer();
+    const writer = new Writer();
+    const claimed = rows.map((row) => isClaimed(row, isBaseRowId(row.id), position));
+    writeIds(
+      new BitWriter(writer),
+      commonBefore.filter((_, i) => claimed[i]),
+      rows.filter((_, i) => !claimed[i]),
+    );
     for (const { column, digests, prefixes } of rows) {
       for (const [v, digest] of digests.entries())
-        if (digest && column[position] !== v + 1) unknown.bytes(digest);
-      for (const prefix of prefixes?.values ?? []) if (prefix) unknown.bytes(prefix);
+        if (digest && column[position] !== v + 1) writer.bytes(digest);
+      for (const prefix of prefixes?.values ?? []) if (prefix) writer.bytes(prefix);
     }
-    return concatBytes(writer.view(), unknown.view());
+    return concatBytes(shared.view(), writer.view());
   };
+}
+
+/** Returns the number of ids that come before `id`. */
+function countBelow(ids: SortedIds, id: Uint8Array): number {
+  let [low, high] = [0, ids.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (compareBytes(ids.at(middle)!, id) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/**
+ * Writes the rows' ids for one recipient.
+ * @param commonBefore for each row on which it has a claim, the number of its smaller ids that are not in the table
+ * @param others the remaining rows
+ */
+function writeIds(out: BitWriter, commonBefore: readonly number[], others: readonly ConflictRow[]): void {
+  const range = (commonBefore.at(-1) ?? 0) + 1;
+  out.gamma(range);
+  out.ascending(commonBefore, range);
+  out.ascending(
+    others.map(({ id }) => readUint32(id, 0)),
+    2 ** 32,
+  );
+  for (const { id } of others) out.bits(readUint32(id, 4), 32);
+  out.finish();
+}
+
+/** Reads what `writeIds` wrote, and returns the id of each row. */
+function readIds(bits: BitReader, claimed: readonly boolean[], own: SortedIds): Uint8Array[] {
+  const claims = claimed.filter((isRanked) => isRanked).length;
+  const ranked = bits
+    .ascending(claims, bits.gamma(own.length + 1))
+    .map((common, earlier) =>
+      common + earlier < own.length
+        ? own.at(common + earlier)!
+        : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: 'rank' }),
+    );
+  const others = bits.ascending(claimed.length - claims, 2 ** 32).map((prefix) => {
+    const id = new Uint8Array(KEY_ID_LENGTH);
+    writeUint32(prefix, id, 0);
+    writeUint32(bits.bits(32), id, 4);
+    return id;
+  });
+  const [nextRanked, nextOther] = [ranked.values(), others.values()];
+  return claimed.map((isRanked) => (isRanked ? nextRanked : nextOther).next().value!);
 }
 
 function writeColumn(
@@ -101,6 +164,8 @@ export interface TableRecipient {
   readonly inputs: number;
   /** The bank's index among the inputs. */
   readonly position: number;
+  /** The key ids of the bank's claims. */
+  readonly ids: SortedIds;
   /** Returns the bank's own version digest for a key id, or null if it lacks the key. */
   readonly ownDigest: (id: Uint8Array) => Uint8Array | null;
 }
@@ -111,11 +176,11 @@ export interface TableRecipient {
  * and decode it strictly.
  *
  * @param maxRows the row limit, which is checked before any row is read
- * @throws `EncodingError` for malformed bytes, or if the recipient lacks a record whose digest was omitted
+ * @throws `EncodingError` for malformed bytes, or if the recipient lacks a rank, or a record whose digest was omitted
  */
 export function restoreTable(
   bytes: Uint8Array,
-  { inputs, position, ownDigest: held }: TableRecipient,
+  { inputs, position, ids: own, ownDigest: held }: TableRecipient,
   rule: ClassRule,
   maxRows: number,
 ): ConflictTable {
@@ -123,20 +188,18 @@ export function restoreTable(
   const bits = new BitReader(reader);
   bits.bits(8);
   const count = bits.gamma(Math.min(maxRows, bytes.length) + 1) - 1;
-  const low = lowBits(count);
-  let high = 0;
   const bare = Array.from({ length: count }, () => {
-    const id = new Uint8Array(KEY_ID_LENGTH);
-    high += bits.unary(2 ** (32 - low) - 1 - high);
-    writeUint32(high * 2 ** low + bits.bits(low), id, 0);
-    writeUint32(bits.bits(32), id, 4);
     const versions = bits.gamma(inputs);
     const column = readColumn(bits, inputs, versions);
-    const baseVersion = isBaseRowId(id) ? bits.below(versions + 1) : 0;
+    const isInBase = bits.bits(1) === 1;
+    const baseVersion = isInBase ? bits.below(versions + 1) : 0;
     const shown = Array.from({ length: versions }, () => bits.bits(1) === 1);
-    return { id, column, baseVersion, shown, first: bits.gamma(8 * VERSION_DIGEST_LENGTH + 1) - 1 };
+    return { column, isInBase, baseVersion, shown, first: bits.gamma(8 * VERSION_DIGEST_LENGTH + 1) - 1 };
   });
-  const rows = bare.map(({ id, column, baseVersion, shown, first }): ConflictRow => {
+  const claimed = bare.map((row) => isClaimed(row, row.isInBase, position));
+  const ids = readIds(new BitReader(reader), claimed, own);
+  const rows = bare.map(({ column, baseVersion, shown, first }, i): ConflictRow => {
+    const id = ids[i]!;
     const digests = shown.map((isShown, v) => {
       if (!isShown) return null;
       if (column[position] !== v + 1) return reader.bytes(VERSION_DIGEST_LENGTH, 'version digest');

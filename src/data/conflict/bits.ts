@@ -3,6 +3,9 @@ import { encodingError, type Reader, type Writer } from '../../crypto/encoding/i
 /** Returns the number of bits needed to distinguish `values` values. `values` must be at least 1. */
 export const bitsFor = (values: number): number => 32 - Math.clz32(values - 1);
 
+/** Returns how many low bits Elias-Fano coding writes verbatim for each of `count` numbers below `range`. */
+const lowBits = (count: number, range: number): number => bitsFor(Math.ceil(range / (2 * count + 1)));
+
 /** Writes a bit stream, most significant bit first. */
 export class BitWriter {
   /**
@@ -33,6 +36,18 @@ export class BitWriter {
     const width = bitsFor(value + 1) - 1;
     this.unary(width);
     this.bits(value, width);
+  }
+
+  /** Writes numbers below `range` (at most 2^32) that never decrease, in Elias-Fano coding. */
+  ascending(values: readonly number[], range: number): void {
+    const low = lowBits(values.length, range);
+    let before = 0;
+    for (const value of values) {
+      const high = Math.floor(value / 2 ** low);
+      this.unary(high - before);
+      this.bits(value, low);
+      before = high;
+    }
   }
 
   /** Fills the last byte with zeros. */
@@ -80,6 +95,16 @@ export class BitReader {
   gamma(limit: number): number {
     const width = this.unary(31);
     return atMost(2 ** width + this.bits(width), limit);
+  }
+
+  /** Reads `count` numbers below `range` in Elias-Fano coding. It does not check that they ascend. */
+  ascending(count: number, range: number): number[] {
+    const low = lowBits(count, range);
+    let high = 0;
+    return Array.from({ length: count }, () => {
+      high += this.unary(range / 2 ** low);
+      return atMost(high * 2 ** low + this.bits(low), range - 1);
+    });
   }
 }
 

@@ -1,6 +1,7 @@
 /** A bank's claims under the sketch key of one view: indexed by key id, sketched, and split by a conflict table. */
 
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import type { SortedIds } from '../../data/conflict/abridged.js';
 import { holdingOf, isBaseRowId } from '../../data/conflict/base-version.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { KeyIds } from '../../data/sketch/key-ids.js';
@@ -89,6 +90,13 @@ export class KeyedClaims {
   /** The key ids of the indexed claims in hex: those of the records in key-digest order, then those of the removals. */
   get ids(): readonly string[] {
     return Array.from({ length: this.size }, (_, position) => this.#keyIds.at(position));
+  }
+
+  /** The key ids of the indexed claims, in ascending order. */
+  get sortedIds(): SortedIds {
+    const { order } = this.digest;
+    const { lanes, width } = this.sketch.items.table;
+    return { length: order.length, at: (rank) => lanesToBytes(lanes, width * order[rank]!, KEY_ID_LENGTH) };
   }
 
   /** Returns the indexed claims except those with these key ids (hex). */

@@ -57,7 +57,7 @@ export class RecordsDigest {
     let records = this.items.size;
     for (const [id, version] of differences)
       if ((version !== null) !== this.ids.find(id) >= 0) records += version === null ? -1 : 1;
-    const bits = Math.max(0, Math.ceil(Math.log2(records / BUCKET_SIZE)));
+    const bits = bucketBits(records);
     const changed = new Map<number, string[]>();
     for (const id of differences.keys()) {
       const bucket = bucketOf(Number.parseInt(id.slice(0, 8), 16), bits);
@@ -83,6 +83,11 @@ export class RecordsDigest {
       records,
       digest: hash('sketched-records', uint64(records), parts, ...runParts(this.run)),
     };
+  }
+
+  /** The positions of this bank's items, in ascending order of key id. */
+  get order(): Uint32Array {
+    return this.#bucketsOf(bucketBits(this.items.size)).positions;
   }
 
   #bucketsOf(bits: number): Buckets {
@@ -112,6 +117,8 @@ export class RecordsDigest {
     return buckets;
   }
 }
+
+const bucketBits = (records: number): number => Math.max(0, Math.ceil(Math.log2(records / BUCKET_SIZE)));
 
 /** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
 const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));

@@ -164,7 +164,12 @@ export function restoreDraft(
   if (!inputs.includes(self)) return null;
   const keyed = own.keyed(key);
   const held = (id: Uint8Array) => keyed.find(toHex(id))?.version ?? null;
-  const reader = { inputs: inputs.length, position: inputs.indexOf(self), ownDigest: held };
+  const reader = {
+    inputs: inputs.length,
+    position: inputs.indexOf(self),
+    ids: keyed.sortedIds,
+    ownDigest: held,
+  };
   const rule = classRule(manifest);
   const table = unlessRefused(() =>
     encodeConflictTable(restoreTable(draft.table, reader, rule, maxTableRows(manifest)), rule),

@@ -361,7 +361,7 @@ export class Proposer {
     };
     this.consensus.propose(this.#slot, tally);
     const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
-    sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows);
+    sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows, this.#newView);
     outbox.timer(ATTEST_TIMER, OBJECTION_DELAYS * this.#delta);
   }
 }
@@ -491,14 +491,16 @@ const MIN_ABRIDGED_BYTES = 200;
  * digests that it can compute from its own records.
  */
 function sendDraft(
-  { manifest, self, sender }: EpochContext,
+  { manifest, self, sender, own }: EpochContext,
   message: MessageOf<'draft'>,
   rows: readonly ConflictRow[],
+  { sketchKey }: VerifiedNewView,
 ): void {
   const { draft } = message;
   const { inputs } = draft.header;
   const readers = draft.table.length < MIN_ABRIDGED_BYTES ? [] : electorateOf(draft.header);
-  const tableFor = abridgeTable({ inputs: inputs.length, rows });
+  const leader = { position: inputs.indexOf(self), ids: own.keyed(sketchKey).sortedIds };
+  const tableFor = abridgeTable({ inputs: inputs.length, rows }, leader);
   for (let bank = 0; bank < manifest.size; bank++) {
     const table = bank !== self && readers.includes(bank) ? tableFor(inputs.indexOf(bank)) : draft.table;
     sender.send(

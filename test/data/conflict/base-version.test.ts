@@ -57,9 +57,12 @@ describe("a table with the base's version", () => {
       fc.property(texts, (text) => {
         const table = tableOf(text, rule);
         expect(decode(conflictTableCodec(7, rule, 1), encodeConflictTable(table, rule))).toEqual(table);
+        const idsOf = (position: number) => (text[position] === 'B' ? [] : [ID]);
         for (const [position, held] of holdings(text).entries()) {
-          const recipient = { inputs: 7, position, ownDigest: () => held };
-          expect(restoreTable(abridgeTable(table)(position), recipient, rule, 1)).toEqual(table);
+          const recipient = { inputs: 7, position, ids: idsOf(position), ownDigest: () => held };
+          expect(
+            restoreTable(abridgeTable(table, { position: 0, ids: idsOf(0) })(position), recipient, rule, 1),
+          ).toEqual(table);
           expect(checkColumn(table, position, () => held)).toBeNull();
           for (const row of table.rows) {
             const claim = claimIn(row, row.column[position]!);
