@@ -84,7 +84,8 @@ export interface DealtSlices {
  * secret-shared. The result passes `acceptSlices` and `checkEnvelope` at every bank, and can be opened.
  *
  * The function is deterministic in its arguments and the bank's secret vault key, so a bank that restarts
- * deals the same bytes and its one signature for the slot stays valid. All randomness is a keyed
+ * deals the same bytes and its one signature for the slot stays valid. If another compressor gave other bytes, the
+ * write-ahead log would keep the bank from signing and sending them. All randomness is a keyed
  * pseudo-random function of the slot, the draft and the commitment. The statistics use separate randomness,
  * so opening the payload reveals nothing about them. Under another draft they are shared with other
  * polynomials, so f shares of each sharing still reveal nothing.
@@ -132,15 +133,18 @@ export function dealSlices({
 }
 
 function dealPayload(manifest: Manifest, own: OwnData, openings: RecordOpenings, context: Uint8Array) {
-  const payload =
-    manifest.profile === 'private'
-      ? encodePadded(openings, paddedRecordLength(manifest, own))
-      : encode(payloadCodec(openings.items.length), openings);
-  if (payload.length > MAX_PAYLOAD)
+  const isPrivate = manifest.profile === 'private';
+  const codec = payloadCodec(openings.items.length, Number.MAX_SAFE_INTEGER);
+  const plain = isPrivate
+    ? encodePadded(openings, paddedRecordLength(manifest, own))
+    : encode(codec, openings);
+  if (plain.length > MAX_PAYLOAD)
     throw new ConcordatError<DealerError>(
-      { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: payload.length },
-      `the versions to open take ${payload.length} bytes, but a payload holds at most ${MAX_PAYLOAD}`,
+      { code: 'DEALER_PAYLOAD_TOO_LONG', limit: MAX_PAYLOAD, got: plain.length },
+      `the versions to open take ${plain.length} bytes, but a payload holds at most ${MAX_PAYLOAD}`,
     );
+  const compressed = isPrivate ? plain : encode(codec, { ...openings, isCompressed: true });
+  const payload = compressed.length < plain.length ? compressed : plain;
   const entropy = own.entropy('payload', context);
   try {
     return deal({ ...dispersalShape(manifest), payload, context, entropy });

@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { isReserved } from '../../data/conflict/base-version.js';
 import { decodeWireRecord } from '../../data/oprf/wire-record.js';
@@ -75,7 +75,7 @@ export class CommonRecordsSync {
   #requestedSymbols = 0;
   /** The number of symbol requests sent to the current holder. */
   #rounds = 0;
-  /** The common records that this bank lacks: the sketch item by key id (hex). */
+  /** The common records that this bank lacks: the sketch item by version digest (hex). */
   readonly #missing = new Map<string, Uint8Array>();
   /** The numbers of the rows that all inputs removed and this bank did not. */
   readonly #removed: number[] = [];
@@ -177,7 +177,7 @@ export class CommonRecordsSync {
     const { key } = this.#sketch!.items;
     for (const item of missing) {
       const removed = isReserved(item, item.subarray(KEY_ID_LENGTH)) ? key.baseRowNumber(item) : null;
-      if (removed === null) this.#missing.set(toHex(item.subarray(0, KEY_ID_LENGTH)), item);
+      if (removed === null) this.#missing.set(toHex(item.subarray(KEY_ID_LENGTH)), item);
       else this.#removed.push(removed);
     }
     if (this.#missing.size === 0) this.#finish();
@@ -188,11 +188,13 @@ export class CommonRecordsSync {
   onRecords({ records }: MessageOf<'records'>): void {
     if (this.#common || this.#missing.size === 0) return;
     const { key } = this.context.own.keyed(this.read.newView.sketchKey);
-    for (const { id, record } of records) {
-      const wanted = this.#missing.get(toHex(id));
-      const entry = wanted && decodeWireRecord(this.context.manifest, record);
-      if (!entry || !isRecordOfItem(key, entry, wanted)) continue;
-      this.#missing.delete(toHex(id));
+    for (const record of records) {
+      const entry = decodeWireRecord(this.context.manifest, record);
+      if (!entry) continue;
+      const digest = toHex(key.versionDigest(entry.digest));
+      const wanted = this.#missing.get(digest);
+      if (!wanted || !isRecordOfItem(key, entry, wanted)) continue;
+      this.#missing.delete(digest);
       this.#fetched.push(entry);
     }
     if (this.#missing.size === 0) this.#finish();
@@ -286,7 +288,7 @@ export class CommonRecordsSync {
 
   #requestRecords(): void {
     const { outbox, manifest } = this.context;
-    const ids = [...this.#missing.keys()].map((id) => fromHex(id));
+    const ids = [...this.#missing.values()].map((item) => item.subarray(0, KEY_ID_LENGTH));
     requestRecords(this.context, this.#holder, this.value, ids);
     outbox.timer(CATCH_UP_TIMER, 4 * manifest.parameters.delta);
   }

@@ -228,7 +228,7 @@ export class Finalizer {
    */
   bufferRecords(from: number, message: MessageOf<'records'>): void {
     const size = message.records.reduce(
-      (sum, { record }) => sum + record.length + BUFFER_OVERHEAD,
+      (sum, record) => sum + record.length + BUFFER_OVERHEAD,
       BUFFER_OVERHEAD,
     );
     if (size > this.context.bufferSpaceFor(from)) return;

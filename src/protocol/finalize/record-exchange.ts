@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
 import { getOrInsert } from '../../data/maps.js';
 import { decodeWireRecord, encodeWireRecord, oprfElementBytes } from '../../data/oprf/wire-record.js';
@@ -6,12 +6,10 @@ import type { Entry } from '../../data/records/dataset.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import type { DecodedDraft } from '../draft/decoded-draft.js';
 import type { MessageOf } from '../wire/messages.js';
-import { fetchStatement, MAX_FETCH } from '../wire/statements.js';
+import { fetchStatement, MAX_FETCH, MAX_RESPONSE_BYTES } from '../wire/statements.js';
 
 /** The timer that fires when records are overdue. */
 export const FETCH_TIMER = 'fetch';
-/** A response continues in a further message once its records exceed this many bytes. */
-const MAX_RESPONSE_BYTES = 1 << 20;
 
 /** The winning version of a settled row, which is sent as a plain record to the banks that lack it. */
 interface SettledVersion {
@@ -20,12 +18,6 @@ interface SettledVersion {
   readonly version: number;
   /** The banks that serve the record, ascending. There are more than f. */
   readonly servers: readonly number[];
-}
-
-/** A record to send, with its key id. */
-interface ServedRecord {
-  readonly id: Uint8Array;
-  readonly entry: Entry;
 }
 
 /** The number of records that a bank may request from this one, and their bytes on the wire. */
@@ -42,8 +34,8 @@ interface Entitlement {
  */
 export class RecordExchange {
   /**
-   * The records that this bank lacks, by key id and version digest (hex), each with the holders tried in the
-   * current pass.
+   * The records that this bank lacks, by version digest (hex), each with the holders tried in the current pass.
+   * No two rows have the same digest, because it covers the key and an honest input holds each winner.
    */
   readonly #missing = new Map<string, SettledVersion & { readonly asked: Set<number> }>();
   /** The winning records that this bank has. */
@@ -69,7 +61,7 @@ export class RecordExchange {
         this.#known.set(row, held.entry);
         if (servers.includes(context.self))
           this.#served.set(id, { row, version, servers, entry: held.entry });
-      } else this.#missing.set(id + toHex(digest), { ...settled, asked: new Set() });
+      } else this.#missing.set(toHex(digest), { ...settled, asked: new Set() });
     }
   }
 
@@ -95,7 +87,7 @@ export class RecordExchange {
       const mine = lacked.filter(({ servers }) => nextAfter(to, servers) === self);
       for (let i = 0; i < mine.length; i += MAX_FETCH) {
         const part = mine.slice(i, i + MAX_FETCH);
-        const entries = part.map(({ row, entry }) => ({ id: row.id, entry }));
+        const entries = part.map(({ entry }) => entry);
         if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
         wal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
@@ -136,10 +128,7 @@ export class RecordExchange {
   onFetch(from: number, message: MessageOf<'fetch'>): boolean {
     if (!verifyAndObserve(this.context, from, fetchStatement(message), message.signature)) return false;
     if (!equalBytes(message.value, this.value)) return true;
-    const entitled = message.ids.flatMap((id) => {
-      const entry = this.#recordFor(from, toHex(id));
-      return entry ? [{ id, entry }] : [];
-    });
+    const entitled = message.ids.flatMap((id) => this.#recordFor(from, toHex(id)) ?? []);
     if (entitled.length === 0) return true;
     if (!this.#chargeRateLimit(from, message.ids.length, entitled)) return true;
     // The signed request justifies the disclosure, so it is logged before the records leave the bank.
@@ -151,14 +140,13 @@ export class RecordExchange {
 
   /** Stores the pushed or fetched records that match a missing version. */
   onRecords(message: MessageOf<'records'>): void {
-    for (const { id, record } of message.records) {
-      const entry =
-        !this.complete && this.read.rows.has(toHex(id)) && decodeWireRecord(this.context.manifest, record);
+    for (const record of message.records) {
+      const entry = !this.complete && decodeWireRecord(this.context.manifest, record);
       if (!entry) continue;
-      const item = toHex(id) + toHex(this.#keyed.key.versionDigest(entry.digest));
-      const missing = this.#missing.get(item);
+      const digest = toHex(this.#keyed.key.versionDigest(entry.digest));
+      const missing = this.#missing.get(digest);
       if (!missing) continue;
-      this.#missing.delete(item);
+      this.#missing.delete(digest);
       this.#known.set(missing.row, entry);
       if (this.complete) this.context.outbox.timer(FETCH_TIMER, null);
     }
@@ -169,18 +157,19 @@ export class RecordExchange {
   }
 
   /** Sends at most {@link MAX_FETCH} records to a bank, and reports each disclosure to the host. */
-  #send(to: number, entries: readonly ServedRecord[]): void {
-    const { sender, outbox, chain } = this.context;
-    let records: { id: Uint8Array; record: Uint8Array }[] = [];
+  #send(to: number, entries: readonly Entry[]): void {
+    const { sender, outbox, chain, manifest } = this.context;
+    let records: Uint8Array[] = [];
     let size = 0;
-    for (const [i, { id, entry }] of entries.entries()) {
+    // Sorted records compress better.
+    for (const [i, entry] of entries.toSorted((a, b) => compareBytes(a.bytes, b.bytes)).entries()) {
       const { keyDigest } = entry;
       const bytes = encodeWireRecord(entry);
-      records.push({ id, record: bytes });
+      records.push(bytes);
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
-      sender.send(to, { type: 'records', epoch: chain.epoch, records });
+      sender.send(to, { type: 'records', epoch: chain.epoch, isCompressed: !manifest.oprf, records });
       records = [];
       size = 0;
     }
@@ -205,7 +194,7 @@ export class RecordExchange {
    * it asks again. Every requested id counts too, even one without a record, because the whole request is
    * logged.
    */
-  #chargeRateLimit(from: number, ids: number, entitled: readonly ServedRecord[]): boolean {
+  #chargeRateLimit(from: number, ids: number, entitled: readonly Entry[]): boolean {
     const { rateLimiter, chain } = this.context;
     const due = this.#entitlementOf(from);
     const asked = { amount: ids, burst: MAX_FETCH + due.count, refill: due.count };
@@ -220,7 +209,7 @@ export class RecordExchange {
     const known = this.#entitlements.get(bank);
     if (known) return known;
     const { own, manifest } = this.context;
-    const served = [...this.#served].flatMap(([id, each]) => (this.#recordFor(bank, id) ? [each] : []));
+    const served = [...this.#served.keys()].flatMap((id) => this.#recordFor(bank, id) ?? []);
     const entitlement = { count: served.length, bytes: sizeOf(served) };
     if (!this.read.draft.header.inputs.includes(bank)) {
       const { store, rows } = own.common(this.read.newView.sketchKey, new Set(this.read.rows.keys())).claims
@@ -233,8 +222,8 @@ export class RecordExchange {
   }
 }
 
-const sizeOf = (records: readonly { readonly entry: Entry }[]): number =>
-  records.reduce((sum, { entry }) => sum + entry.bytes.length + (entry.oprfElements?.length ?? 0), 0);
+const sizeOf = (records: readonly Entry[]): number =>
+  records.reduce((sum, entry) => sum + entry.bytes.length + (entry.oprfElements?.length ?? 0), 0);
 
 /**
  * Returns the first of the ascending `holders` after `bank`, wrapping around at the end. This spreads the

@@ -9,13 +9,14 @@ import {
 } from '../../consortium/manifest/payload-size.js';
 import { concatBytes, equalBytes } from '../../crypto/encoding/bytes.js';
 import {
-  bytes,
   type Codec,
   decode,
   encode,
   encodingError,
   fixed,
   list,
+  mapped,
+  restricted,
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
@@ -23,15 +24,11 @@ import { unlessRefused } from '../../crypto/encoding/error.js';
 import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
 import { verifyMultiproof } from '../../crypto/merkle/verify.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
-import {
-  decodeWireRecord,
-  MAX_WIRE_RECORD_BYTES,
-  oprfElementBytes,
-  withoutOprfElements,
-} from '../../data/oprf/wire-record.js';
+import { decodeWireRecord, oprfElementBytes, withoutOprfElements } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { KEY_ID_LENGTH, SketchKey } from '../../data/sketch/sketch-key.js';
 import type { Commitment, OpenedRecord } from '../commitment/commitment.js';
+import { recordListCodec } from './record-list.js';
 import type { ClaimedVersions } from './slice-header.js';
 
 /** The data that a dealer disperses: records, with the proof that its commitment covers them. */
@@ -42,6 +39,8 @@ export interface Payload {
   readonly proof: readonly Uint8Array[];
   /** The record of each vouched version, in the order of the claims, without a salt or a proof. */
   readonly vouched: readonly Uint8Array[];
+  /** Whether the bytes of all records are deflated; false by default. */
+  readonly isCompressed?: boolean;
 }
 
 /** Returns the bytes of all records in a payload, in the order of the claims. */
@@ -50,23 +49,33 @@ export const recordsIn = ({ records, vouched }: Payload): Uint8Array[] => [
   ...vouched,
 ];
 
-const recordBytes = bytes(MAX_WIRE_RECORD_BYTES, 'record');
-const recordCodec = struct<OpenedRecord>({
-  index: varint,
-  salt: fixed(32, 'salt'),
-  record: recordBytes,
-});
+const placeCodec = struct<Omit<OpenedRecord, 'record'>>({ index: varint, salt: fixed(32, 'salt') });
 
 /**
- * Returns the canonical codec of a payload of at most `records` records. It rejects a Merkle proof that is
+ * Returns the codec of a payload of at most `count` records. It rejects a Merkle proof that is
  * longer than so many records can need.
+ * @param limit the most bytes to which compressed records may inflate
  */
-export function payloadCodec(records: number): Codec<Payload> {
-  return struct<Payload>({
-    records: list(recordCodec, records, 'records'),
-    proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * records, 'proof'),
-    vouched: list(recordBytes, records, 'vouched records'),
+export function payloadCodec(count: number, limit: number = MAX_PAYLOAD): Codec<Payload> {
+  const parts = struct({
+    places: list(placeCodec, count, 'records'),
+    proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * count, 'proof'),
+    all: recordListCodec(count, limit),
   });
+  return mapped(
+    restricted(parts, 'records', ({ places, all }) => places.length <= all.records.length),
+    (payload) => ({
+      places: [...payload.records],
+      proof: [...payload.proof],
+      all: { isCompressed: payload.isCompressed ?? false, records: recordsIn(payload) },
+    }),
+    ({ places, proof, all: { isCompressed, records } }): Payload => ({
+      records: places.map((place, i) => ({ ...place, record: records[i]! })),
+      proof,
+      vouched: records.slice(places.length),
+      isCompressed,
+    }),
+  );
 }
 
 /**
@@ -85,10 +94,11 @@ export function encodePadded(payload: Payload, recordLength: number): Uint8Array
 
 /**
  * Decodes a payload of at most `records` records, which may be followed by zeros.
+ * @param limit see {@link payloadCodec}
  * @throws `EncodingError`
  */
-export function decodePadded(records: number, padded: Uint8Array): Payload {
-  const codec = payloadCodec(records);
+export function decodePadded(records: number, padded: Uint8Array, limit?: number): Payload {
+  const codec = payloadCodec(records, limit);
   const read: Codec<Payload>['read'] = (reader) => {
     const payload = codec.read(reader);
     const { offset } = reader;
@@ -129,7 +139,7 @@ export interface OpenedPayload {
 /**
  * Checks a reconstructed payload against what its dealer signed. Every bank runs the same checks in this
  * order:
- * - `malformed`: the bytes do not decode, or the number of records does not fit the claims.
+ * - `malformed`: the bytes do not decode, inflate beyond {@link payloadLimit}, or the number of records does not fit the claims.
  * - `not-under-root`: the records that are not vouched are not at distinct indices under the data root, in a tree
  * of the committed size.
  * - `malformed` again: a record does not fit the schema.
@@ -148,7 +158,7 @@ export function checkPayload(
   payload: Uint8Array,
 ): OpenedPayload | { readonly verdict: PayloadFault } {
   const count = claims.items.length;
-  const parts = unlessRefused(() => decodePadded(count, payload));
+  const parts = unlessRefused(() => decodePadded(count, payload, payloadLimit(manifest, count)));
   if (parts?.vouched.length !== claims.vouched || parts.records.length !== count - claims.vouched)
     return { verdict: 'malformed' };
   if (!isUnderRoot(manifest, commitment, parts)) return { verdict: 'not-under-root' };

@@ -12,6 +12,7 @@ import {
   type Codec,
   fixed,
   list,
+  mapped,
   nullable,
   oneOf,
   struct,
@@ -37,6 +38,7 @@ import {
 import { evidenceCodec } from '../evidence/format.js';
 import { signedStatementCodec } from '../evidence/signed-statement.js';
 import { keyCountsCodec, sealCodec, unopenedCodec } from '../seal/seal.js';
+import { recordListCodec } from '../slices/record-list.js';
 import { sliceCodecs, slicesHeaderPartCodec } from '../slices/slice-header.js';
 import { basePartCodec, baseRequestCodec } from './base-messages.js';
 import type {
@@ -79,7 +81,13 @@ import type {
 } from './messages.js';
 import { proofMessageCodec } from './proofs.js';
 import { resolutionOutputCodec, resolutionRequestCodec, resolutionVoteCodec } from './resolution-messages.js';
-import { INCARNATION_LENGTH, MAX_FETCH, MAX_SEALED_EPOCH_BYTES, PAGE_EPOCHS } from './statements.js';
+import {
+  INCARNATION_LENGTH,
+  MAX_FETCH,
+  MAX_RESPONSE_BYTES,
+  MAX_SEALED_EPOCH_BYTES,
+  PAGE_EPOCHS,
+} from './statements.js';
 
 const signature64 = fixed(64, 'signature');
 const signature96 = fixed(96, 'signature');
@@ -163,10 +171,6 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
   const contents = contentsCodec(banks);
   const signedDealing = struct<SignedDispersal>({ dealer: u16, part: slicesHeaderPartCodec });
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
-  const record = struct<{ id: Uint8Array; record: Uint8Array }>({
-    id: fixed(8, 'key id'),
-    record: bytes(MAX_WIRE_RECORD_BYTES, 'record'),
-  });
   return {
     'new-view': newView,
     commitment: struct<CommitmentMessage>({
@@ -234,10 +238,15 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
       ids: list(fixed(8, 'key id'), MAX_FETCH, 'ids'),
       signature: signature64,
     }),
-    records: struct<RecordsMessage>({
-      epoch: varint,
-      records: list(record, MAX_FETCH, 'records'),
-    }),
+    records: mapped(
+      // The limit leaves room for the last record of a response, and for the lengths.
+      struct({
+        epoch: varint,
+        list: recordListCodec(MAX_FETCH, MAX_RESPONSE_BYTES + 2 * MAX_WIRE_RECORD_BYTES),
+      }),
+      (message: RecordsMessage) => ({ epoch: message.epoch, list: message }),
+      ({ epoch, list }) => ({ epoch, ...list }),
+    ),
     release: struct<ReleaseMessage>({
       certificate,
       slices: list(released, banks, 'slices'),

@@ -15,6 +15,7 @@ import type { DraftHeader, DraftProposal, ProposalContents } from '../draft/draf
 import type { Evidence } from '../evidence/format.js';
 import type { SignedStatement } from '../evidence/signed-statement.js';
 import type { ResultClaim, Seal } from '../seal/seal.js';
+import type { RecordList } from '../slices/record-list.js';
 import type { Envelope, SlicesHeaderPart } from '../slices/slice-header.js';
 import type { BasePartMessage, BaseRequestMessage } from './base-messages.js';
 import type { ProofMessage } from './proofs.js';
@@ -306,11 +307,9 @@ export interface FetchMessage {
  * Raw records, pushed after the decision or in answer to a {@link FetchMessage}. It is unsigned, because the
  * receiver checks each record against the agreed draft.
  */
-export interface RecordsMessage {
+export interface RecordsMessage extends RecordList {
   /** The decided epoch. */
   readonly epoch: number;
-  /** The key id (8 bytes) and the canonical bytes of each record. */
-  readonly records: readonly { readonly id: Uint8Array; readonly record: Uint8Array }[];
 }
 
 /**

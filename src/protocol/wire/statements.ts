@@ -19,6 +19,8 @@ import type {
 
 /** The most keys that one `fetch` message requests. */
 export const MAX_FETCH = 4096;
+/** A response continues in a further message once its records exceed this many bytes. */
+export const MAX_RESPONSE_BYTES = 1 << 20;
 
 /** The length in bytes of the nonce that distinguishes one run of a bank's process from the next. */
 export const INCARNATION_LENGTH = 16;

@@ -116,7 +116,7 @@ export class BaseChecker extends GuaranteeChecker {
       );
       if (stray) this.alarm('base', `${name} proposes an input that has another base`);
     }
-    if (message.type === 'records' && message.records.some(({ record }) => this.#isInBase(record)))
+    if (message.type === 'records' && message.records.some((record) => this.#isInBase(record)))
       this.alarm('base', `${name} sends a record that the base has`);
   }
 

@@ -46,7 +46,7 @@ export class DisclosureChecker extends GuaranteeChecker {
    */
   onMessage(from: number, to: number, message: Message, agreed: boolean): void {
     if (message.type === 'records')
-      for (const { record } of message.records)
+      for (const record of message.records)
         this.#disclosures.push({ from, to, record, afterAgreement: agreed });
     if (message.type === 'release' && !agreed)
       this.#leak(from, 'released slices before the inputs were agreed');

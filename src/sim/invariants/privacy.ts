@@ -108,7 +108,7 @@ export class PrivacyChecker {
     if (message.type === 'base-part' && message.height === STEP_HEIGHT)
       for (const leaf of message.children.flat()) this.#onLeaf(to, leaf);
     if (message.type === 'records')
-      for (const { record } of message.records) {
+      for (const record of message.records) {
         const entry = this.#protectedEntry(message.epoch, record);
         if (entry)
           this.#expose(message.epoch, entry, this.#parties.find((party) => party.includes(to)) ?? []);

@@ -93,10 +93,7 @@ export async function oprfEpochAttacks(): Promise<Attacks> {
       served.add(to);
       return {
         ...message,
-        records: message.records.map(({ id, record }) => ({
-          id,
-          record: record.with(-back, record.at(-back)! ^ 1),
-        })),
+        records: message.records.map((record) => record.with(-back, record.at(-back)! ^ 1)),
       };
     };
   }

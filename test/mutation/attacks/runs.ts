@@ -511,6 +511,6 @@ export async function runAttacks(): Promise<Attacks> {
     const later = changing(bank, 2).entries.find(({ values }) => values[0] === BigInt(BALANCE))!;
     return net
       .sentBy(bank, 'records')
-      .some(({ records }) => records.some(({ record }) => equalBytes(record, later.bytes)));
+      .some(({ records }) => records.some((record) => equalBytes(record, later.bytes)));
   }
 }

@@ -27,10 +27,7 @@ export function finalizationStrategies() {
       outgoing.map((send) => {
         const message = decode(send.bytes);
         if (message.type !== 'records') return send;
-        const records = message.records.map(({ id, record }) => ({
-          id,
-          record: falsified(dataset, record, random),
-        }));
+        const records = message.records.map((record) => falsified(dataset, record, random));
         return { ...send, bytes: encode({ ...message, records }) };
       }),
   });
@@ -41,8 +38,8 @@ export function finalizationStrategies() {
     attack: (outgoing, { encode, bank, memory }) => {
       if (outgoing.length === 0 || memory.has('flooded')) return outgoing;
       memory.set('flooded', true);
-      const records = Array(4096).fill({ id: new Uint8Array(8), record: new Uint8Array(1) });
-      const bytes = encode({ type: 'records', epoch: bank.chain.epoch, records });
+      const records = Array(4096).fill(new Uint8Array(1));
+      const bytes = encode({ type: 'records', epoch: bank.chain.epoch, isCompressed: false, records });
       return [...Array(20).fill({ to: outgoing[0]!.to, bytes }), ...outgoing];
     },
   });

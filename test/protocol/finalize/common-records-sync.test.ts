@@ -135,7 +135,7 @@ describe('a bank that was left out', () => {
       const net = run(
         lying((message) => {
           if (message.type !== 'records') return message;
-          return record && { ...message, records: message.records.map(({ id }) => ({ id, record })) };
+          return record && { ...message, records: message.records.map(() => record) };
         }),
       );
       expectCaughtUp(net);

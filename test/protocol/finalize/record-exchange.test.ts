@@ -3,6 +3,9 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
+import { entryOf } from '../../../src/data/records/dataset.js';
+import { SketchKey } from '../../../src/data/sketch/sketch-key.js';
+import { verifyDraftProofs } from '../../../src/protocol/draft/new-view.js';
 import { fetchStatement } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec } from '../../../src/protocol/wire/write-ahead-log.js';
 import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
@@ -45,7 +48,7 @@ function ask(
     disclosed: effects.output.filter((output) => output.type === 'disclosed').map((o) => toHex(o.keyDigest)),
     records: effects.send.flatMap(({ bytes }) => {
       const sent = fixture.decode(bytes);
-      return sent.type === 'records' ? sent.records.map(({ record }) => toHex(record)) : [];
+      return sent.type === 'records' ? sent.records.map(toHex) : [];
     }),
   };
 }
@@ -130,7 +133,8 @@ describe('a record that leaves its bank', () => {
     const kinds = new Set<string>();
     const logged = others(fixture).map(() => new Set<string>());
     let records = 0;
-    const net = new Net(fixture, {
+    const place = { ...fixture, chain: new Net(fixture).banks[0]!.chain };
+    const net: Net = new Net(fixture, {
       datasets,
       delay: ({ from, message }) => (from === 1 && message.type === 'records' ? null : 100),
       onStep: (bank, _, { persist, send }) => {
@@ -146,7 +150,12 @@ describe('a record that leaves its bank', () => {
         for (const { to, bytes } of send) {
           const message = fixture.decode(bytes);
           if (message.type !== 'records') continue;
-          for (const { id } of message.records) {
+          const key = new SketchKey(
+            verifyDraftProofs(place, net.packets('draft')[0]!.message.draft)!.sketchKey,
+          );
+          for (const record of message.records) {
+            const { keyDigest, digest } = entryOf(fixture.manifest.schema, record);
+            const id = key.item(keyDigest, digest).subarray(0, 8);
             records++;
             expect(logged[bank]!.has(`${to}/${toHex(id)}`)).toBe(true);
           }
@@ -251,11 +260,10 @@ describe('a bank that lacks settled records', () => {
           byzantine,
           (packet) => {
             if (packet.message.type !== 'records') return [packet];
-            const records = packet.message.records.map(({ id }) => ({
-              id,
-              record: Uint8Array.from(other.match(/../g)!, (byte) => Number.parseInt(byte, 16)),
-            }));
-            const garbage = records.map(({ id }) => ({ id, record: new Uint8Array(5) }));
+            const records = packet.message.records.map(() =>
+              Uint8Array.from(other.match(/../g)!, (byte) => Number.parseInt(byte, 16)),
+            );
+            const garbage = records.map(() => new Uint8Array(5));
             return [
               { ...packet, message: { ...packet.message, records } },
               { ...packet, message: { ...packet.message, records: garbage } },

@@ -12,6 +12,7 @@ import { acceptSlices, dispersalShape, openSlices } from '../../../src/protocol/
 import { dispersalContext, NO_CLAIMS, type SlicesHeader } from '../../../src/protocol/slices/slice-header.js';
 import {
   checkPayload,
+  decodePadded,
   type Payload,
   payloadCodec,
   payloadLimit,
@@ -360,6 +361,21 @@ describe('a payload', () => {
         expect(verdict(bytes)).toBe('malformed');
       }),
     );
+  });
+
+  it('opens when compressed, unless it inflates to more than its records can take', async () => {
+    const fixture = await dealers(4, 1, 'on');
+    const openings = ownData(fixture, 1).openings(KEY, idsOf(fixture, 1, [5, 6]), 1);
+    const claims = { key: KEY, items: openings.items, vouched: 1 };
+    const compressed = (vouched: readonly Uint8Array[]) =>
+      encode(payloadCodec(2), { ...openings, vouched, isCompressed: true });
+    const check = (bytes: Uint8Array) =>
+      checkPayload(fixture.manifest, commitmentOf(fixture, 1), claims, bytes);
+    expect(check(compressed(openings.vouched))).toEqual(check(encode(payloadCodec(2), openings)));
+    const bomb = compressed([new Uint8Array(60_000)]);
+    expect(bomb.length).toBeLessThan(1000);
+    expect(check(bomb).verdict).toBe('malformed');
+    expect(() => decodePadded(2, bomb, payloadLimit(fixture.manifest, 2))).toThrow(/inflated bytes/);
   });
 
   it('is read for no more records than were claimed', () => {

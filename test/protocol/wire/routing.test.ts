@@ -203,7 +203,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       refusal: 'commitment-invalid',
     },
     'sketch-request': {
-      message: { epoch, view, part: 1, symbols: junk(1), signature },
+      message: { epoch, view, part: 1, estimate: 1, surplus: 0, signature },
       from: leader,
       refusal: 'symbols-invalid',
     },
@@ -266,7 +266,7 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
     'release-request': { message: { epoch, value, signature }, refusal: 'release-request-invalid' },
     fetch: { message: { epoch, value, ids: [], signature }, refusal: 'fetch-invalid' },
     records: {
-      message: { epoch, records: [{ id: junk(8), record: junk(1) }] },
+      message: { epoch, isCompressed: false, records: [junk(1)] },
       consumer: [RecordExchange, 'onRecords'],
     },
     'common-sketch-request': {

@@ -19,7 +19,14 @@ import { GroundTruth } from '../../../src/sim/invariants/ground-truth.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { wholeClaims } from '../../protocol/fixtures/whole-claims.js';
 import { requestOf, run, type Setup, suite } from '../simulate/disputed-fixture.js';
-import { LeakSearch, type Secret, secretsIn, secretsOf } from './leak-search.js';
+import {
+  inflatedMessage,
+  inflatedPayload,
+  LeakSearch,
+  type Secret,
+  secretsIn,
+  secretsOf,
+} from './leak-search.js';
 
 /** A message as it was sent. */
 interface Sent {
@@ -154,7 +161,7 @@ export class CoalitionSearch {
   }
 
   #read(bytes: Uint8Array): readonly Secret[] {
-    const hits = this.#hits.get(bytes) ?? this.#search.find(bytes);
+    const hits = this.#hits.get(bytes) ?? this.#search.find(inflatedMessage(bytes));
     this.#hits.set(bytes, hits);
     return hits;
   }
@@ -169,7 +176,7 @@ export class CoalitionSearch {
       let secrets = this.#opened.get(name);
       if (!secrets) {
         const opening = open(dealing, slices);
-        secrets = opening.verdict === 'opened' ? this.#search.find(opening.payload) : [];
+        secrets = opening.verdict === 'opened' ? this.#search.find(inflatedPayload(opening.payload)) : [];
         this.#opened.set(name, secrets);
       }
       return secrets;

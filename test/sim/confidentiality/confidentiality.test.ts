@@ -181,7 +181,9 @@ describe('the search rings', () => {
         bytes: encode({
           type: 'records',
           epoch: 0,
-          records: [{ id: new Uint8Array(8), record: entry.bytes }],
+          isCompressed: true,
+          // Two copies are sure to be deflated, so the search must inflate them.
+          records: [entry.bytes, entry.bytes],
         }),
       },
     ]);

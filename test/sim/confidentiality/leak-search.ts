@@ -1,8 +1,12 @@
-import { equalBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { equalBytes, joinBytes, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
+import { unlessRefused } from '../../../src/crypto/encoding/error.js';
 import { OPRF_ELEMENT_LENGTH } from '../../../src/data/oprf/wire-record.js';
 import type { Dataset, Entry } from '../../../src/data/records/dataset.js';
 import { integerCodec } from '../../../src/data/schema/integer.js';
+import { MAX_CLAIMS } from '../../../src/protocol/slices/slice-header.js';
+import { decodePadded, recordsIn } from '../../../src/protocol/slices/slice-payload.js';
+import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 
 /** A byte string that reveals something about a record to anyone who finds it. */
 export interface Secret {
@@ -91,6 +95,18 @@ export class LeakSearch {
       }
     return [...found];
   }
+}
+
+/** Returns the bytes of a message, followed by its records if it has any, since those may be compressed. */
+export function inflatedMessage(bytes: Uint8Array): Uint8Array {
+  const message = messageTypeOf(bytes) === 'records' && unlessRefused(() => decode(messageCodec(4), bytes));
+  return message && message.type === 'records' ? joinBytes([bytes, ...message.records]) : bytes;
+}
+
+/** Returns the bytes of a payload, followed by its records, since those may be compressed. */
+export function inflatedPayload(bytes: Uint8Array): Uint8Array {
+  const payload = unlessRefused(() => decodePadded(MAX_CLAIMS, bytes));
+  return payload ? joinBytes([bytes, ...recordsIn(payload)]) : bytes;
 }
 
 const viewOf = (bytes: Uint8Array): DataView =>

@@ -2,18 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { InvariantChecker } from '../../../src/sim/invariants/invariant-checker.js';
-import {
-  agreed,
-  bytes,
-  DATASETS,
-  entry,
-  FACTS,
-  guarantees,
-  judge,
-  sealed,
-  TRUTH,
-  view,
-} from './epoch-fixture.js';
+import { agreed, DATASETS, entry, FACTS, guarantees, judge, sealed, TRUTH, view } from './epoch-fixture.js';
 
 const accuses = (accused: number): Output =>
   ({ type: 'evidence', evidence: { accused } }) as unknown as Output;
@@ -22,7 +11,8 @@ const accuses = (accused: number): Output =>
 const records = (bank: number, id: number): Message => ({
   type: 'records',
   epoch: 0,
-  records: [{ id: bytes(0).subarray(0, 8), record: entry(DATASETS[bank]!, id).bytes }],
+  isCompressed: true,
+  records: [entry(DATASETS[bank]!, id).bytes],
 });
 
 describe('a run in which nothing is wrong', () => {

@@ -35,11 +35,11 @@ describe('the checker of what banks can know', () => {
     const { watch: subChecker, alarms } = checker();
     subChecker.beginEpoch(0, heldBy(2));
     subChecker.beginEpoch(1, heldBy(3));
-    const records = [{ id: new Uint8Array(8), record }];
-    subChecker.onMessage(0, 4, { type: 'records', epoch: 1, records });
-    subChecker.onMessage(0, 1, { type: 'records', epoch: 0, records });
+    const message = { type: 'records', isCompressed: false, records: [record] } as const;
+    subChecker.onMessage(0, 4, { ...message, epoch: 1 });
+    subChecker.onMessage(0, 1, { ...message, epoch: 0 });
     expect(alarms).toEqual([]);
-    subChecker.onMessage(0, 4, { type: 'records', epoch: 0, records });
+    subChecker.onMessage(0, 4, { ...message, epoch: 0 });
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
   });
 

@@ -1,10 +1,10 @@
 /** The choices that keep a row exchange cheap. They affect only its bytes, and never its outcome. */
 
+import { compress } from '../../../crypto/encoding/compression.js';
 import { Writer } from '../../../crypto/encoding/encoding.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
 import type { SharedRow } from '../types.js';
-import { compress } from './compression.js';
 import { writeColumns } from './row-codec.js';
 import { ID_BYTES, looseFields } from './row-ids.js';
 

@@ -12,6 +12,7 @@
 
 import { bitmapCodec } from '../../../crypto/encoding/bitmap.js';
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
+import { compress, decompress } from '../../../crypto/encoding/compression.js';
 import {
   bytes,
   type Decoded,
@@ -34,7 +35,6 @@ import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
 import { compareRows, otherSide, pick } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, SharedRow } from '../types.js';
-import { compress, decompress } from './compression.js';
 import {
   type Counts,
   chooseColumns,

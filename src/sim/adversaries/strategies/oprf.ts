@@ -217,9 +217,9 @@ export const falseOprfElement = defineAdversary({
     outgoing.map((send) => {
       const message = manifest.oprf && decode(send.bytes);
       if (message?.type !== 'records') return send;
-      const records = message.records.map(({ id, record }) => {
+      const records = message.records.map((record) => {
         const at = record.length - 1 - random.int(2 * OPRF_ELEMENT_LENGTH);
-        return { id, record: record.map((byte, i) => (i === at ? byte ^ 1 : byte)) };
+        return record.with(at, record[at]! ^ 1);
       });
       return { ...send, bytes: encode({ ...message, records }) };
     }),

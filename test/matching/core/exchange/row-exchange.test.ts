@@ -1,11 +1,10 @@
 import fc from 'fast-check';
-import { deflateSync } from 'fflate';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../src/crypto/encoding/bytes.js';
-import { bytes, decode, encode, varint } from '../../../../src/crypto/encoding/encoding.js';
+import { compress } from '../../../../src/crypto/encoding/compression.js';
+import { decode, encode, varint } from '../../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
-import { compress, decompress } from '../../../../src/matching/core/exchange/compression.js';
 import { commitRows } from '../../../../src/matching/core/exchange/row-codec.js';
 import {
   type ExchangeStep,
@@ -17,7 +16,6 @@ import {
 import { compareRows, otherSide, SIDES, type Side } from '../../../../src/matching/core/rows.js';
 import type { BothSides, SharedRow } from '../../../../src/matching/core/types.js';
 import { Random } from '../../../../src/protocol/local/random.js';
-import { codeOf } from '../../../code-of.js';
 
 const rules = matchingRules(
   parseSchema({
@@ -242,24 +240,5 @@ describe('the row exchange with a Byzantine bank', () => {
   it('refuses committed rows that the schema does not allow', () => {
     const invalid = [base[0]!.with(0, 'e\u0301')];
     expect(run({ first: invalid, second: base }).steps.second).toEqual(malformed);
-  });
-});
-
-describe('compression', () => {
-  it('round-trips across blocks, whether or not they shrink', () => {
-    const plain = concatBytes(new Random(1).bytes(65_536), new Uint8Array(70_000));
-    const compressed = compress(plain);
-    expect(compressed.length).toBeLessThan(66_000);
-    expect(Buffer.compare(decompress(compressed, plain.length), plain)).toBe(0);
-    expect(codeOf(() => decompress(compressed, plain.length - 1))).toBe('ENCODING_TOO_LARGE');
-  });
-
-  it('refuses a block that inflates to more or fewer bytes than declared', () => {
-    for (const length of [1999, 2001, 500_000]) {
-      const block = encode(bytes(2000), deflateSync(new Uint8Array(length)));
-      expect(codeOf(() => decompress(concatBytes(encode(varint, 2000), block), 2000))).toBe(
-        'ENCODING_NOT_CANONICAL',
-      );
-    }
   });
 });

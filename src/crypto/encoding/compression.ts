@@ -4,7 +4,7 @@
  */
 
 import { deflateSync, inflateSync } from 'fflate';
-import { bytes, encodingError, Reader, varint, Writer } from '../../../crypto/encoding/encoding.js';
+import { bytes, encodingError, Reader, varint, Writer } from './encoding.js';
 
 const BLOCK_BYTES = 65_536;
 /** Shorter blocks are not worth an attempt. */
@@ -29,7 +29,8 @@ export function compress(plain: Uint8Array): Uint8Array {
 export function decompress(compressed: Uint8Array, limit: number): Uint8Array {
   const reader = new Reader(compressed);
   const length = varint.read(reader);
-  if (length > limit) encodingError({ code: 'ENCODING_TOO_LARGE', what: 'rows', limit, got: length });
+  if (length > limit)
+    encodingError({ code: 'ENCODING_TOO_LARGE', what: 'inflated bytes', limit, got: length });
   const writer = new Writer();
   for (let at = 0; at < length; at += BLOCK_BYTES) {
     const { offset } = reader;
