@@ -6,6 +6,7 @@ import type { ConflictRow } from '../../data/conflict/conflict.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';
 import { fitsBase } from '../../data/sketch/numbered-claims.js';
+import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
 import { type EpochContext, verifyAndObserve } from '../context.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
 import type { AgreedSlices } from '../draft/draft.js';
@@ -13,6 +14,7 @@ import { badSlices } from '../evidence/slice-evidence.js';
 import { type AcceptedSlices, acceptSlices, openSlices, type SlicesOpening } from '../slices/slice-check.js';
 import type { ClaimedVersions } from '../slices/slice-header.js';
 import { type SlicesHeaderPart, slicesRoot, slicesStatement } from '../slices/slice-header.js';
+import type { OpenedPayload } from '../slices/slice-payload.js';
 import { areProofsDue } from '../statistics/rows.js';
 import { TotalsReconstructor } from '../statistics/vss.js';
 import type { MessageOf, SignedDispersal } from '../wire/messages.js';
@@ -79,6 +81,19 @@ export class SliceReconstructor {
         return [dealer, { dealer, root, accepted, part, slices: new Map(), opening: null }];
       }),
     );
+    const own = this.#dispersals.get(context.self);
+    if (own?.accepted) own.opening = this.#ownOpening();
+  }
+
+  /** Returns what this bank's own payload opens to, or null if it has lost those records in a restart. */
+  #ownOpening(): OpenedPayload | null {
+    const keyed = this.context.own.keyed(this.options.read.newView.sketchKey);
+    const { items } = this.#claimsOf(this.context.self);
+    const entries = items.flatMap((item) => {
+      const held = keyed.find(toHex(item.subarray(0, KEY_ID_LENGTH)));
+      return held && equalBytes(held.version, item.subarray(KEY_ID_LENGTH)) ? [held.entry] : [];
+    });
+    return entries.length === items.length ? { verdict: 'opened', entries } : null;
   }
 
   /**
@@ -104,15 +119,17 @@ export class SliceReconstructor {
    *
    * Every bank needs k = q − f slices of each dispersal, and gets them unasked from itself and the k − 1
    * banks before it in the ring of indices. Sending all slices to all banks would cost n/k times as much. The
-   * other banks get only the commit certificate, so that they start too.
+   * other banks get only the commit certificate, so that they start too. A dealer needs no slices of its own payload.
    */
   begin(): void {
     if (this.#dispersals.size === 0) return;
     const { manifest, self, sender } = this.context;
     const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
-    for (let bank = 0; bank < manifest.size; bank++)
-      sender.send(bank, this.#distance(self, bank) < this.#threshold ? whole : empty);
+    for (let bank = 0; bank < manifest.size; bank++) {
+      const slices = whole.slices.filter(({ dealer }) => dealer !== bank);
+      sender.send(bank, this.#distance(self, bank) < this.#threshold ? { ...whole, slices } : empty);
+    }
     if (whole.slices.length > 0 || whole.share) this.#reportDisclosures();
     this.#armTimer();
     this.#advance();
