@@ -13,6 +13,7 @@ import { type Adversary, type AdversaryError, defineAdversary } from './adversar
 import {
   beggar,
   certificateEcho,
+  compressionBomb,
   evidenceBomb,
   heavyProof,
   heavySlices,
@@ -53,7 +54,7 @@ import {
   splitVote,
 } from './strategies/equivocation.js';
 import { collude, disputeStorm, falseAttestation, falsify, garbageSketch } from './strategies/false-data.js';
-import { falseAbridgement, lyingLeader } from './strategies/false-drafts.js';
+import { falseAbridgement, lyingLeader, wrongRank } from './strategies/false-drafts.js';
 import { badEncoding, earlySlicesFlood, flood, replay } from './strategies/flooding.js';
 import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
 import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusion.js';
@@ -170,6 +171,8 @@ const BUILT_IN = {
   'double-sign-resolution': doubleSignResolution,
   'forge-resolution': forgeResolution,
   'poison-record': poisonRecord,
+  'wrong-rank': wrongRank,
+  'compression-bomb': compressionBomb,
 };
 
 /**

@@ -70,6 +70,8 @@ describe('a Byzantine bank that leads first', () => {
     ['private-vote', { epochs: 2 }],
     ['swap-justification', {}],
     ['false-abridgement', {}],
+    ['wrong-rank', {}],
+    ['compression-bomb', { divergence: 0.3 }],
   ])('breaks nothing and stays within these bounds as %s', async (name, more) => {
     const byzantine = [{ bank: 1, strategies: [name], trigger: { kind: 'always' } as const }];
     const scenario = { ...quiet, byzantine, firstLeader: 1, compared: true, ...more };

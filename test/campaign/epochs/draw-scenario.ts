@@ -45,6 +45,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'stale-certificate',
   'swap-justification',
   'false-abridgement',
+  'wrong-rank',
   'false-sum',
   'swapped-sum',
   'slandered-opening',

@@ -6,6 +6,7 @@
 import { compareSlots } from '../../../consortium/signing/slot.js';
 import { fromHex } from '../../../crypto/encoding/bytes.js';
 import { deal } from '../../../crypto/slices/slices.js';
+import { MAX_RECORD_BYTES } from '../../../data/schema/record.js';
 import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
 import { verifyViewProofs } from '../../../protocol/draft/new-view.js';
 import { dispersalShape } from '../../../protocol/slices/slice-check.js';
@@ -21,6 +22,7 @@ import type { Message, MessageOf, MessageType } from '../../../protocol/wire/mes
 import {
   commonSketchRequestStatement,
   fetchStatement,
+  MAX_RESPONSE_BYTES,
   releaseRequestStatement,
   wantStatement,
 } from '../../../protocol/wire/statements.js';
@@ -282,4 +284,23 @@ export const evidenceBomb = defineAdversary({
       avidFragment: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
     });
   }),
+});
+
+/** The number of bytes to which the records of `compression-bomb` inflate: more than a message may hold. */
+const BOMB_BYTES = 1 << 21;
+
+/** Sends short `records` messages that inflate beyond the limit, or to as much junk as the limit allows. */
+export const compressionBomb = defineAdversary({
+  name: 'compression-bomb',
+  description: 'sends a few kilobytes of compressed records that inflate to megabytes, in place of true ones',
+  attack: (outgoing, context) =>
+    rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'records') return message;
+      const length = context.random.pick([BOMB_BYTES, MAX_RESPONSE_BYTES]) / MAX_RECORD_BYTES;
+      return {
+        ...message,
+        isCompressed: true,
+        records: Array(length).fill(new Uint8Array(MAX_RECORD_BYTES)),
+      };
+    }),
 });

@@ -2,14 +2,14 @@
  * Strategies of leaders that send a false conflict table.
  */
 
-import { decode } from '../../../crypto/encoding/encoding.js';
+import { equalBytes, fromHex } from '../../../crypto/encoding/bytes.js';
 import { abridgeTable } from '../../../data/conflict/abridged.js';
-import { conflictTableCodec } from '../../../data/conflict/conflict.js';
-import { maxTableRows, tableRule } from '../../../protocol/draft/draft.js';
+import type { ConflictTable } from '../../../data/conflict/conflict.js';
+import type { Random } from '../../../protocol/local/random.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { defineAdversary } from '../adversary.js';
+import { type Adversary, defineAdversary } from '../adversary.js';
 import { isLeader, rewriteMessages } from '../toolkit/attack-steps.js';
-import { falsifyDraft } from '../toolkit/drafts.js';
+import { decodeDraft, falsifyDraft, ownData } from '../toolkit/drafts.js';
 
 export const lyingLeader = defineAdversary({
   name: 'lying-leader',
@@ -30,35 +30,51 @@ export const lyingLeader = defineAdversary({
   },
 });
 
+/** An abridged table's contents, and the leader's key ids from which its ranks are computed. */
+type Abridgement = readonly [table: ConflictTable, ids: readonly Uint8Array[]];
+
 /**
- * Falsifies an abridged conflict table: the compact, unsigned form that omits the digests its receiver holds.
- * The receiver must neither trust it nor let it displace the true table.
+ * Returns an attack on abridged conflict tables: the compact, unsigned form that omits what its receiver holds. One
+ * receiver gets a false one, which it must neither trust nor let displace the true table.
  */
+const falsifyAbridgement =
+  (falsify: (truth: Abridgement, random: Random) => Abridgement): NonNullable<Adversary['attack']> =>
+  (outgoing, context) => {
+    let isDeceived = false;
+    return rewriteMessages(outgoing, context, (message, to) => {
+      if (message.type !== 'draft' || !message.draft.header.inputs.includes(to)) return message;
+      const read = decodeDraft(context, message.draft);
+      if (!read) return message;
+      const { inputs } = read.draft.header;
+      const abridge = ([table, ids]: Abridgement) =>
+        abridgeTable(table, { position: inputs.indexOf(context.index), ids })(inputs.indexOf(to));
+      const { ids } = ownData(context).keyed(read.newView.sketchKey);
+      const truth = [read.table, ids.toSorted().map((id) => fromHex(id))] as const;
+      const table = abridge(isDeceived ? truth : falsify(truth, context.random));
+      isDeceived ||= !equalBytes(table, abridge(truth));
+      return { ...message, draft: { ...message.draft, table } };
+    });
+  };
+
 export const falseAbridgement = defineAdversary({
   name: 'false-abridgement',
   description:
     'as leader, sends one input a table with false digests for the versions it lacks, and true tables to the others',
-  attack: (outgoing, context) => {
-    const { manifest, bank, random } = context;
-    let deceived = false;
-    return rewriteMessages(outgoing, context, (message, to) => {
-      if (message.type !== 'draft' || !message.draft.header.inputs.includes(to)) return message;
-      const { draft } = message;
-      const place = draft.header.inputs.indexOf(to);
-      const rule = tableRule(manifest, bank.chain, draft.header);
-      const truth = decode(
-        conflictTableCodec(draft.header.inputs.length, rule, maxTableRows(manifest)),
-        draft.table,
-      );
-      const rows = truth.rows.map((row) => ({
-        ...row,
-        digests: row.digests.map((digest) => digest && random.bytes(digest.length)),
-      }));
-      const table = abridgeTable(deceived ? truth : { ...truth, rows })(place);
-      deceived ||= rows.some(({ digests, column }) =>
-        digests.some((digest, v) => digest && column[place] !== v + 1),
-      );
-      return { ...message, draft: { ...draft, table } };
-    });
-  },
+  attack: falsifyAbridgement(([table, ids], random) => {
+    const rows = table.rows.map((row) => ({
+      ...row,
+      digests: row.digests.map((digest) => digest && random.bytes(digest.length)),
+    }));
+    return [{ ...table, rows }, ids];
+  }),
+});
+
+export const wrongRank = defineAdversary({
+  name: 'wrong-rank',
+  description:
+    'as leader, sends one input a table that names its records by wrong ranks, and true tables to the others',
+  attack: falsifyAbridgement(([table, ids], random) => {
+    const invented = Array.from({ length: random.pick([1, ids.length + 1]) }, () => new Uint8Array(8));
+    return [table, [...invented, ...ids]];
+  }),
 });
