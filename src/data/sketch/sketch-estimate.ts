@@ -63,10 +63,15 @@ const OVERESTIMATE_SIGMAS = 6;
  *
  * @param estimate the decoder's estimate
  * @param received the number of symbols on which the estimate is based
+ * @param margin the standard errors by which the estimate may be too low. The figures above are for the default, 3.
  * @returns a number from `received` to {@link MAX_SKETCH_SYMBOLS}
  */
-export function symbolsFor(estimate: number, received: number = FIRST_SYMBOLS): number {
-  const differences = estimate / quantile(received, -UNDERESTIMATE_SIGMAS);
+export function symbolsFor(
+  estimate: number,
+  received: number = FIRST_SYMBOLS,
+  margin: number = UNDERESTIMATE_SIGMAS,
+): number {
+  const differences = estimate / quantile(received, -margin);
   const wanted = Math.ceil(SYMBOLS_PER_DIFFERENCE * differences) + SMALL_DIFFERENCE_SYMBOLS;
   return Math.min(MAX_SKETCH_SYMBOLS, Math.max(received, wanted));
 }

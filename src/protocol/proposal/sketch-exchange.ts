@@ -84,6 +84,11 @@ const MAX_GROWTH = 16;
  * difference can be estimated to a few per cent.
  */
 const ALWAYS_ALLOWED = 1 << 12;
+/**
+ * The standard errors by which the leader's estimate may be too low. After 256 symbols, this asks for 1.7 to 1.8 for each
+ * difference, and fewer than one bank in 100 needs another request. With 1.5, it would be one in six.
+ */
+const ESTIMATE_MARGIN = 2;
 /** The most symbols in total for each estimated difference. */
 const MAX_PER_DIFFERENCE = 3;
 /** The symbols allowed on top of that, because a low estimate from few symbols would cost another round. */
@@ -107,7 +112,10 @@ const MIN_GROWTH = 1 / 4;
 export function furtherSymbols({ estimate, surplus, received }: Observation, keys: number): number | null {
   const limit = symbolsForBound(keys);
   if (minDifferingKeys({ estimate, surplus, received }) > keys || received >= limit) return null;
-  const wanted = Math.min(symbolsFor(estimate, received), MAX_PER_DIFFERENCE * estimate + MAX_EXTRA);
+  const wanted = Math.min(
+    symbolsFor(estimate, received, ESTIMATE_MARGIN),
+    MAX_PER_DIFFERENCE * estimate + MAX_EXTRA,
+  );
   const least = Math.ceil(received * (1 + MIN_GROWTH));
   return (
     Math.min(Math.max(wanted, least), limit, received + Math.max(ALWAYS_ALLOWED, MAX_GROWTH * received)) -

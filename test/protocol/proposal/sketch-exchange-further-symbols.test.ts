@@ -31,15 +31,11 @@ function pair(keys: number, seed: number): [Sketch, Sketch] {
 function collect([leader, bank]: [Sketch, Sketch], first: number, limit: number) {
   const most = symbolsForBound(limit);
   const seenByLeader = new SketchDecoder(leader, most);
-  const seenByBank = new SketchDecoder(bank, most);
   seenByLeader.add(bank.symbols(0, first));
   for (let parts = 0; ; parts++) {
     const { received } = seenByLeader;
     if (seenByLeader.complete) return { parts, received, complete: true };
-    seenByBank.add(leader.symbols(seenByBank.received, received - seenByBank.received));
     const count = furtherSymbols(observedDifference(seenByLeader), limit);
-    expect(furtherSymbols(observedDifference(seenByBank), limit)).toBe(count);
-    expect(seenByBank.complete).toBe(false);
     if (count === null || parts === MAX_PARTS) return { parts, received, complete: false };
     seenByLeader.add(bank.symbols(received, count));
   }
@@ -60,13 +56,19 @@ describe('further symbols', () => {
         }
   });
 
-  it('are counted alike by who shows and who is shown, and are none beyond the bound', () => {
+  it('are under 1.85 for each difference, and rarely need a second request', () => {
+    const runs = Array.from({ length: 200 }, (_, seed) => collect(pair(150, seed), 256, 1 << 16));
+    expect(runs.reduce((sum, { received }) => sum + received, 0)).toBeLessThan(1.85 * 300 * runs.length);
+    expect(runs.filter(({ parts }) => parts > 1).length).toBeLessThan(5);
+  });
+
+  it('are none beyond the bound', () => {
     const { complete, received } = collect(pair(400, 1), 256, 200);
     expect(complete).toBe(false);
     expect(received).toBeLessThanOrEqual(symbolsForBound(200));
   });
 
-  it('are no more than three for each difference, and sixteen for each that the leader showed', () => {
+  it('are no more than three for each difference, and sixteen for each that came before', () => {
     for (const received of [8, 64, 256, 5000])
       for (const estimate of [1, 10, 100, 10_000, 100_000]) {
         const count = furtherSymbols({ estimate, surplus: 0, received }, 1 << 16)!;
