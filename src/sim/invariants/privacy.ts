@@ -10,7 +10,7 @@ import { SketchDecoder } from '../../data/sketch/sketch-decoder.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { MAX_CLAIMS } from '../../protocol/slices/slice-header.js';
-import { decodePadded, recordsIn } from '../../protocol/slices/slice-payload.js';
+import { decodePadded, type Payload, recordsIn } from '../../protocol/slices/slice-payload.js';
 import { STEP_HEIGHT } from '../../protocol/wire/base-messages.js';
 import type { Message, MessageOf } from '../../protocol/wire/messages.js';
 import type { Alarm, CheckerFacts, PrivacyFacts } from './facts.js';
@@ -107,6 +107,7 @@ export class PrivacyChecker {
     if (message.type === 'release') this.#onRelease(from, to, message);
     if (message.type === 'base-part' && message.height === STEP_HEIGHT)
       for (const leaf of message.children.flat()) this.#onLeaf(to, leaf);
+    if (message.type === 'records') this.#checkCompression(message);
     if (message.type === 'records')
       for (const record of message.records) {
         const entry = this.#protectedEntry(message.epoch, record);
@@ -196,6 +197,7 @@ export class PrivacyChecker {
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
     const payload = decodePadded(MAX_CLAIMS, opening.payload);
+    this.#checkCompression(payload);
     const entries = recordsIn(payload).flatMap((record) => this.#protectedEntry(epoch, record) ?? []);
     if (entries.length === 0) {
       roots.delete(toHex(dealing.header.fragmentRoot));
@@ -237,6 +239,11 @@ export class PrivacyChecker {
     this.#report(
       `${this.#name(party)} can read a record of epoch ${epoch} under key ${key}, whose only honest holders are ${holders}`,
     );
+  }
+
+  #checkCompression({ isCompressed }: Pick<Payload, 'isCompressed'>): void {
+    if (isCompressed && this.privacy.oprfElementBytes > 0)
+      this.#report('records are compressed under private, so their length depends on their contents');
   }
 
   #report(what: string): void {

@@ -87,6 +87,26 @@ describe('slices', () => {
     expectSame(net);
   });
 
+  it('are not released to their own dealer, which asks for none', () => {
+    const net = run();
+    const released = net
+      .packets('release')
+      .flatMap(({ to, message }) => message.slices.map(({ dealer }) => dealer - to));
+    expect(released.length).toBeGreaterThan(0);
+    expect(released).not.toContain(0);
+    expect(net.packets('release-request')).toEqual([]);
+  });
+
+  it('are requested by a dealer that restarts without the records that it dealt', () => {
+    const dealer = leader === 0 ? 1 : 0;
+    const net = new Net(fixture, { datasets }).start();
+    net.run(100 * DELTA, () => net.output(dealer, 'agreed').length > 0);
+    net.restart(dealer, sampleDataset({ [dealer]: 7, 20: 9 }));
+    net.run(100 * DELTA, () => net.sealed(others(fixture)));
+    for (const bank of others(fixture)) expect(toHex(net.output(bank, 'sealed')[0]!.seal.root)).toBe(honest);
+    expect(net.packets('release-request').map(({ from }) => from)).toContain(dealer);
+  });
+
   it('that are too few are waited for, however long, and asked for again', () => {
     const until = 40 * DELTA;
     const shut = others(fixture, leader); // the leader's slices and its own are two for every bank, and k is 3

@@ -195,13 +195,26 @@ describe('messages', () => {
   });
 
   it('that claim more than there is allocate nothing', () => {
-    const record = Uint8Array.of(TYPES.indexOf('records'), 0);
+    const record = Uint8Array.of(TYPES.indexOf('records'), 0, 0);
     for (const count of [
       [0xff, 0x1f],
       [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f],
       [0x81, 0x20],
     ])
       expect(() => decode(codec, Uint8Array.of(...record, ...count))).toThrow(/truncated|too large/);
+  });
+
+  it('that inflate beyond the limit of a response are refused', () => {
+    const message = (count: number) =>
+      ({
+        type: 'records',
+        epoch: 0,
+        isCompressed: true,
+        records: Array(count).fill(new Uint8Array(65_536)),
+      }) as const;
+    expect(decode(codec, encode(codec, message(17))).type).toBe('records');
+    expect(encode(codec, message(19)).length).toBeLessThan(3000);
+    expect(() => decode(codec, encode(codec, message(19)))).toThrow(/too large.*inflated bytes/);
   });
 
   it('mutated anyhow decode to what encodes to the same bytes, or are refused with a typed error', () => {
@@ -221,6 +234,7 @@ describe('messages', () => {
         try {
           const message = decode(codec, bad);
           decoded++;
+          if (message.type === 'records' && message.isCompressed) return;
           if (Buffer.compare(bytesOf(message), bad) !== 0) throw new TypeError('another byte form');
         } catch (error) {
           if (!isConcordatError(error)) throw error;

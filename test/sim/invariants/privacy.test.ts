@@ -20,11 +20,11 @@ const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count ? HOLDING : EMPTY));
 
 /** A checker of seven banks, of which f and g are Byzantine. */
-function checker() {
+function checker(oprfElementBytes = 0) {
   const alarms: string[] = [];
   const subChecker = new PrivacyChecker(
     { ids, faults: 2, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4], timely: true },
-    { opensStatistics: false, oprfElementBytes: 0, viewKey: () => new Uint8Array(32) },
+    { opensStatistics: false, oprfElementBytes, viewKey: () => new Uint8Array(32) },
     (_, what) => alarms.push(what),
   );
   return { watch: subChecker, alarms };
@@ -41,6 +41,14 @@ describe('the checker of what banks can know', () => {
     expect(alarms).toEqual([]);
     subChecker.onMessage(0, 4, { ...message, epoch: 0 });
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
+  });
+
+  it('rings if an honest bank compresses records under private', () => {
+    const { watch, alarms } = checker(64);
+    watch.onMessage(6, 0, { type: 'records', epoch: 0, isCompressed: true, records: [] });
+    expect(alarms).toEqual([]);
+    watch.onMessage(0, 1, { type: 'records', epoch: 0, isCompressed: true, records: [] });
+    expect(alarms).toEqual([expect.stringMatching(/^records are compressed/)]);
   });
 
   it('pools the key shares of the Byzantine banks, across epochs', () => {
