@@ -2,11 +2,13 @@ import type { QuorumCertificate } from '../consortium/consensus/certificate.js';
 import type { Outbox } from '../consortium/machine/effects.js';
 import type { ChainState } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
+import { runOf } from '../consortium/signing/run.js';
 import { isSignedBy, type Statement } from '../consortium/signing/statement.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { BaseSummary } from '../data/base/base.js';
 import type { ConflictTable } from '../data/conflict/conflict.js';
+import { commitmentStatement, isCommitmentFor, type SignedCommitment } from './commitment/commitment.js';
 import type { OwnData } from './commitment/own-data.js';
 import type { DraftProposal } from './draft/draft.js';
 import type { Evidence } from './evidence/format.js';
@@ -81,4 +83,14 @@ export function verifyAndObserve(
   if (!isSignedBy(context.manifest, context.suite, bank, statement, signature)) return false;
   context.observe(bank, statement, signature, true);
   return true;
+}
+
+/**
+ * Verifies that a commitment is for this bank's epoch, run and base, and that its own bank signed it. If so, passes it
+ * to the equivocation detector, which would otherwise remember one for every run that a Byzantine bank names.
+ */
+export function acceptCommitment(context: EpochContext, commitment: SignedCommitment): boolean {
+  const { chain, own } = context;
+  if (!isCommitmentFor(commitment, chain.epoch, own.base) || runOf(commitment) !== own.run) return false;
+  return verifyAndObserve(context, commitment.bank, commitmentStatement(commitment), commitment.signature);
 }

@@ -1,9 +1,18 @@
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
 import { withRun } from '../../consortium/signing/run.js';
 import { isSignedBy, type Statement } from '../../consortium/signing/statement.js';
 import type { Suite } from '../../consortium/signing/suite.js';
+import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { type Codec, encode, fixed, struct, u16, varint } from '../../crypto/encoding/encoding.js';
+import {
+  type Codec,
+  encode,
+  fixed,
+  restricted,
+  struct,
+  u16,
+  varint,
+} from '../../crypto/encoding/encoding.js';
 import type { Base } from '../../data/base/base.js';
 
 /** A bank's commitment to its claims against the base. The bank makes at most one for each epoch and run. */
@@ -32,6 +41,16 @@ export interface SignedCommitment extends Commitment {
   readonly signature: Uint8Array;
 }
 
+/**
+ * An input's commitment as a draft lists it: signed, or shortened to its Pedersen commitment, which is all that
+ * checking the totals takes. A shortened one is the leader's word until it passes `listsCommitment`.
+ */
+export type ListedCommitment = SignedCommitment | Pick<Commitment, 'statistics'>;
+
+/** Whether a draft lists this commitment whole, with its signature. It does not verify the signature. */
+export const isSignedCommitment = (listed: ListedCommitment): listed is SignedCommitment =>
+  'signature' in listed;
+
 const fields = {
   bank: u16,
   epoch: varint,
@@ -46,6 +65,27 @@ export const commitmentCodec = withRun<Commitment>(struct<Omit<Commitment, 'run'
 export const signedCommitmentCodec: Codec<SignedCommitment> = withRun<SignedCommitment>(
   struct<Omit<SignedCommitment, 'run'>>({ ...fields, signature: fixed(64, 'signature') }),
 );
+
+const countCodec = restricted(varint, 'commitments', (count) => count <= MAX_BANKS);
+const shortenedCodec = struct<Pick<Commitment, 'statistics'>>({ statistics: fields.statistics });
+
+/** The strict codec of a draft's commitments: their number, a bitmap of the signed ones, and then each in turn. */
+export const listedCommitmentsCodec: Codec<readonly ListedCommitment[]> = {
+  write: (writer, commitments) => {
+    const signed = commitments.flatMap((each, place) => (isSignedCommitment(each) ? [place] : []));
+    countCodec.write(writer, commitments.length);
+    bitmapCodec(commitments.length).write(writer, signed);
+    for (const each of commitments)
+      if (isSignedCommitment(each)) signedCommitmentCodec.write(writer, each);
+      else shortenedCodec.write(writer, each);
+  },
+  read: (reader) => {
+    const length = countCodec.read(reader);
+    const signed = new Set(bitmapCodec(length).read(reader));
+    const codecAt = (place: number) => (signed.has(place) ? signedCommitmentCodec : shortenedCodec);
+    return Array.from({ length }, (_, place) => codecAt(place).read(reader));
+  },
+};
 
 /** Returns the statement that a bank signs for its commitment. */
 export function commitmentStatement(commitment: Commitment): Statement {

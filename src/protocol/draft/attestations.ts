@@ -27,6 +27,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { VERSION_DIGEST_LENGTH } from '../../data/sketch/sketch-key.js';
+import { signedCommitmentCodec } from '../commitment/commitment.js';
 import {
   type AgreedSlices,
   agreedFrom,
@@ -50,8 +51,8 @@ import {
 export type NonAttester = Decoded<typeof nonAttesterCodec>;
 
 const nonAttesterCodec = struct({
-  /** The index of the bank. */
-  bank: u16,
+  /** The bank's signed commitment, which the draft may list shortened. */
+  commitment: signedCommitmentCodec,
   /** The digest of all its records under the sketch key, 32 bytes, from the first part of its sketch. */
   records: fixed(32, 'records'),
   /** The digest of the symbols in that part, 32 bytes. */
@@ -87,10 +88,10 @@ function verifyNonAttester(
   manifest: Manifest,
   suite: Suite,
   { epoch, slot }: DraftHeader,
-  { bank, records, symbols, signature }: NonAttester,
+  { commitment, records, symbols, signature }: NonAttester,
 ): boolean {
   const statement = hashedSketchStatement({ epoch, view: slot.view, part: 0, symbols, records });
-  return isSignedBy(manifest, suite, bank, statement, signature);
+  return isSignedBy(manifest, suite, commitment.bank, statement, signature);
 }
 
 /**
@@ -248,7 +249,7 @@ function attestedBallot(manifest: Manifest, header: DraftHeader, vote: EpochVote
  * in that view, and every acknowledgement must be signed. With fewer attesters, there is no guarantee that an
  * honest bank checked the draft.
  *
- * Only inputs can check the columns of the non-attesting banks: see `matchesSignedColumn`.
+ * Only inputs can check the columns and commitments of the non-attesting banks: see `matchesSignedColumn`.
  */
 export function verifyAttestations(
   manifest: Manifest,
@@ -257,7 +258,7 @@ export function verifyAttestations(
   { pairs, lists, nonAttesters, acknowledged, signature }: Attestations,
 ): { readonly agreed: AgreedSlices; readonly lists: ReadonlyMap<number, readonly Holding[]> } | null {
   const members = electorateOf(header);
-  const absent = nonAttesters.map(({ bank }) => bank);
+  const absent = nonAttesters.map(({ commitment }) => commitment.bank);
   if (!areAscending(absent, manifest.size) || absent.some((bank) => !members.includes(bank))) return null;
   const electorate = members.filter((bank) => !absent.includes(bank));
   if (electorate.length < manifest.quorum || lists.length !== electorate.length) return null;

@@ -1,4 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { invariant } from '../../consortium/signing/invariant.js';
 import { concatBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -13,7 +14,7 @@ import {
 import { type DisclosurePlan, dealtBy, planDisclosures } from '../../data/conflict/disclosure.js';
 import { baseRowOf } from '../../data/sketch/numbered-claims.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
-import type { SignedCommitment } from '../commitment/commitment.js';
+import { isSignedCommitment, type SignedCommitment } from '../commitment/commitment.js';
 import type { EpochContext } from '../context.js';
 import type { ClaimedVersions } from '../slices/slice-header.js';
 import { type DraftProposal, draftDigest, maxTableRows, tableRule } from './draft.js';
@@ -55,10 +56,6 @@ export function decodeDraft(
   const baseRows = table && baseRowsOf(own.base, new SketchKey(newView.sketchKey), table);
   if (!table || !baseRows) return null;
   const plan = planDisclosures(table, { faults: manifest.faults, ...rule.disclosure });
-  const dealing = new Set<number>();
-  if (manifest.totalsRoute === 'sharing') for (const bank of inputs) dealing.add(bank);
-  for (const versions of plan.dealers.values())
-    for (const places of versions) for (const place of places) dealing.add(inputs[place]!);
   return {
     draft,
     digest: draftDigest(draft.header),
@@ -67,8 +64,21 @@ export function decodeDraft(
     rows: new Map(table.rows.map((row) => [toHex(row.id), row])),
     baseRows,
     plan,
-    dealers: [...dealing].sort((a, b) => a - b),
+    dealers: dealersOf(manifest, inputs, plan),
   };
+}
+
+/** Returns the inputs that deal under this plan of disclosures, ascending. */
+export function dealersOf(
+  manifest: Manifest,
+  inputs: readonly number[],
+  plan: DisclosurePlan,
+): readonly number[] {
+  if (manifest.totalsRoute === 'sharing') return inputs;
+  const dealing = new Set<number>();
+  for (const versions of plan.dealers.values())
+    for (const places of versions) for (const place of places) dealing.add(place);
+  return inputs.filter((_, place) => dealing.has(place));
 }
 
 function decodeTable(manifest: Manifest, draft: DraftProposal, rule: TableRule): ConflictTable | null {
@@ -101,9 +111,11 @@ export function claimsOf({ draft, newView, table, plan }: DecodedDraft, dealer: 
   return { key: newView.sketchKey, items, vouched: vouched.length };
 }
 
-/** Returns the commitment of one of the draft's inputs. */
-export function commitmentIn({ draft }: DecodedDraft, bank: number): SignedCommitment {
-  return draft.commitments[draft.header.inputs.indexOf(bank)]!;
+/** Returns the commitment of a dealer, from a draft that an honest bank has checked. */
+export function commitmentIn({ draft }: DecodedDraft, dealer: number): SignedCommitment {
+  const listed = draft.commitments[draft.header.inputs.indexOf(dealer)]!;
+  invariant(isSignedCommitment(listed), 'a checked draft lists the signed commitment of each dealer');
+  return listed;
 }
 
 /** Yields the rows in which the input at position `place` holds a version whose digest the table hides. */

@@ -22,9 +22,12 @@ import { authoritiesOf, type ClassRule } from '../../data/conflict/key-class.js'
 import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import {
+  type Commitment,
+  commitmentStatement,
+  isSignedCommitment,
+  type ListedCommitment,
+  listedCommitmentsCodec,
   type OpeningScalars,
-  type SignedCommitment,
-  signedCommitmentCodec,
 } from '../commitment/commitment.js';
 
 /**
@@ -63,7 +66,7 @@ export interface DraftHeader {
   readonly commonRecords: number;
   /** The salted digest of the encoded conflict table. */
   readonly table: Uint8Array;
-  /** The digest of the inputs' signed commitments and of the sum of their openings. */
+  /** The digest of the inputs' listed commitments and of the sum of their openings. */
   readonly commitments: Uint8Array;
   /** The salted digest of the draft's `symbols`, which are empty unless the draft is partial. */
   readonly symbols: Uint8Array;
@@ -82,8 +85,8 @@ export interface DraftProposal {
    * outsiders test guesses of records.
    */
   readonly saltProof: Uint8Array;
-  /** The signed commitments of the inputs, in the order of `header.inputs`. */
-  readonly commitments: readonly SignedCommitment[];
+  /** The commitments of the inputs, in the order of `header.inputs`. Those of `inputsListedSigned` are signed. */
+  readonly commitments: readonly ListedCommitment[];
   /** The sum of the openings of the inputs' commitments to their statistics. */
   readonly openingSum: OpeningScalars;
   /**
@@ -151,7 +154,7 @@ export function draftCodec(banks: number): Codec<DraftProposal> {
   return struct<DraftProposal>({
     header: draftHeaderCodec(banks),
     saltProof: fixed(80, 'salt proof'),
-    commitments: commitmentsCodec,
+    commitments: listedCommitmentsCodec,
     openingSum: scalarsCodec,
     table: bytes(MAX_TABLE_BYTES, 'conflict table'),
     symbols: bytes(MAX_SKETCH_BYTES, 'symbols'),
@@ -172,18 +175,36 @@ export function contentsCodec(banks: number): Codec<ProposalContents> {
   return struct<ProposalContents>({ draft: draftCodec(banks), agreed: agreedCodec });
 }
 
-const commitmentsCodec = list(signedCommitmentCodec, MAX_BANKS, 'commitments');
+/**
+ * Returns the inputs whose commitments a draft must list signed. In view 0 these are the dealers, whose slices are
+ * checked against their commitments. Later views list all, so that an earlier leader can accuse a bank that has
+ * committed anew. A view change takes O(n²) messages anyway.
+ */
+export function inputsListedSigned(
+  { slot, inputs }: Pick<DraftHeader, 'slot' | 'inputs'>,
+  dealers: readonly number[],
+): readonly number[] {
+  return slot.view === 0 ? dealers : inputs;
+}
+
+/** Whether a draft lists this commitment for its bank, signed or shortened. */
+export function listsCommitment({ header, commitments }: DraftProposal, commitment: Commitment): boolean {
+  const listed = commitments[header.inputs.indexOf(commitment.bank)];
+  if (!listed) return false;
+  if (!isSignedCommitment(listed)) return equalBytes(listed.statistics, commitment.statistics);
+  return equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body);
+}
 
 /**
- * Returns the digest of the signed commitments and the sum of their openings for a draft header. A bank that fetches
+ * Returns the digest of the listed commitments and the sum of their openings for a draft header. A bank that fetches
  * a certified draft checks only this digest. It needs no salt, because the sum includes the blindings.
  */
 export function commitmentsDigest(
-  commitments: readonly SignedCommitment[],
+  commitments: readonly ListedCommitment[],
   openingSum: OpeningScalars,
 ): Uint8Array {
   const sum = joinBytes(openingSum.map((each) => encode(scalar, each)));
-  return hash('draft', concatBytes(Uint8Array.of(1), encode(commitmentsCodec, [...commitments]), sum));
+  return hash('draft', concatBytes(Uint8Array.of(1), encode(listedCommitmentsCodec, commitments), sum));
 }
 
 /** Derives the salt, 32 bytes, for the digests in a draft header that depend on records. */
@@ -267,7 +288,7 @@ export function matchesHeader(draft: DraftProposal): boolean {
   const salt = draftSalt(draft.saltProof);
   return (
     commitments.length === header.inputs.length &&
-    commitments.every((commitment, i) => commitment.bank === header.inputs[i]) &&
+    commitments.every((each, i) => !isSignedCommitment(each) || each.bank === header.inputs[i]) &&
     equalBytes(tableDigest(salt, table), header.table) &&
     equalBytes(commitmentsDigest(commitments, draft.openingSum), header.commitments) &&
     equalBytes(symbolsDigest(salt, draft.symbols), header.symbols)

@@ -155,8 +155,8 @@ export class Attester {
 
   /**
    * Whether this bank may vote for a proposal that lists non-attesting banks. This bank must hold the draft,
-   * in order to forward it to them. If this bank is an input, it also checks their columns against what they
-   * signed. Other voters cannot check that, but every quorum contains an honest input.
+   * in order to forward it to them. If this bank is an input, it also checks their columns and commitments
+   * against what they signed. Other voters cannot check that, but every quorum contains an honest input.
    */
   verifyNonAttesters({ header, attestations: { nonAttesters } }: MessageOf<'proposal'>): boolean {
     if (nonAttesters.length === 0) return true;
@@ -174,15 +174,15 @@ export class Attester {
     // This proposal arrived after the one that replaces it, so a vote for it would not count.
     if (this.#proposal && compareSlots(slot, this.#proposal.slot) < 0) return;
     const acknowledged = attestations.acknowledged.map(({ bank }) => bank);
-    const lacking = [
-      ...header.includedByRequest,
-      ...attestations.nonAttesters.map(({ bank }) => bank),
-    ].filter((bank) => !acknowledged.includes(bank));
+    const nonAttesting = attestations.nonAttesters.map(({ commitment }) => commitment.bank);
+    const lacking = [...header.includedByRequest, ...nonAttesting].filter(
+      (bank) => !acknowledged.includes(bank),
+    );
     const isDealt = this.#acceptedWith(header)?.dealers.length !== 0;
     const asked = isDealt ? this.acknowledgements.begin(header, lacking) : [];
     // The leader may have ignored the attestation of a bank that it lists as non-attesting, so ask that bank
     // directly.
-    for (const { bank } of attestations.nonAttesters)
+    for (const bank of nonAttesting)
       if (asked.includes(bank))
         this.context.sender.send(bank, {
           type: 'forward',

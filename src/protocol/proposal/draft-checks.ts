@@ -1,4 +1,3 @@
-import { runOf } from '../../consortium/signing/run.js';
 import { LAST_DRAFT_INDEX } from '../../consortium/signing/slot.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
@@ -9,21 +8,18 @@ import { mayBeVersion } from '../../data/conflict/withheld-digests.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
 import { VERSION_DIGEST_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import {
-  commitmentStatement,
-  isCommitmentFor,
-  type SignedCommitment,
-  verifyCommitment,
-} from '../commitment/commitment.js';
-import type { EpochContext } from '../context.js';
+import { isSignedCommitment, type SignedCommitment } from '../commitment/commitment.js';
+import { acceptCommitment, type EpochContext } from '../context.js';
 import type { NonAttester } from '../draft/attestations.js';
-import { commitmentIn, type DecodedDraft, rowsWithHiddenVersion } from '../draft/decoded-draft.js';
+import { type DecodedDraft, rowsWithHiddenVersion } from '../draft/decoded-draft.js';
 import {
   classRule,
   type DraftProposal,
   draftSalt,
   electorateOf,
+  inputsListedSigned,
   isPartial,
+  listsCommitment,
   MAX_TABLE_BYTES,
   matchesHeader,
   maxTableRows,
@@ -41,8 +37,8 @@ export type DraftRefusal =
   | 'wrong-slot'
   | 'too-few-inputs'
   | 'header-mismatch'
-  | 'mixed-runs'
   | 'commitment-invalid'
+  | 'commitment-withheld'
   | 'opening-sum-wrong'
   | 'own-commitment-wrong'
   | 'ids-collide'
@@ -54,7 +50,8 @@ export type DraftRefusal =
 
 /**
  * Checks a draft before this bank attests it, and returns the first failure or null. If the checks pass at
- * every input, the inputs hold identical records outside the conflict table, and every column is correct.
+ * every input, the inputs hold identical records outside the conflict table, and every column and
+ * commitment is correct.
  *
  * @param decoded the draft as decoded under this view's sketch key; null if it does not decode
  * @param commitment this bank's own commitment
@@ -68,7 +65,7 @@ export function checkDraft(
   commitment: SignedCommitment,
   inclusion: Pick<InclusionTracker, 'symbolsOf' | 'matchesRequests'>,
 ): DraftRefusal | null {
-  const { manifest, suite, chain, self, own } = context;
+  const { manifest, chain, self, own } = context;
   const { header } = draft;
   if (header.epoch !== chain.epoch || !equalBytes(header.parent, chain.parent)) return 'wrong-chain';
   if (
@@ -82,20 +79,19 @@ export function checkDraft(
     return 'inclusion-request-wrong';
   if (electorateOf(header).length < manifest.quorum) return 'too-few-inputs';
   if (!matchesHeader(draft)) return 'header-mismatch';
-  if (draft.commitments.some((input) => runOf(input) !== runOf(header))) return 'mixed-runs';
-  for (const input of draft.commitments) {
-    if (!isCommitmentFor(input, chain.epoch, own.base) || !verifyCommitment(manifest, suite, input))
-      return 'commitment-invalid';
-    context.observe(input.bank, commitmentStatement(input), input.signature, true);
-  }
+  const signed = draft.commitments.filter(isSignedCommitment);
+  if (!signed.every((each) => acceptCommitment(context, each))) return 'commitment-invalid';
   if (!isValidOpeningSum(context, draft.commitments, draft.openingSum)) return 'opening-sum-wrong';
   if (!decoded) return 'table-malformed';
+  const signers = new Set(signed.map(({ bank }) => bank));
+  if (inputsListedSigned(header, decoded.dealers).some((bank) => !signers.has(bank)))
+    return 'commitment-withheld';
   const partial = isPartial(manifest, header.inputs);
   if (draft.symbols.length > (partial ? MAX_SYMBOL_LENGTH * FIRST_SYMBOLS : 0)) return 'symbols-wrong';
   if (!areInclusionRequestsBounded(decoded, inclusionRequests)) return 'inclusion-request-wrong';
   const column = header.inputs.indexOf(self);
   if (column < 0) return null;
-  if (!sameCommitment(draft.commitments[column]!, commitment)) return 'own-commitment-wrong';
+  if (!listsCommitment(draft, commitment)) return 'own-commitment-wrong';
   const keyed = own.keyed(newView.sketchKey);
   // A draft cannot describe a record whose key id collides with another. If all inputs had that record, it
   // would be missing from the result.
@@ -111,21 +107,18 @@ export function checkDraft(
   return null;
 }
 
-function sameCommitment(a: SignedCommitment, b: SignedCommitment): boolean {
-  return equalBytes(commitmentStatement(a).body, commitmentStatement(b).body);
-}
-
 /**
- * Whether a non-attesting bank's column matches the digest of records that it signed. Only inputs can check
- * this, because the check needs the common records.
+ * Whether a draft describes a non-attesting bank by the commitment and the digest of records that it signed. Only
+ * inputs can check this, because the check needs the common records.
  */
 export function matchesSignedColumn(
   context: EpochContext,
   decoded: DecodedDraft,
   nonAttester: NonAttester,
 ): boolean {
-  const { versions } = nonAttester;
-  const place = decoded.draft.header.inputs.indexOf(nonAttester.bank);
+  const { commitment, versions } = nonAttester;
+  if (!acceptCommitment(context, commitment) || !listsCommitment(decoded.draft, commitment)) return false;
+  const place = decoded.draft.header.inputs.indexOf(commitment.bank);
   const held = new Map<string, Uint8Array>();
   for (const row of decoded.table.rows) {
     const claim = claimIn(row, row.column[place]!);
@@ -144,10 +137,7 @@ export function matchesSignedColumn(
   const dataset = digest.of(differencesInRows(context, decoded, held));
   // A bank whose key ids collide has fewer records here than it committed to. Such a bank joins by an
   // inclusion request instead.
-  return (
-    dataset.records === commitmentIn(decoded, nonAttester.bank).records &&
-    equalBytes(dataset.digest, nonAttester.records)
-  );
+  return dataset.records === commitment.records && equalBytes(dataset.digest, nonAttester.records);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { commitmentStatement } from '../commitment/commitment.js';
+import { commitmentStatement, isSignedCommitment } from '../commitment/commitment.js';
 import type { EpochContext } from '../context.js';
 import {
   type AgreedSlices,
@@ -62,12 +62,12 @@ export class DraftStore {
    * Stores the contents of a certified value. An honest attester has checked them, so this only checks that
    * the draft matches its header, and returns whether it does.
    *
-   * The draft's commitments go to the equivocation detector: if no bank deals, an input to which the leader
+   * The draft's signed commitments go to the equivocation detector: if no bank deals, an input to which the leader
    * never sent the draft sees them nowhere else.
    */
   addCertified(context: Pick<EpochContext, 'observe'>, contents: ProposalContents): boolean {
     if (!this.#addIfComplete(contents)) return false;
-    for (const commitment of contents.draft.commitments)
+    for (const commitment of contents.draft.commitments.filter(isSignedCommitment))
       context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);
     return true;
   }

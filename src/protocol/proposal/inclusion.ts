@@ -12,7 +12,6 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { runOf } from '../../consortium/signing/run.js';
 import { compareSlots } from '../../consortium/signing/slot.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -31,17 +30,18 @@ import { SketchItems } from '../../data/sketch/sketch-items.js';
 import type { SketchKey } from '../../data/sketch/sketch-key.js';
 import { KEY_ID_LENGTH } from '../../data/sketch/sketch-key.js';
 import { MAX_SYMBOL_LENGTH } from '../../data/sketch/sketch-symbols.js';
-import {
-  commitmentStatement,
-  isCommitmentFor,
-  type SignedCommitment,
-  verifyCommitment,
-} from '../commitment/commitment.js';
+import type { SignedCommitment } from '../commitment/commitment.js';
 import type { OwnData } from '../commitment/own-data.js';
 import type { VersionDifferences } from '../commitment/records-digest.js';
-import { type EpochContext, verifyAndObserve } from '../context.js';
-import { commitmentIn, type DecodedDraft } from '../draft/decoded-draft.js';
-import { type DraftHeader, differenceLimit, isPartial, MAX_SKETCH_BYTES } from '../draft/draft.js';
+import { acceptCommitment, type EpochContext, verifyAndObserve } from '../context.js';
+import type { DecodedDraft } from '../draft/decoded-draft.js';
+import {
+  type DraftHeader,
+  differenceLimit,
+  isPartial,
+  listsCommitment,
+  MAX_SKETCH_BYTES,
+} from '../draft/draft.js';
 import { isValidOpening, ownOpening } from '../statistics/openings.js';
 import type { ForwardedDraft, InclusionRequest } from '../wire/messages.js';
 import { inclusionRequestStatement } from '../wire/statements.js';
@@ -184,14 +184,10 @@ export class InclusionTracker {
   }
 
   #isSigned(request: InclusionRequest): boolean {
-    const { manifest, suite, chain, own } = this.context;
     const { commitment, signature } = request;
-    const { bank } = commitment;
-    if (!isCommitmentFor(commitment, chain.epoch, own.base) || request.epoch !== chain.epoch) return false;
-    if (runOf(commitment) !== own.run) return false;
-    if (!verifyCommitment(manifest, suite, commitment)) return false;
-    this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);
-    return verifyAndObserve(this.context, bank, inclusionRequestStatement(request), signature);
+    if (request.epoch !== this.context.chain.epoch || !acceptCommitment(this.context, commitment))
+      return false;
+    return verifyAndObserve(this.context, commitment.bank, inclusionRequestStatement(request), signature);
   }
 
   #hasValidOpening({ commitment, opening }: InclusionRequest): boolean {
@@ -341,8 +337,7 @@ export function matchesInclusionRequest(
   common: Sketch,
   { commitment, records, rows, symbols }: InclusionRequest,
 ): boolean {
-  const listed = commitmentIn(decoded, commitment.bank);
-  if (!equalBytes(commitmentStatement(listed).body, commitmentStatement(commitment).body)) return false;
+  if (!listsCommitment(decoded.draft, commitment)) return false;
   const place = decoded.draft.header.inputs.indexOf(commitment.bank);
   const { known, hidden } = columnOf(context, decoded, place, rows);
   const held = new Map(known.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)]));

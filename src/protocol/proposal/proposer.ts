@@ -10,17 +10,13 @@ import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../../
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { tableSize } from '../../data/base/claims.js';
 import { abridgeTable } from '../../data/conflict/abridged.js';
-import { type ConflictRow, encodeConflictTable } from '../../data/conflict/conflict.js';
+import { type ConflictRow, type ConflictTable, encodeConflictTable } from '../../data/conflict/conflict.js';
+import { planDisclosures } from '../../data/conflict/disclosure.js';
 import { FIRST_SYMBOLS } from '../../data/sketch/sketch-estimate.js';
-import {
-  commitmentStatement,
-  isCommitmentFor,
-  type OpeningScalars,
-  type SignedCommitment,
-  verifyCommitment,
-} from '../commitment/commitment.js';
-import { type EpochContext, verifyAndObserve } from '../context.js';
+import type { ListedCommitment, OpeningScalars, SignedCommitment } from '../commitment/commitment.js';
+import { acceptCommitment, type EpochContext, verifyAndObserve } from '../context.js';
 import { AttestationTally, type EpochConsensus, verifyAttestations } from '../draft/attestations.js';
+import { dealersOf } from '../draft/decoded-draft.js';
 import {
   agreedValue,
   classRule,
@@ -30,6 +26,7 @@ import {
   draftDigest,
   draftSalt,
   electorateOf,
+  inputsListedSigned,
   isPartial,
   MAX_TABLE_BYTES,
   maxTableRows,
@@ -151,12 +148,9 @@ export class Proposer {
 
   /** Handles a bank's commitment with the first part of its sketch. Returns false if it is invalid. */
   onCommitment(from: number, message: MessageOf<'commitment'>): boolean {
-    const { manifest, suite, chain, own } = this.context;
     const { commitment, opening, sketch } = message;
-    if (commitment.bank !== from || !isCommitmentFor(commitment, chain.epoch, own.base) || sketch.part !== 0)
-      return false;
-    if (!verifyCommitment(manifest, suite, commitment)) return false;
-    this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);
+    if (commitment.bank !== from || sketch.part !== 0) return false;
+    if (!acceptCommitment(this.context, commitment)) return false;
     if (!verifyAndObserve(this.context, from, sketchStatement(sketch), sketch.signature)) return false;
     // In a view that must repropose a prepared value, a Byzantine bank can forward a different timeout
     // certificate and so make banks send commitments. Ignore them: a new draft would take the slot of the
@@ -165,7 +159,7 @@ export class Proposer {
     if (this.#lastDraft || this.#collector.commitment(from)) return true;
     if (this.#openingsChecked.has(from)) return true;
     this.#openingsChecked.add(from);
-    if (!isValidOpening(manifest, commitment, opening)) return false;
+    if (!isValidOpening(this.context.manifest, commitment, opening)) return false;
     this.#builder.setOpening(from, opening);
     this.#progress(from, this.#collector.add(from, commitment, sketch));
     return true;
@@ -428,7 +422,7 @@ class DraftBuilder {
     const included = inputs.filter((bank) => this.#inclusionRequests.has(bank));
     const rows = new Map(table.rows.map((row) => [toHex(row.id), row]));
     const common = own.common(this.newView.sketchKey, new Set(rows.keys()));
-    const commitments = inputs.map((bank) => this.collector.commitment(bank)!);
+    const commitments = this.#listCommitments(slot, inputs, table);
     const openingSum = addOpenings(inputs.map((bank) => this.#openings.get(bank)!));
     const symbols = isPartial(manifest, inputs)
       ? commonSketch(this.context, { newView: this.newView, rows }).symbols(0, FIRST_SYMBOLS)
@@ -455,6 +449,18 @@ class DraftBuilder {
       inclusionRequests: included.map((bank) => this.#inclusionRequests.get(bank)!),
       rows: table.rows,
     };
+  }
+
+  /** Returns the inputs' commitments, shortened where no receiver needs more than the statistics. */
+  #listCommitments(slot: Slot, inputs: readonly number[], table: ConflictTable): ListedCommitment[] {
+    const { manifest, chain } = this.context;
+    const { disclosure } = tableRule(manifest, chain, { inputs });
+    const plan = planDisclosures(table, { faults: manifest.faults, ...disclosure });
+    const signed = inputsListedSigned({ slot, inputs }, dealersOf(manifest, inputs, plan));
+    return inputs.map((bank) => {
+      const commitment = this.collector.commitment(bank)!;
+      return signed.includes(bank) ? commitment : { statistics: commitment.statistics };
+    });
   }
 
   /**

@@ -517,14 +517,14 @@ export class SketchCollector {
     place: number,
     sketch: () => SketchPart,
   ): NonAttester {
-    const { differences, sketch: received } = this.#sketches.get(bank)!;
+    const { commitment, differences, sketch: received } = this.#sketches.get(bank)!;
     const { records, symbols, signature } = received ?? sketch();
     const versions = [...rowsWithHiddenVersion(rows, place)].map(({ id }) => {
       const name = toHex(id);
       return differences!.get(name) ?? this.own.find(name)!.version;
     });
     return {
-      bank,
+      commitment,
       records: records!,
       symbols: hashSymbols(symbols),
       signature,

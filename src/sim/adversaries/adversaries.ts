@@ -54,7 +54,7 @@ import {
   splitVote,
 } from './strategies/equivocation.js';
 import { collude, disputeStorm, falseAttestation, falsify, garbageSketch } from './strategies/false-data.js';
-import { falseAbridgement, lyingLeader, wrongRank } from './strategies/false-drafts.js';
+import { falseAbridgement, lyingLeader, withheldCommitment, wrongRank } from './strategies/false-drafts.js';
 import { badEncoding, earlySlicesFlood, flood, replay } from './strategies/flooding.js';
 import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
 import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusion.js';
@@ -64,6 +64,8 @@ import {
   badOpening,
   cancellingOpenings,
   falseSum,
+  misquotedCommitment,
+  misquotedNonAttester,
   overlongOpening,
   slanderedOpening,
   swappedSum,
@@ -173,6 +175,9 @@ const BUILT_IN = {
   'poison-record': poisonRecord,
   'wrong-rank': wrongRank,
   'compression-bomb': compressionBomb,
+  'misquoted-commitment': misquotedCommitment,
+  'misquoted-non-attester': misquotedNonAttester,
+  'withheld-commitment': withheldCommitment,
 };
 
 /**

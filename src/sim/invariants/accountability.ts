@@ -1,5 +1,9 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import { commitmentStatement, type SignedCommitment } from '../../protocol/commitment/commitment.js';
+import {
+  commitmentStatement,
+  isSignedCommitment,
+  type SignedCommitment,
+} from '../../protocol/commitment/commitment.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
 
@@ -45,10 +49,10 @@ export class AccountabilityChecker extends GuaranteeChecker {
   }
 }
 
-/** Returns the commitments of the draft in a message. An honest sender has verified them. */
+/** Returns the signed commitments of the draft in a message. An honest sender has verified them. */
 function commitmentsIn(message: Message): readonly SignedCommitment[] {
-  if (message.type === 'draft') return message.draft.commitments;
-  return message.type === 'forward' ? message.draft.draft.commitments : [];
+  if (message.type === 'draft') return message.draft.commitments.filter(isSignedCommitment);
+  return message.type === 'forward' ? message.draft.draft.commitments.filter(isSignedCommitment) : [];
 }
 
 /**

@@ -1,3 +1,4 @@
+import { isSignedCommitment } from '../../protocol/commitment/commitment.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { GuaranteeChecker } from './facts.js';
@@ -41,7 +42,7 @@ export class FreshnessChecker extends GuaranteeChecker {
   onSealed({ seal, draft }: SealedOutput): void {
     const { ids, honest, faults } = this.facts;
     const { run = 0, slot } = seal.header;
-    for (const { bank, run: committed = 0 } of draft?.commitments ?? [])
+    for (const { bank, run: committed = 0 } of draft?.commitments.filter(isSignedCommitment) ?? [])
       if (committed !== run)
         this.alarm('freshness', `${this.nameOf(bank)} is an input of run ${run} with run ${committed}`);
     const stale = honest.filter((bank) => !this.#isCurrent(bank, slot.view, run));

@@ -1,4 +1,5 @@
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { runOf } from '../../consortium/signing/run.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { addAll, verify } from '../../crypto/sharing/pedersen.js';
 import { FIGURES, statisticsFields, statisticsToScalars } from '../../data/records/statistics.js';
@@ -12,12 +13,15 @@ import { GuaranteeChecker } from './facts.js';
  *
  * - No honest bank sends an opening under `private` or with proofs.
  * - An honest leader drafts only banks that have opened their own commitment.
- * - The sum in a sealed draft is the one that the inputs committed to. Totals need at least f + 3 inputs.
+ * - A sealed draft misquotes no honest input's commitment, and its sum is the one that the inputs committed to.
+ *   Totals need at least f + 3 inputs.
  * - On either route without proofs, the totals of at least f + 3 honest banks are never left out.
  */
 export class OpeningChecker extends GuaranteeChecker {
   /** The commitments to statistics (hex) for which a Byzantine bank has sent a valid opening. */
   readonly #opened = new Set<string>();
+  /** The commitment to statistics that each honest bank has sent, by epoch, run and bank. */
+  readonly #committed = new Map<string, Uint8Array>();
   /** The epoch and totals that were checked last, since all banks should seal the same. */
   #lastChecked = '';
 
@@ -37,6 +41,11 @@ export class OpeningChecker extends GuaranteeChecker {
     const name = `${epoch}/${openingSum}/${statistics?.totals}`;
     if (name === this.#lastChecked) return;
     this.#lastChecked = name;
+    for (const [place, bank] of header.inputs.entries()) {
+      const committed = this.#committed.get(`${epoch}/${runOf(header)}/${bank}`);
+      if (committed && !equalBytes(committed, draft.commitments[place]!.statistics))
+        this.alarm('result', `the totals misquote the commitment of ${this.nameOf(bank)}`);
+    }
     const blinding = openingSum.at(-1);
     const summed = blinding === undefined ? seal.agreed.summed : header.inputs;
     const areDue = summed.length >= this.facts.faults + 3;
@@ -56,6 +65,7 @@ export class OpeningChecker extends GuaranteeChecker {
   #onOpening(from: number, { commitment, opening }: Pick<CommitmentMessage, 'commitment' | 'opening'>): void {
     const { honest, profile, provenRows, schema } = this.facts;
     if (honest.includes(from)) {
+      this.#committed.set(`${commitment.epoch}/${runOf(commitment)}/${from}`, commitment.statistics);
       const isSecret = profile === 'private' || provenRows !== undefined;
       if (isSecret && opening.length > 0)
         this.alarm('confidentiality', `${this.nameOf(from)} sends statistics in clear`);
@@ -66,10 +76,10 @@ export class OpeningChecker extends GuaranteeChecker {
     if (verify(commitment.statistics, opening.slice(0, -1), opening.at(-1)!)) this.#opened.add(name);
   }
 
-  #onDraft(leader: number, { commitments, openingSum }: DraftProposal): void {
+  #onDraft(leader: number, { header, commitments, openingSum }: DraftProposal): void {
     if (openingSum.length === 0) return;
-    for (const { bank, statistics } of commitments)
-      if (!this.facts.honest.includes(bank) && !this.#opened.has(toHex(statistics)))
+    for (const [place, bank] of header.inputs.entries())
+      if (!this.facts.honest.includes(bank) && !this.#opened.has(toHex(commitments[place]!.statistics)))
         this.alarm('integrity', `${this.nameOf(leader)} drafts ${this.nameOf(bank)} without a valid opening`);
   }
 }

@@ -49,6 +49,9 @@ const LEADING: ReadonlySet<string> = new Set([
   'false-sum',
   'swapped-sum',
   'slandered-opening',
+  'misquoted-commitment',
+  'misquoted-non-attester',
+  'withheld-commitment',
   'two-faced',
   'two-new-views',
 ]);
@@ -63,6 +66,8 @@ export const ON_OPENINGS = [
   'false-sum',
   'swapped-sum',
   'slandered-opening',
+  'misquoted-commitment',
+  'misquoted-non-attester',
 ];
 /** Strategies that act only against a reconcile function, and are drawn only with one. */
 export const ON_RESOLUTIONS = [

@@ -1,20 +1,23 @@
 /**
- * Strategies of leaders that send a false conflict table.
+ * Strategies of leaders that send a false or incomplete draft.
  */
 
 import { equalBytes, fromHex } from '../../../crypto/encoding/bytes.js';
 import { abridgeTable } from '../../../data/conflict/abridged.js';
 import type { ConflictTable } from '../../../data/conflict/conflict.js';
+import { isSignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { Random } from '../../../protocol/local/random.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type Adversary, defineAdversary } from '../adversary.js';
 import { isLeader, rewriteMessages } from '../toolkit/attack-steps.js';
-import { decodeDraft, falsifyDraft, ownData } from '../toolkit/drafts.js';
+import { decodeDraft, falsifyDraft, ownData, trackCommitments, withCommitments } from '../toolkit/drafts.js';
+import { forgeDrafts } from '../toolkit/forged-leader.js';
 
 export const lyingLeader = defineAdversary({
   name: 'lying-leader',
   description: 'as leader, drafts a conflict table with a row omitted or an entry changed; otherwise honest',
   attack: (outgoing, context) => {
+    trackCommitments(context);
     // All receivers get the same false draft. Two versions would be equivocation, which is a different attack.
     let lie: Message | undefined;
     return rewriteMessages(outgoing, context, (message) => {
@@ -76,5 +79,17 @@ export const wrongRank = defineAdversary({
   attack: falsifyAbridgement(([table, ids], random) => {
     const invented = Array.from({ length: random.pick([1, ids.length + 1]) }, () => new Uint8Array(8));
     return [table, [...invented, ...ids]];
+  }),
+});
+
+/** Shortens a commitment that receivers need whole. Without it, nobody could check that dealer's slices. */
+export const withheldCommitment = defineAdversary({
+  name: 'withheld-commitment',
+  description: 'as leader, drafts without the data root and signature of one dealer',
+  attack: forgeDrafts((draft) => {
+    const { commitments } = draft;
+    const place = commitments.findIndex(isSignedCommitment);
+    if (place < 0) return null;
+    return withCommitments(draft, commitments.with(place, { statistics: commitments[place]!.statistics }));
   }),
 });

@@ -9,7 +9,7 @@ import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js'
 import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember } from '../toolkit/attack-steps.js';
-import { decodeDraft, ownData, signDraft } from '../toolkit/drafts.js';
+import { decodeDraft, ownCommitment, ownData, signDraft } from '../toolkit/drafts.js';
 
 /** The types of message that a leader sends. */
 const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
@@ -156,9 +156,8 @@ function ownInclusionRequest(
   context: AttackContext,
 ): MessageOf<'inclusion-request'> | null {
   const { index, bank, sign } = context;
-  const place = draft.header.inputs.indexOf(index);
   const read = decodeDraft(context, draft);
-  if (place < 0 || !read) return null;
+  if (!draft.header.inputs.includes(index) || !read) return null;
   const { slot } = draft.header;
   const own = ownData(context);
   const { sketch } = own.keyed(read.newView.sketchKey);
@@ -167,7 +166,7 @@ function ownInclusionRequest(
   const request = {
     epoch: bank.chain.epoch,
     slot,
-    commitment: draft.commitments[place]!,
+    commitment: ownCommitment(context),
     opening: ownOpening({ manifest: context.manifest, own }),
     ...recordsIn(own, read),
     symbols,

@@ -33,7 +33,15 @@ import {
   signAgain,
   toOthers,
 } from '../toolkit/attack-steps.js';
-import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from '../toolkit/drafts.js';
+import {
+  decodeDraft,
+  holdingsOf,
+  ownData,
+  signDraft,
+  trackCommitments,
+  withSignedCommitments,
+  withTable,
+} from '../toolkit/drafts.js';
 import { countForgedVote, type ForgedBallot, isAboutCoreDraft } from '../toolkit/forged-leader.js';
 
 /** The order of the prime-order subgroup of edwards25519. */
@@ -108,7 +116,7 @@ function draftWithoutLeader(draft: DraftProposal, context: AttackContext): Draft
     return null;
   const inputs = draft.header.inputs.toSpliced(place, 1);
   const holdings = rows.map(({ row }) => [row.id, holdingsOf(row, random).toSpliced(place, 1)] as const);
-  const commitments = draft.commitments.toSpliced(place, 1);
+  const commitments = withSignedCommitments(draft, context).commitments.toSpliced(place, 1);
   const common = commonSketch({ own: ownData(context) } as EpochContext, read);
   const symbols = isPartial(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
   const opening = ownOpening({ manifest, own: ownData(context) });
@@ -133,6 +141,7 @@ function leadWithoutOwnInput(
   context: AttackContext,
 ): readonly AdversarialSend[] {
   const { memory, received, input, manifest, suite } = context;
+  trackCommitments(context);
   const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
   const drafted = messages.find(({ message }) => message.type === 'draft')?.message as
     | MessageOf<'draft'>

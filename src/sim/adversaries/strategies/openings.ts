@@ -3,12 +3,14 @@
  */
 
 import { ORDER } from '../../../crypto/groups/scalar-codec.js';
+import { addAll, commit } from '../../../crypto/sharing/pedersen.js';
 import type { OpeningScalars } from '../../../protocol/commitment/commitment.js';
-import { commitmentsDigest, type DraftProposal } from '../../../protocol/draft/draft.js';
+import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
 import { type Adversary, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
-import { forgeDrafts } from '../toolkit/forged-leader.js';
+import { withCommitments } from '../toolkit/drafts.js';
+import { type DraftForgery, forgeDrafts } from '../toolkit/forged-leader.js';
 
 /** Adds an amount to the sum of the first column. */
 const shifted = (opening: OpeningScalars, amount = 1n): OpeningScalars =>
@@ -63,10 +65,31 @@ export const falseSum = defineAdversary({
   description: 'as leader, drafts totals that are not the sum of the statistics it received',
   attack: forgeDrafts((draft) => {
     if (draft.openingSum.length === 0) return null;
-    const forged = withShiftedSum(draft);
-    const commitments = commitmentsDigest(forged.commitments, forged.openingSum);
-    return { ...forged, header: { ...forged.header, commitments } };
+    return withCommitments(withShiftedSum(draft), draft.commitments);
   }),
+});
+
+/** Shifts the totals and the victim's Pedersen commitment alike, so that the sum still fits the listed commitments. */
+const misquoteVictim: DraftForgery = (draft, _seen, context) => {
+  const place = draft.header.inputs.indexOf(victimOf(context));
+  if (place < 0 || draft.openingSum.length === 0) return null;
+  const shift = commit(shifted(draft.openingSum.slice(1).map(() => 0n)), 0n);
+  const statistics = addAll([draft.commitments[place]!.statistics, shift]);
+  return withCommitments(withShiftedSum(draft), draft.commitments.with(place, { statistics }));
+};
+
+/** Misquotes a shortened commitment, which no signature covers. Only the victim can tell. */
+export const misquotedCommitment = defineAdversary({
+  name: 'misquoted-commitment',
+  description: 'as leader, drafts false totals, and alters the commitment of an honest bank to fit them',
+  attack: forgeDrafts(misquoteVictim),
+});
+
+/** Misquotes the commitment of a bank that never sees the draft. The voters must find that in the proposal. */
+export const misquotedNonAttester = defineAdversary({
+  name: 'misquoted-non-attester',
+  description: 'as leader, alters the commitment of an honest bank, and presents that bank as not attesting',
+  attack: forgeDrafts(misquoteVictim, victimOf),
 });
 
 /** Changes the totals under a true header. A bank that fetches a certified draft has only the header to go by. */

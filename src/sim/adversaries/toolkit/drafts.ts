@@ -17,6 +17,11 @@ import {
   type TableRule,
 } from '../../../data/conflict/conflict.js';
 import { firstBits } from '../../../data/conflict/withheld-digests.js';
+import {
+  isSignedCommitment,
+  type ListedCommitment,
+  type SignedCommitment,
+} from '../../../protocol/commitment/commitment.js';
 import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../protocol/context.js';
 import {
@@ -24,6 +29,7 @@ import {
   decodeDraft as decodeVerifiedDraft,
 } from '../../../protocol/draft/decoded-draft.js';
 import {
+  commitmentsDigest,
   type DraftProposal,
   draftDigest,
   draftSalt,
@@ -32,6 +38,7 @@ import {
   tableRule,
 } from '../../../protocol/draft/draft.js';
 import { verifyDraftProofs } from '../../../protocol/draft/new-view.js';
+import { makeCommitment } from '../../../protocol/epoch.js';
 import type { Random } from '../../../protocol/local/random.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
@@ -65,6 +72,51 @@ export function ownData(context: AttackContext): OwnData {
 export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
   ownDataScope(manifest, index, bank.chain.epoch, bank.run);
 
+/** Signs the commitment that the bank's core makes in its current run. */
+export function ownCommitment(context: AttackContext): SignedCommitment {
+  const { manifest, bank, index, sign } = context;
+  const wal = { sign };
+  return makeCommitment({
+    manifest,
+    chain: bank.chain,
+    self: index,
+    own: ownData(context),
+    wal,
+  } as EpochContext);
+}
+
+/** Records a commitment received in this step, and returns the latest of each bank that has sent one. */
+export function trackCommitments(context: AttackContext): ReadonlyMap<number, SignedCommitment> {
+  const { received } = context;
+  const seen = remember(context, 'commitments', () => new Map<number, SignedCommitment>());
+  const relayed = received?.type === 'refusal' ? received.inclusionRequests : [];
+  for (const { commitment } of received && 'commitment' in received ? [received] : relayed)
+    seen.set(commitment.bank, commitment);
+  return seen;
+}
+
+/** Returns a copy of a draft with other commitments and the matching header. */
+export function withCommitments(
+  draft: DraftProposal,
+  commitments: readonly ListedCommitment[],
+): DraftProposal {
+  const digest = commitmentsDigest(commitments, draft.openingSum);
+  return { ...draft, commitments, header: { ...draft.header, commitments: digest } };
+}
+
+/**
+ * Returns a copy of the core's draft with every commitment signed, because a forged table may have other dealers. The
+ * attack must call {@link trackCommitments} in every step.
+ */
+export function withSignedCommitments(draft: DraftProposal, context: AttackContext): DraftProposal {
+  const known = new Map(trackCommitments(context)).set(context.index, ownCommitment(context));
+  const commitments = draft.commitments.map((listed, place) => {
+    const signed = known.get(draft.header.inputs[place]!);
+    return signed && !isSignedCommitment(listed) ? signed : listed;
+  });
+  return withCommitments(draft, commitments);
+}
+
 /** Records the drafts received and sent in this step, and returns all drafts seen so far by digest (hex). */
 export function trackDrafts(
   outgoing: readonly AdversarialSend[],
@@ -97,7 +149,7 @@ export function falsifyDraft(
   const lie =
     truth.rows.length === 0
       ? withFalseCommonRoot(draft, random)
-      : withTable(draft, falseTable(truth, rule, random), rule);
+      : withTable(withSignedCommitments(draft, context), falseTable(truth, rule, random), rule);
   return { ...signDraft(lie, context), inclusionRequests };
 }
 

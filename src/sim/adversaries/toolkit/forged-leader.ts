@@ -29,7 +29,15 @@ import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/mess
 import { hashSymbols } from '../../../protocol/wire/statements.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
 import { remember, toOthers } from './attack-steps.js';
-import { decodeDraft, holdingsOf, ownData, signDraft, withTable } from './drafts.js';
+import {
+  decodeDraft,
+  holdingsOf,
+  ownData,
+  signDraft,
+  trackCommitments,
+  withSignedCommitments,
+  withTable,
+} from './drafts.js';
 
 /** The state of the vote on a forged draft. The leader's core does not know about it. */
 export interface ForgedBallot {
@@ -151,7 +159,14 @@ function presentAsNonAttesting(
   const versions = [...rowsWithHiddenVersion(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
     ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
   );
-  return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: joinBytes(versions) };
+  const commitment = trackCommitments(context).get(bank)!;
+  return {
+    commitment,
+    records: records!,
+    symbols: hashSymbols(symbols),
+    signature,
+    versions: joinBytes(versions),
+  };
 }
 
 /** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
@@ -162,6 +177,7 @@ function leadWithForgery(
   context: AttackContext,
 ): AdversarialSend[] {
   const { memory, received, input, index, manifest, suite, decode, encode } = context;
+  trackCommitments(context);
   const sketches = remember(context, 'sketches', () => new Map<number, SketchPart>());
   if (received?.type === 'commitment' && input.type === 'message') sketches.set(input.from, received.sketch);
   const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
@@ -258,5 +274,6 @@ export function withHoldings(
   });
   if (!isChanged) return null;
   const rule = tableRule(manifest, bank.chain, draft.header);
-  return withTable(draft, buildConflictTable(inputs.length, holdings, rule), rule);
+  const table = buildConflictTable(inputs.length, holdings, rule);
+  return withTable(withSignedCommitments(draft, context), table, rule);
 }
