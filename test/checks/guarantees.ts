@@ -386,6 +386,13 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       ],
     },
     {
+      rule: "A draft lists each input's own commitment, and a dealer's with its signature.",
+      attack: "A leader alters an honest bank's Pedersen commitment to fit false totals.",
+      code: { 'src/protocol/draft/draft.ts': ['listsCommitment', 'inputsListedSigned'] },
+      tests: { 'test/sim/adversaries/openings.test.ts': [] },
+      mutations: ['own-commitment-unchecked', 'non-attester-commitment-unchecked'],
+    },
+    {
       rule: 'Totals must be possible for the agreed data.',
       attack: 'A bank has a negative sum of squares sealed.',
       code: { 'src/protocol/statistics/feasibility.ts': ['areTotalsFeasible', 'areFiguresFeasible'] },

@@ -355,8 +355,9 @@ export async function runAttacks(): Promise<Attacks> {
       const mix = (packet: Packet): Packet[] => {
         if (packet.message.type !== 'draft') return packet.message.type === 'new-view' ? [packet] : [];
         const { draft } = packet.message;
-        const commitments = draft.commitments.map((each) =>
-          each.bank === leader ? signed({ ...each, run: 1 }) : each,
+        const commitments = draft.commitments.with(
+          leader,
+          signed({ ...(draft.commitments[leader] as SignedCommitment), run: 1 }),
         );
         const header = { ...draft.header, commitments: commitmentsDigest(commitments, draft.openingSum) };
         const { forward } = signDraft(fixture, { ...draft, header, commitments });

@@ -29,9 +29,9 @@ export const freshness = [
   {
     name: 'mixed-runs-attested',
     fault: 'attests a draft whose commitments are of several runs',
-    file: 'protocol/proposal/draft-checks.ts',
-    find: 'runOf(input) !== runOf(header)',
-    replace: 'false',
+    file: 'protocol/context.ts',
+    find: 'runOf(commitment) !== own.run',
+    replace: 'runOf(commitment) < 0',
     campaign: 'runs',
     attack: 'a leader lists a commitment',
     alarm: /^freshness:/,

@@ -71,24 +71,14 @@ export const integrity = [
   {
     name: 'second-commitment-accepted',
     fault: "accepts a bank's second commitment like its first, and records neither",
-    file: 'protocol/proposal/proposer.ts',
-    find: 'this.context.observe(from, commitmentStatement(commitment), commitment.signature, true);',
-    replace: 'void commitmentStatement;',
+    file: 'protocol/context.ts',
+    find: 'verifyAndObserve(context, commitment.bank,',
+    replace: 'isSignedBy(context.manifest, context.suite, commitment.bank,',
     furtherEdits: [
       {
         file: 'protocol/proposal/draft-store.ts',
         find: 'context.observe(commitment.bank, commitmentStatement(commitment), commitment.signature, true);',
         replace: 'void [context, commitment, commitmentStatement];',
-      },
-      {
-        file: 'protocol/proposal/inclusion.ts',
-        find: 'this.context.observe(bank, commitmentStatement(commitment), commitment.signature, true);',
-        replace: 'void commitmentStatement;',
-      },
-      {
-        file: 'protocol/proposal/draft-checks.ts',
-        find: 'context.observe(input.bank, commitmentStatement(input), input.signature, true);',
-        replace: '',
       },
     ],
     campaign: 'epochs',

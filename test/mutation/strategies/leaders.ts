@@ -1,5 +1,6 @@
 import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
+import type { SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
 import { AttestationTally } from '../../../src/protocol/draft/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/draft/draft.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
@@ -14,6 +15,8 @@ import {
   falsifyDraft,
   holdingsOf,
   signDraft,
+  trackCommitments,
+  withSignedCommitments,
   withTable,
 } from '../../../src/sim/adversaries/toolkit/drafts.js';
 import {
@@ -72,6 +75,7 @@ export function leaderStrategies() {
         const sketches = remember(context, 'sketches', () => new Map<number, SignedSketch>());
         if (received?.type === 'commitment' && input.type === 'message')
           sketches.set(input.from, received.sketch);
+        const commitments = trackCommitments(context);
         const added: Message[] = [];
         const forgery =
           drafted && forged?.view !== drafted.draft.header.slot.view ? forge(drafted, context) : null;
@@ -85,7 +89,9 @@ export function leaderStrategies() {
         }
         if (!forged) return outgoing;
         if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
-          const nonAttester = vouches ? (bank: number) => signedFor(bank, sketches.get(bank)!) : null;
+          const nonAttester = vouches
+            ? (bank: number) => signedFor(commitments.get(bank)!, sketches.get(bank)!)
+            : null;
           const answer = countForgedVote(forged, input.from, received, context, nonAttester);
           if (answer) added.push(answer);
         }
@@ -158,8 +164,14 @@ export function leaderStrategies() {
  * Builds the entry of a non-attesting bank from its signed sketch, without the versions that the conflict
  * table hides.
  */
-function signedFor(bank: number, { records, symbols, signature }: SignedSketch) {
-  return { bank, records: records!, symbols: hashSymbols(symbols), signature, versions: new Uint8Array(0) };
+function signedFor(commitment: SignedCommitment, { records, symbols, signature }: SignedSketch) {
+  return {
+    commitment,
+    records: records!,
+    symbols: hashSymbols(symbols),
+    signature,
+    versions: new Uint8Array(0),
+  };
 }
 
 /** Filters out what the core sends about the draft that it believes it proposed. */
@@ -190,6 +202,6 @@ function misquoted(message: MessageOf<'draft'>, context: AttackContext) {
   const [, held] = random.pick(holdings);
   held[place] = held[place] === null ? held.find((digest) => digest !== null)! : null;
   const table = buildConflictTable(inputs.length, holdings, rule);
-  const forgery = withTable(draft, table, rule);
+  const forgery = withTable(withSignedCommitments(draft, context), table, rule);
   return { ...signDraft(forgery, context), inclusionRequests };
 }

@@ -112,7 +112,7 @@ describe('a Byzantine bank that does not attest', () => {
     const proposals = net.packets('proposal').filter(({ to }) => to === observer);
     expect(drafts.map(({ message }) => message.draft.header.includedByRequest)).toEqual([[], [left]]);
     for (const { message } of proposals)
-      expect(message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
+      expect(message.attestations.nonAttesters.map(({ commitment }) => commitment.bank)).toEqual([mute]);
     expect(proposals.map(({ message }) => message.attestations.acknowledged.length)).toEqual([0, 1, 2]);
     expect(decided / DELTA).toBeGreaterThan(15);
     expect(decided / DELTA).toBeLessThan(28);

@@ -2,9 +2,14 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { DEFAULT_PARAMETERS } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { type ConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
-import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
+import {
+  commitmentStatement,
+  isSignedCommitment,
+  listedCommitmentsCodec,
+  type SignedCommitment,
+} from '../../../src/protocol/commitment/commitment.js';
 import {
   agreedUnanimously,
   agreedValue,
@@ -23,19 +28,40 @@ import {
   tableDigest,
 } from '../../../src/protocol/draft/draft.js';
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
-import { consortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
+import { codeOf } from '../../code-of.js';
+import {
+  consortium,
+  dealingConsortium,
+  type Fixture,
+  Net,
+  type NetOptions,
+  others,
+  sampleDataset,
+} from '../fixtures/network.js';
 
 let fixture: Fixture;
 let leader: number;
 let honest: DraftProposal;
 let table: ConflictTable;
+/** The commitment that each bank signs. */
+let signed: SignedCommitment[];
 beforeAll(async () => {
   fixture = await consortium(4, 1);
   const net = new Net(fixture).start().run();
   leader = net.leader(0);
   honest = net.packets('draft')[0]!.message.draft;
   table = net.output(0, 'sealed')[0]!.table!;
+  signed = afterViewChange(fixture).commitments.filter(isSignedCommitment);
 });
+
+/** Returns the draft of view 1, after that of view 0 was lost. */
+function afterViewChange(of: Fixture, options: NetOptions = {}): DraftProposal {
+  const net = new Net(of, {
+    ...options,
+    delay: ({ message }) => (message.type === 'draft' && message.draft.header.slot.view === 0 ? null : 100),
+  });
+  return net.start().run().packets('draft').at(-1)!.message.draft;
+}
 
 const flip = (bytes: Uint8Array, at = 0): Uint8Array => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
 /** A draft whose header names its parts, whatever these are. */
@@ -48,6 +74,15 @@ const consistent = (draft: DraftProposal, header: Partial<DraftHeader> = {}): Dr
     ...header,
   },
 });
+
+/** Returns a draft that lists this commitment, with the signature of `signer`. */
+function withCommitment(draft: DraftProposal, commitment: SignedCommitment, signer: number): DraftProposal {
+  const signature = fixture.sign(signer, commitmentStatement(commitment));
+  return consistent({
+    ...draft,
+    commitments: draft.commitments.with(commitment.bank, { ...commitment, signature }),
+  });
+}
 
 /** Returns the honest banks' refusals and votes when their leader sends an altered draft. */
 function answers(alter: (draft: DraftProposal) => DraftProposal): { codes: Set<string>; votes: Set<number> } {
@@ -92,6 +127,67 @@ describe('a conflict table', () => {
   });
 });
 
+describe('the commitments in a draft', () => {
+  const signersOf = ({ commitments }: DraftProposal) =>
+    commitments.filter(isSignedCommitment).map(({ bank }) => bank);
+  const equal = { datasets: [0, 1, 2, 3].map(() => sampleDataset()) };
+
+  it('are signed in view 0 exactly for the banks that deal', async () => {
+    // Bank 0 lacks a key, of which the others hold three versions.
+    const oneLacks = {
+      datasets: [sampleDataset({}, 19), ...[1, 2, 3].map((bank) => sampleDataset({ 19: bank }, 20))],
+    };
+    const nets = [
+      new Net(fixture, equal),
+      new Net(fixture, oneLacks),
+      new Net(await dealingConsortium(4, 1), equal),
+    ];
+    const found = nets.map((net) => {
+      const { draft } = net.start().run().packets('draft')[0]!.message;
+      expect(net.sealed([0, 1, 2, 3])).toBe(true);
+      expect(new Set(net.packets('slices').map(({ from }) => from))).toEqual(new Set(signersOf(draft)));
+      return signersOf(draft);
+    });
+    expect(found).toEqual([[], [1, 2, 3], [0, 1, 2, 3]]);
+  });
+
+  it('are all signed in a later view, or the draft is refused', () => {
+    expect(signersOf(afterViewChange(fixture, equal))).toEqual([0, 1, 2, 3]);
+    const second = new Net(fixture).leader(1);
+    const net = new Net(fixture, {
+      ...equal,
+      delay: ({ message }) => (message.type === 'draft' && message.draft.header.slot.view === 0 ? null : 100),
+      byzantine: {
+        [second]: (packet) => {
+          const { message } = packet;
+          if (message.type !== 'draft') return [packet];
+          const commitments = message.draft.commitments.map(({ statistics }) => ({ statistics }));
+          const draft = consistent({ ...message.draft, commitments });
+          const signature = fixture.sign(
+            second,
+            proposalStatement(0, draft.header.slot, draftDigest(draft.header)),
+          );
+          return [{ ...packet, message: { ...message, draft, signature } }];
+        },
+      },
+    });
+    net.start().run();
+    for (const bank of others(fixture, second))
+      expect(net.output(bank, 'refused').map(({ code }) => code)).toContain('commitment-withheld');
+  });
+
+  it('take 32 bytes and a bit each when shortened, and decode strictly', () => {
+    const shortened = Array.from({ length: 256 }, () => ({ statistics: signed[0]!.statistics }));
+    expect(encode(listedCommitmentsCodec, shortened)).toHaveLength(2 + 256 / 8 + 256 * 32);
+    const mixed = [shortened[0]!, signed[1]!, shortened[0]!];
+    const bytes = encode(listedCommitmentsCodec, mixed);
+    expect(decode(listedCommitmentsCodec, bytes)).toEqual(mixed);
+    const refusalOf = (encoded: Uint8Array) => codeOf(() => decode(listedCommitmentsCodec, encoded));
+    expect(refusalOf(bytes.with(1, 0b1010))).toBe('ENCODING_NOT_CANONICAL');
+    expect(refusalOf(Uint8Array.of(0x81, 0x02))).toBe('ENCODING_OUT_OF_RANGE');
+  });
+});
+
 describe('a draft', () => {
   it('is attested by all inputs when it is what they hold', () => {
     const { codes, votes } = answers((draft) => draft);
@@ -101,17 +197,8 @@ describe('a draft', () => {
 
   it('is attested by nobody when its header or a part of it is wrong', () => {
     const inHeader = (change: Partial<DraftHeader>) => (draft: DraftProposal) => consistent(draft, change);
-    const recommitted = (change: Partial<SignedCommitment>, signed: boolean) => (draft: DraftProposal) =>
-      consistent({
-        ...draft,
-        commitments: draft.commitments.map((commitment) => {
-          if (commitment.bank !== leader) return commitment;
-          const changed = { ...commitment, ...change };
-          return signed
-            ? { ...changed, signature: fixture.sign(leader, commitmentStatement(changed)) }
-            : changed;
-        }),
-      });
+    const recommitted = (change: Partial<SignedCommitment>, signer: number) => (draft: DraftProposal) =>
+      withCommitment(draft, { ...signed[leader]!, ...change }, signer);
     const retabled = (rows: ConflictTable['rows']) => (draft: DraftProposal) =>
       consistent({ ...draft, table: encodeConflictTable({ inputs: 4, rows }, classRule(fixture.manifest)) });
     const cases: readonly (readonly [string, string, (draft: DraftProposal) => DraftProposal])[] = [
@@ -120,8 +207,12 @@ describe('a draft', () => {
       ['another opening', 'wrong-vrf-proof', inHeader({ vrfProof: flip(honest.header.vrfProof) })],
       ['another common root', 'common-root-wrong', inHeader({ commonRoot: flip(honest.header.commonRoot) })],
       ['another count', 'common-root-wrong', inHeader({ commonRecords: honest.header.commonRecords + 1 })],
-      ['a commitment unsigned', 'commitment-invalid', recommitted({ dataRoot: new Uint8Array(32) }, false)],
-      ['a commitment of another epoch', 'commitment-invalid', recommitted({ epoch: 1 }, true)],
+      [
+        'a commitment unsigned',
+        'commitment-invalid',
+        recommitted({ dataRoot: new Uint8Array(32) }, (leader + 1) % 4),
+      ],
+      ['a commitment of another epoch', 'commitment-invalid', recommitted({ epoch: 1 }, leader)],
       ['a table of another digest', 'header-mismatch', (draft) => ({ ...draft, table: Uint8Array.of(0) })],
       [
         'a commitment missing',
@@ -131,7 +222,7 @@ describe('a draft', () => {
       [
         'commitments out of order',
         'header-mismatch',
-        (draft) => consistent({ ...draft, commitments: [...draft.commitments].reverse() }),
+        (draft) => consistent({ ...draft, commitments: signed.toReversed() }),
       ],
       [
         'a table cut short',
@@ -166,14 +257,7 @@ describe('a draft', () => {
     });
     expect(swapped.votes.has(victim)).toBe(false);
     const foreign = answers((draft) =>
-      consistent({
-        ...draft,
-        commitments: draft.commitments.map((commitment) => {
-          if (commitment.bank !== victim) return commitment;
-          const changed = { ...commitment, dataRoot: new Uint8Array(32) };
-          return { ...changed, signature: fixture.sign(victim, commitmentStatement(changed)) };
-        }),
-      }),
+      withCommitment(draft, { ...signed[victim]!, dataRoot: new Uint8Array(32) }, victim),
     );
     expect([...foreign.codes]).toContain('own-commitment-wrong');
     expect(foreign.votes.has(victim)).toBe(false);
@@ -228,7 +312,9 @@ describe('a draft', () => {
     expect(drafts.map(({ message }) => message.draft.header.inputs)).toEqual([[0, 1, 2, 3]]);
     // What it signed before stands in for its attestation, in the proposal of the agreed slices.
     const [proposal] = net.packets('proposal');
-    expect(proposal!.message.attestations.nonAttesters.map(({ bank }) => bank)).toEqual([mute]);
+    expect(proposal!.message.attestations.nonAttesters.map(({ commitment }) => commitment.bank)).toEqual([
+      mute,
+    ]);
     expect(net.output(leader, 'sealed')[0]!.inputs).toEqual([0, 1, 2, 3]);
   });
 });

@@ -183,14 +183,18 @@ describe('a draft that takes a bank in', () => {
     for (const bank of [0, 1, 2]) expect(fits(again, bank)).toBe(true);
   });
 
-  it('does not fit with another commitment of the bank', () => {
-    const { forward, fits } = back();
+  it('fits only with the commitment of the bank, signed or shortened', () => {
+    const { forward, members, fits } = back();
     const { draft } = forward.draft;
-    const changed = { ...draft.commitments[OUT]!, dataRoot: new Uint8Array(32) };
+    const changed = { ...members[OUT]!.commitment, dataRoot: new Uint8Array(32) };
     const commitment = { ...changed, signature: fixture.sign(OUT, commitmentStatement(changed)) };
-    const commitments = [...draft.commitments.slice(0, OUT), commitment];
-    const { read } = signDraft(fixture, { ...draft, commitments });
-    for (const bank of [0, 1, 2]) expect(fits(read, bank)).toBe(false);
+    const fitting = [commitment, { statistics: new Uint8Array(32) }, { statistics: changed.statistics }].map(
+      (listed) => {
+        const { read } = signDraft(fixture, { ...draft, commitments: draft.commitments.with(OUT, listed) });
+        return [0, 1, 2].filter((bank) => fits(read, bank));
+      },
+    );
+    expect(fitting).toEqual([[], [], [0, 1, 2]]);
   });
 
   it('does not fit when it lists the bank with records it does not have, or lacks a row of its differences', () => {

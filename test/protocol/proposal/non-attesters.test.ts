@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { buildConflictTable, encodeConflictTable } from '../../../src/data/conflict/conflict.js';
+import { type Commitment, commitmentStatement } from '../../../src/protocol/commitment/commitment.js';
 import { OwnData } from '../../../src/protocol/commitment/own-data.js';
 import type { VersionDifferences } from '../../../src/protocol/commitment/records-digest.js';
 import type { NonAttester } from '../../../src/protocol/draft/attestations.js';
@@ -88,6 +89,34 @@ describe('the column of an input that attests nothing', () => {
     }
   });
 
+  it('counts only with a commitment that it signed for this epoch, run and base, and that the draft lists', () => {
+    const listing = (statistics: Uint8Array) => ({
+      ...read,
+      draft: { ...read.draft, commitments: read.draft.commitments.with(SILENT, { statistics }) },
+    });
+    const resigned = (change: Partial<Commitment>) => {
+      const changed = { ...silent.commitment, ...change };
+      return {
+        ...silent,
+        commitment: { ...changed, signature: fixture.sign(SILENT, commitmentStatement(changed)) },
+      };
+    };
+    const zeros = new Uint8Array(32);
+    const shortened = listing(silent.commitment.statistics);
+    expect(fits(silent, shortened)).toEqual([true, true, true]);
+    const verdicts = {
+      misquoted: fits(silent, listing(zeros)),
+      unsigned: fits({ ...silent, commitment: { ...silent.commitment, statistics: zeros } }, listing(zeros)),
+      'a second commitment': fits(resigned({ dataRoot: zeros })),
+      'another epoch': fits(resigned({ epoch: 1 }), shortened),
+      'another run': fits(resigned({ run: 1 }), shortened),
+      'another base': fits(resigned({ base: zeros }), shortened),
+      'another count': fits(resigned({ records: 1 }), shortened),
+    };
+    for (const [what, verdict] of Object.entries(verdicts))
+      expect(verdict, what).toEqual([false, false, false]);
+  });
+
   it('is not shown by other versions than it signed for, by fewer, more, or none', () => {
     const { versions, records } = silent;
     const flipped = versions.map((byte, i) => (i === 20 ? byte ^ 1 : byte));
@@ -143,8 +172,8 @@ describe('attestations of a quorum', () => {
       'other records': [{ ...silent, records: flip(silent.records) }],
       'other symbols': [{ ...silent, symbols: flip(silent.symbols) }],
       'another signature': [{ ...silent, signature: flip(silent.signature) }],
-      'in the name of another bank': [{ ...silent, bank: 2 }],
-      'of a bank that is none': [{ ...silent, bank: 4 }],
+      'in the name of another bank': [{ ...silent, commitment: members[2]!.commitment }],
+      'of a bank that is none': [{ ...silent, commitment: { ...silent.commitment, bank: 4 } }],
       twice: [silent, silent],
     };
     for (const [what, each] of Object.entries(bad))

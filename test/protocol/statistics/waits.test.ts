@@ -87,7 +87,9 @@ describe('no proving time is spent on', () => {
 
   it('an input that falls silent before it deals', () => {
     const net = run(others(fixture, last), silentFrom(last, 'slices'));
-    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
+    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([
+      { commitment: { bank: last } },
+    ]);
     expect(net.now).toBeLessThan(15 * DELTA);
   });
 
@@ -136,7 +138,9 @@ describe('honest banks that use all of the proving time', () => {
         for (let i = 0; i < 2; i++) net.input(leader, { type: 'timer', id });
       },
     });
-    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([{ bank: last }]);
+    expect(net.packets('proposal')[0]!.message.attestations.nonAttesters).toMatchObject([
+      { commitment: { bank: last } },
+    ]);
     const refusal = net.packets('refusal').find(({ from }) => from === third)!;
     expect(listed(refusal.message.acknowledgements[0]!.holdings)).toEqual(ALL);
   });

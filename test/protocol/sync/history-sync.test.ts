@@ -390,12 +390,10 @@ describe('a bank that lost its log', () => {
     const byzantine = net.leader(0);
     const victim = (byzantine + 1) % 4;
     const draft = net.packets('draft')[0]!.message as MessageOf<'draft'>;
-    const commitments = draft.draft.commitments.map((each) => {
-      const forged = { ...each, records: 1 };
-      return each.bank === victim
-        ? { ...forged, signature: fixture.sign(byzantine, commitmentStatement(forged)) }
-        : each;
-    });
+    const sent = net.packets('commitment').find(({ from }) => from === victim)!;
+    const forged = { ...sent.message.commitment, records: 1 };
+    const signature = fixture.sign(byzantine, commitmentStatement(forged));
+    const commitments = draft.draft.commitments.with(victim, { ...forged, signature });
     const { manifest, secrets, suite } = fixture;
     const bank = new Bank({ manifest, index: victim, secrets: secrets[victim]!, suite, incarnation: LIFE });
     bank.step({ type: 'start', dataset: fixture.datasets[victim]! });

@@ -156,7 +156,10 @@ export class GoldenTrace {
         return `${slotName(message.slot)}, holds ${this.#holdings(message.holdings)}`;
       case 'proposal': {
         const { nonAttesters: silent, acknowledged } = message.attestations;
-        const without = silent.length > 0 ? `, without ${this.#banks(silent.map(({ bank }) => bank))}` : '';
+        const without =
+          silent.length > 0
+            ? `, without ${this.#banks(silent.map(({ commitment }) => commitment.bank))}`
+            : '';
         const by = this.#banks(acknowledged.map(({ bank }) => bank));
         return `${slotName(message.slot)}, attestations of draft ${slotName(message.header.slot)}${without}, acknowledged by ${by}`;
       }
