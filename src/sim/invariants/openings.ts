@@ -65,7 +65,8 @@ export class OpeningChecker extends GuaranteeChecker {
   #onOpening(from: number, { commitment, opening }: Pick<CommitmentMessage, 'commitment' | 'opening'>): void {
     const { honest, profile, provenRows, schema } = this.facts;
     if (honest.includes(from)) {
-      this.#committed.set(`${commitment.epoch}/${runOf(commitment)}/${from}`, commitment.statistics);
+      const { epoch, bank, statistics } = commitment;
+      if (bank === from) this.#committed.set(`${epoch}/${runOf(commitment)}/${bank}`, statistics);
       const isSecret = profile === 'private' || provenRows !== undefined;
       if (isSecret && opening.length > 0)
         this.alarm('confidentiality', `${this.nameOf(from)} sends statistics in clear`);

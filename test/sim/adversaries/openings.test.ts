@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { sealedBy } from '../guarantees/guarantees-facts.js';
 import { runCell } from '../guarantees/observed-simulation.js';
 
-function run(strategy: string, banks: number, leads: boolean) {
-  const seen = runCell({ banks, seed: 1, mix: [strategy], statistics: 'leader', leads });
+function run(strategy: string, banks: number, leads: boolean, disputed = 0.1) {
+  const seen = runCell({ banks, seed: 1, mix: [strategy], statistics: 'leader', leads, disputed });
   expect(seen.violations).toEqual([]);
   expect(seen.byzantine[0]!.deviated).toBe(true);
   return seen;
@@ -19,23 +19,25 @@ it.each([
   expect(sealedBy(seen).inputs).toEqual(seen.honest);
 });
 
-it.each([
-  'false-sum',
-  'slandered-opening',
-  'misquoted-commitment',
-  'misquoted-non-attester',
-  'withheld-commitment',
-])('%s loses its view, and the next has totals over all banks', (strategy) => {
-  const { seal, outcome } = sealedBy(run(strategy, 4, true));
-  expect(seal.header.slot.view).toBe(1);
-  expect(outcome!.statistics!.banks).toHaveLength(4);
-});
+it.each(['false-sum', 'slandered-opening', 'misquoted-commitment', 'withheld-commitment'])(
+  '%s loses its view, and the next has totals over all banks',
+  (strategy) => {
+    const { seal, outcome } = sealedBy(run(strategy, 4, true));
+    expect(seal.header.slot.view).toBe(1);
+    expect(outcome!.statistics!.banks).toHaveLength(4);
+  },
+);
 
-it('misquoted-non-attester gets as far as its proposal, for which no honest bank votes', () => {
-  const { sent, received } = run('misquoted-non-attester', 4, true).byzantine[0]!;
-  const { slot } = sent.flatMap(({ message }) => (message.type === 'proposal' ? [message] : []))[0]!;
-  const voted = received.flatMap(({ message }) => (message.type === 'vote' ? [message.slot] : []));
-  expect(voted).not.toContainEqual(slot);
+it.each([
+  ['misquoted-commitment', false],
+  ['misquoted-non-attester', true],
+])('%s gets the other banks to attest a shortened commitment, but loses its view', (strategy, isProposed) => {
+  const seen = run(strategy, 4, true, 0);
+  const { sent, received } = seen.byzantine[0]!;
+  const votes = received.filter(({ message }) => message.type === 'vote' && message.slot.view === 0);
+  expect(votes.map(({ message }) => message)).toMatchObject([{ slot: { index: 0 } }, { slot: { index: 0 } }]);
+  expect(sent.some(({ message }) => message.type === 'proposal')).toBe(isProposed);
+  expect(sealedBy(seen).seal.header.slot.view).toBe(1);
 });
 
 it('swapped-sum leaves all honest banks with the same totals', () => {

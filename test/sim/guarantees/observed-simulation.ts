@@ -30,6 +30,8 @@ export interface Cell {
   readonly statistics: TotalsRoute;
   /** Set if the leader of the first view is Byzantine. It then has the first strategy. */
   readonly leads: boolean;
+  /** The share of disputed keys; 0.1 by default. */
+  readonly disputed?: number;
 }
 
 /** The observed behaviour of one Byzantine bank. */
@@ -80,7 +82,7 @@ export function runCell(cell: Cell): ObservedSimulation {
     banks,
     records: RECORDS,
     divergence: 0.1,
-    disputed: 0.1,
+    disputed: cell.disputed ?? 0.1,
     random: random.fork('data'),
     honest,
   });

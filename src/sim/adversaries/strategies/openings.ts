@@ -74,11 +74,12 @@ const misquoteVictim: DraftForgery = (draft, _seen, context) => {
   const place = draft.header.inputs.indexOf(victimOf(context));
   if (place < 0 || draft.openingSum.length === 0) return null;
   const shift = commit(shifted(draft.openingSum.slice(1).map(() => 0n)), 0n);
-  const statistics = addAll([draft.commitments[place]!.statistics, shift]);
-  return withCommitments(withShiftedSum(draft), draft.commitments.with(place, { statistics }));
+  const listed = draft.commitments[place]!;
+  const misquoted = { ...listed, statistics: addAll([listed.statistics, shift]) };
+  return withCommitments(withShiftedSum(draft), draft.commitments.with(place, misquoted));
 };
 
-/** Misquotes a shortened commitment, which no signature covers. Only the victim can tell. */
+/** Misquotes a commitment. If it is shortened, no signature covers it, and only the victim can tell. */
 export const misquotedCommitment = defineAdversary({
   name: 'misquoted-commitment',
   description: 'as leader, drafts false totals, and alters the commitment of an honest bank to fit them',
