@@ -20,7 +20,7 @@ import { RATE_LIMIT_TIMER } from '../../../src/protocol/wire/response-rate-limit
 import { PAGE_EPOCHS } from '../../../src/protocol/wire/statements.js';
 import { type LogEntry, logEntryCodec, recoveryLog } from '../../../src/protocol/wire/write-ahead-log.js';
 import { codeOf } from '../../code-of.js';
-import { consortium, type Fixture, Net } from '../fixtures/network.js';
+import { consortium, dealingConsortium, type Fixture, Net } from '../fixtures/network.js';
 
 const EPOCHS = 4;
 const LIFE = new Uint8Array(16).fill(5);
@@ -360,7 +360,9 @@ describe('a bank that lost its log', () => {
     expect(remembers.bank.hasAmnesia).toBe(false);
   });
 
-  it('finds out by its own signature that its log is not all, and stops at once', () => {
+  it('finds out by its own signature that its log is not all, and stops at once', async () => {
+    // A first draft has a bank's signature only if that bank deals.
+    const fixture = await dealingConsortium(4, 1);
     const net = new Net(fixture);
     net.start().run();
     const draft = net.packets('draft')[0]!;

@@ -23,7 +23,7 @@ describe('the checker of freshness', () => {
     }
     checker.onSealed({
       seal: { header: { run: 1, slot: { view: 1, index: 0 } } },
-      draft: { commitments: committed.map((run, bank) => ({ bank, run })) },
+      draft: { commitments: committed.map((run, bank) => ({ bank, run, signature: new Uint8Array(64) })) },
     } as unknown as SealedOutput);
     return raised;
   }
