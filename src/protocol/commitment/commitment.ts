@@ -115,6 +115,16 @@ export interface OpenedRecord {
   readonly record: Uint8Array;
 }
 
+/** The records that a bank opens, with the proof that its commitment covers them. */
+export interface OpenedRecords {
+  /** One record for each claimed version that is not vouched, in the order of the claims. */
+  readonly records: readonly OpenedRecord[];
+  /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
+  readonly proof: readonly Uint8Array[];
+  /** The record of each vouched version, in the order of the claims, without a salt or a proof. */
+  readonly vouched: readonly Uint8Array[];
+}
+
 /** The opening of a bank's commitment to its statistics. */
 export interface StatisticsOpening {
   /** The count, sum and sum of squares of every numeric column, as scalars. */

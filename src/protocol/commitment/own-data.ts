@@ -30,8 +30,7 @@ import {
   numberClaims,
   tableStatistics,
 } from '../../data/sketch/numbered-claims.js';
-import type { Payload } from '../slices/slice-payload.js';
-import type { StatisticsOpening } from './commitment.js';
+import type { OpenedRecords, StatisticsOpening } from './commitment.js';
 import { CommonClaims, KeyedClaims } from './keyed-claims.js';
 
 /** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
@@ -49,7 +48,7 @@ function noRecord(id: string): never {
 }
 
 /** Records of one bank, with the proof that it committed to them. */
-export interface RecordOpenings extends Payload {
+export interface RecordOpenings extends OpenedRecords {
   /** The sketch item of each record (24 bytes), in the same order. */
   readonly items: readonly Uint8Array[];
 }

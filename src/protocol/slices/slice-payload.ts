@@ -27,18 +27,12 @@ import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { decodeWireRecord, oprfElementBytes, withoutOprfElements } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { KEY_ID_LENGTH, SketchKey } from '../../data/sketch/sketch-key.js';
-import type { Commitment, OpenedRecord } from '../commitment/commitment.js';
+import type { Commitment, OpenedRecord, OpenedRecords } from '../commitment/commitment.js';
 import { recordListCodec } from './record-list.js';
 import type { ClaimedVersions } from './slice-header.js';
 
 /** The data that a dealer disperses: records, with the proof that its commitment covers them. */
-export interface Payload {
-  /** One record for each claimed version that is not vouched, in the order of the claims. */
-  readonly records: readonly OpenedRecord[];
-  /** The Merkle multiproof of the records' leaves under the bank's data root, by ascending index. */
-  readonly proof: readonly Uint8Array[];
-  /** The record of each vouched version, in the order of the claims, without a salt or a proof. */
-  readonly vouched: readonly Uint8Array[];
+export interface Payload extends OpenedRecords {
   /** Whether the bytes of all records are deflated; false by default. */
   readonly isCompressed?: boolean;
 }
