@@ -58,9 +58,11 @@ describe('the size of messages', () => {
     expect(report.messages.total).toBeLessThanOrEqual(12 * 33);
   });
 
-  it('where nobody differs the bytes hardly grow with the records', async () => {
+  it('where nobody differs the bytes stop growing once the first sketch has 256 symbols', async () => {
     const bytes = async (records: number): Promise<number> =>
       (await simulationReport({ banks: 4, records, divergence: 0, statistics: 'none' })).bytes.total;
-    expect(await bytes(4000)).toBeLessThan(1.05 * (await bytes(400)));
+    const full = await bytes(7000);
+    expect(await bytes(21_000)).toBeLessThan(1.05 * full);
+    expect(await bytes(400)).toBeLessThan(0.5 * full);
   });
 });
