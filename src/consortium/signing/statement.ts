@@ -14,7 +14,7 @@ import { type Slot, slotCodec, slotKey } from './slot.js';
  * The protocol version. It is part of every signed statement, so banks of different versions reject each
  * other's signatures.
  */
-export const PROTOCOL_VERSION = 6;
+export const PROTOCOL_VERSION = 7;
 
 /**
  * The types of statement that a bank signs. These strings are hashed and their order is encoded, so both are

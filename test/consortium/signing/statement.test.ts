@@ -58,7 +58,7 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 6', () => {
+  it('is these bytes in protocol version 7', () => {
     expect(digest(base)).toMatchInlineSnapshot(
       `"ebfe215f8d272f3a9120d8234514e0a64beab28d99eb0a66b4d474f0d9214dcd"`,
     );
