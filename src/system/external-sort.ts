@@ -17,6 +17,8 @@ const TEXTS_PER_STEP = 4096;
 const HEADER = 8;
 /** An upper bound on the offsets of the entries of a batch. */
 const OFFSETS = 2 ** 29;
+/** The number of radix passes after which keys are compared whole. It bounds the recursion, also for equal keys. */
+const MAX_PASSES = 8;
 
 /** A text in UTF-8 with the key by which it is sorted. Both are copied before the next one is taken. */
 export interface KeyedText {
@@ -91,32 +93,50 @@ function compareKeys(left: Buffer, a: number, right: Buffer, b: number): number 
 }
 
 /**
- * Returns the offsets of entries in the order of their keys. Most of the work is a sort of numbers, which needs no
- * callback: each is the first three bytes in which any keys differ, followed by the entry's offset.
+ * Sorts the offsets of entries by their keys, which are known to agree in the first `depth` bytes. It is a radix sort
+ * from the most significant digit, where a digit is the next three bytes in which any keys differ. Each pass sorts
+ * numbers, which needs no callback: the digit followed by the entry's offset. Its loops are separate functions, because
+ * V8 would otherwise compile the first before it has seen the others, and fall back to the interpreter in every call.
  */
-function sortEntries(bytes: Buffer, starts: readonly number[]): Float64Array {
-  const first = starts[0] ?? 0;
-  let shared = Number.POSITIVE_INFINITY;
-  for (const start of starts) {
-    const limit = Math.min(shared, lengthAt(bytes, start));
-    for (shared = 0; shared < limit && bytes[start + HEADER + shared] === bytes[first + HEADER + shared]; )
-      shared++;
-  }
-  const order = Float64Array.from(starts);
-  for (const [i, start] of starts.entries()) {
-    const length = lengthAt(bytes, start);
-    let prefix = 0;
-    for (let at = shared; at < shared + 3; at++)
-      prefix = 256 * prefix + (at < length ? bytes[start + HEADER + at]! : 0);
-    order[i] = prefix * OFFSETS + start;
-  }
+function sortEntries(bytes: Buffer, order: Float64Array, depth = 0, passes = MAX_PASSES): void {
+  const shared = sharedLength(bytes, order, depth);
+  addDigits(bytes, order, shared);
   order.sort();
   for (let from = 0, to = 0; from < order.length; from = to) {
-    const lowest = order[from]! - (order[from]! % OFFSETS);
+    const lowest = Math.floor(order[from]! / OFFSETS) * OFFSETS;
     for (; to < order.length && order[to]! < lowest + OFFSETS; to++) order[to]! -= lowest;
-    if (to > from + 1) order.subarray(from, to).sort((a, b) => compareKeys(bytes, a, bytes, b));
+    if (to === from + 1) continue;
+    if (passes > 1) sortEntries(bytes, order.subarray(from, to), shared + 3, passes - 1);
+    else order.subarray(from, to).sort((a, b) => compareKeys(bytes, a, bytes, b));
   }
-  return order;
+}
+
+/** Returns the number of leading bytes in which the keys of all these entries agree, which is at least `depth`. */
+function sharedLength(bytes: Buffer, order: Float64Array, depth: number): number {
+  const first = order[0]! | 0;
+  let shared = lengthAt(bytes, first);
+  for (let i = 1; i < order.length; i++) {
+    const start = order[i]! | 0;
+    const limit = Math.min(shared, lengthAt(bytes, start));
+    for (
+      shared = depth;
+      shared < limit && bytes[start + HEADER + shared] === bytes[first + HEADER + shared];
+    )
+      shared++;
+  }
+  return shared;
+}
+
+/** Puts the three bytes of its key from position `from` before each offset. A key that ends is padded with zeros. */
+function addDigits(bytes: Buffer, order: Float64Array, from: number): void {
+  for (let i = 0; i < order.length; i++) {
+    const start = order[i]! | 0;
+    const length = lengthAt(bytes, start);
+    let digit = 0;
+    for (let at = from; at < from + 3; at++)
+      digit = 256 * digit + (at < length ? bytes[start + HEADER + at]! : 0);
+    order[i] = digit * OFFSETS + start;
+  }
 }
 
 /** The entries that wait to be sorted. */
@@ -142,10 +162,12 @@ class Batch {
   /** Empties the batch, and yields its sorted entries in blocks. A block is valid until the next one is taken. */
   *drain(): Generator<Buffer> {
     const bytes = this.#entries.drain();
-    const starts = sortEntries(bytes, this.#starts);
+    const starts = Float64Array.from(this.#starts);
+    if (starts.length > 1) sortEntries(bytes, starts);
     this.#starts = [];
     const block = new Appender();
-    for (const start of starts) {
+    for (let i = 0; i < starts.length; i++) {
+      const start = starts[i]! | 0;
       block.append(bytes, start, entryEnd(bytes, start));
       if (block.size >= BLOCK_BYTES) yield block.drain();
     }

@@ -33,6 +33,15 @@ describe('sortTexts', () => {
     );
   });
 
+  it('sorts keys that share long prefixes, branch many times, or differ only in zeros at their end', () => {
+    const branching = Array.from({ length: 30 }, (_, i) => `${'prefix'.repeat(i)}z`);
+    const zeros = Array.from({ length: 40 }, (_, i) => `a${'\0'.repeat((i * 7) % 40)}`);
+    const binary = Array.from({ length: 128 }, (_, i) => (255 - i).toString(2));
+    const texts = [...branching, ...zeros, ...binary, 'same', 'same'];
+    const lines = texts.map((text) => ({ key: utf8(text), text: utf8(`${text}\n`) }));
+    expect(joined(sortTexts(lines))).toBe(`${texts.toSorted().join('\n')}\n`);
+  });
+
   it('merges runs of several blocks into pieces of whole texts, from a file that has no name', () => {
     const folder = new Folder();
     onTestFinished(() => folder.remove());

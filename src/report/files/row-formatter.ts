@@ -24,6 +24,7 @@ export interface TableStyle extends CellStyle {
 const code = (character: string): number => character.charCodeAt(0);
 const COMMA = code(',');
 const HYPHEN = code('-');
+const QUOTE = code('"');
 const POINT = code('.');
 const COLON = code(':');
 const SPACE = code(' ');
@@ -33,10 +34,10 @@ const BOOLEANS = [utf8('false'), utf8('true')];
 
 const byteTable = (pattern: RegExp): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, byte) => Number(pattern.test(String.fromCharCode(byte))));
-/** The bytes of UTF-8 that need no quotes or escapes. The controls beyond ASCII begin with 0xC2. */
-const PLAIN_BYTES = byteTable(/[ !#-+\--~\x80-\xc1\xc3-\xff]/);
+/** The bytes of UTF-8 that need no escapes. The controls beyond ASCII begin with 0xC2. */
+const PLAIN_BYTES = byteTable(/[ !#-~\x80-\xc1\xc3-\xff]/);
 /** The same for cells that are made harmless in a spreadsheet, where invisible characters are escaped too. */
-const PLAIN_NEUTRAL_BYTES = byteTable(/[ !#-+\--~]/);
+const PLAIN_NEUTRAL_BYTES = byteTable(/[ !#-~]/);
 /** The bytes with which a cell can begin that needs neither quotes nor a guard against formulas. */
 const PLAIN_FIRST_BYTES = byteTable(/[\w\x80-\xff]/);
 
@@ -183,9 +184,11 @@ function afterLength(bytes: Uint8Array, start: number): number {
  * which begin with 0xEE and 0xEF, come last. Each byte is raised by one, so that zero can end the text.
  */
 function putSortableText(key: GrowableBuffer, bytes: Uint8Array, from: number, to: number): void {
+  const start = key.allocate(to - from);
+  const target = key.bytes;
   for (let at = from; at < to; at++) {
     const byte = bytes[at]!;
-    put(key, byte === 0xee || byte === 0xef ? byte + 8 : byte + 1);
+    target[start + at - from] = byte === 0xee || byte === 0xef ? byte + 8 : byte + 1;
   }
   put(key, 0);
 }
@@ -204,7 +207,7 @@ function mayBeWideSpace(bytes: Uint8Array, at: number): boolean {
   return first === 0xe1 || first === 0xe2 || (first === 0xef && bytes[at + 1] === 0xbb);
 }
 
-/** Appends a text and returns true if it is its own cell. Otherwise it appends nothing. */
+/** Appends a text, in quotes if it has a comma, and returns true if that is its cell. Otherwise it appends nothing. */
 function putPlainText(
   line: GrowableBuffer,
   bytes: Uint8Array,
@@ -216,15 +219,26 @@ function putPlainText(
     bytes[to - 1] === SPACE || mayBeWideSpace(bytes, from) || mayBeWideSpace(bytes, Math.max(from, to - 3));
   if (mayHaveOuterSpace) return false;
   let isPlain = PLAIN_FIRST_BYTES[bytes[from]!]!;
+  let hasComma = false;
   const start = line.allocate(to - from);
   const target = line.bytes;
   for (let at = from; at < to; at++) {
     const byte = bytes[at]!;
     isPlain &= plainBytes[byte]!;
+    if (byte === COMMA) hasComma = true;
     target[start + at - from] = byte;
   }
+  if (hasComma) quoteFrom(line, start);
   if (isPlain === 0) line.used = start;
   return isPlain === 1;
+}
+
+/** Puts quotes around the bytes from an offset to the end of a line. */
+function quoteFrom(line: GrowableBuffer, start: number): void {
+  const end = line.allocate(2);
+  line.bytes.copyWithin(start + 1, start, end);
+  line.bytes[start] = QUOTE;
+  line.bytes[end + 1] = QUOTE;
 }
 
 /** Writes a natural number below 2^31 as `width` decimal digits. */
