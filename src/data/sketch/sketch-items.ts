@@ -28,6 +28,8 @@ export class ItemTable {
   lanes: Uint32Array;
   /** The hash table: each slot holds an item's position + 1, or 0 if it is empty. It is at most half full. */
   #slots: Int32Array;
+  /** The number of items in the hash table. The others enter it at the next lookup. */
+  #indexed = 0;
 
   /** @param capacity the initial capacity in items */
   constructor(
@@ -43,19 +45,26 @@ export class ItemTable {
 
   /** Returns whether the set contains the item at `lanes[from..]`, given its hash. */
   has(lanes: Uint32Array, from: number, itemHash: Uint32Array): boolean {
+    if (this.#indexed < this.size) this.#index();
     return this.#slots[this.#slot(lanes, from, itemHash)] !== 0;
   }
 
   /** Adds an item, given its hash. Returns false, and adds nothing, if the item is already present. */
   add(lanes: Uint32Array, from: number, itemHash: Uint32Array): boolean {
     if (2 * (this.size + 1) > this.#slots.length) this.#grow();
+    if (this.#indexed < this.size) this.#index();
     const slot = this.#slot(lanes, from, itemHash);
     if (this.#slots[slot] !== 0) return false;
+    this.append(lanes, from);
+    this.#slots[slot] = ++this.#indexed;
+    return true;
+  }
+
+  /** Adds an item within the capacity, without a lookup. Only a bank that decodes sketches then builds the index. */
+  append(lanes: Uint32Array, from: number): void {
     const { width } = this;
     const position = this.size++;
     for (let i = 0; i < width; i++) this.lanes[position * width + i] = lanes[from + i]!;
-    this.#slots[slot] = position + 1;
-    return true;
   }
 
   /** Returns the bytes of the item at `position`. */
@@ -91,11 +100,16 @@ export class ItemTable {
   }
 
   #grow(): void {
-    const { lanes, size, width, key } = this;
-    this.lanes = copyInto(new Uint32Array(2 * lanes.length), lanes);
+    this.lanes = copyInto(new Uint32Array(2 * this.lanes.length), this.lanes);
     this.#slots = new Int32Array(2 * this.#slots.length);
+    this.#indexed = 0;
+  }
+
+  #index(): void {
+    const { lanes, size, width, key } = this;
     const itemHash = new Uint32Array(HASH_LANES);
-    for (let position = 0; position < size; position++) {
+    while (this.#indexed < size) {
+      const position = this.#indexed++;
       key.hashItem(lanes, position * width, itemHash);
       this.#slots[this.#slot(lanes, position * width, itemHash)] = position + 1;
     }
@@ -144,22 +158,19 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
 
   /**
    * Computes the items of claims: those of the records in their order, and then those of the removals, whose
-   * version digest is the reserved one.
-   * @throws `SKETCH_DUPLICATE_ITEM`, as {@link SketchItems.fromRecords} does
+   * version digest is the reserved one. Equal items are not refused here, because `KeyIds` finds their equal ids.
    * @internal
    */
   static fromClaims(
     key: SketchKey,
     { records: { store, rows }, replaced, removed }: NumberedClaims,
   ): SketchItems {
+    const table = new ItemTable(rows.length + removed.length, key);
+    const lanes = new Uint32Array(key.width);
     let last: DigestBlock | undefined;
-    let keys: DataView;
-    let records: DataView;
-    return SketchItems.#build(key, rows.length + removed.length, (i, lanes) => {
-      if (i >= rows.length) {
-        key.baseRowLanes(removed[i - rows.length]!, lanes.fill(0));
-        return;
-      }
+    let keys!: DataView;
+    let records!: DataView;
+    for (let i = 0; i < rows.length; i++) {
       const block = store.digestsAround(rows[i]!);
       if (block !== last) {
         last = block;
@@ -168,7 +179,13 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
       }
       key.storedLanes(keys, records, DIGEST * (rows[i]! - block.first), lanes);
       if (replaced?.[i]) key.baseRowLanes(replaced[i]!, lanes);
-    });
+      table.append(lanes, 0);
+    }
+    for (const number of removed) {
+      key.baseRowLanes(number, lanes.fill(0));
+      table.append(lanes, 0);
+    }
+    return new SketchItems(key, table);
   }
 
   /**
