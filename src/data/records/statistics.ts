@@ -6,6 +6,7 @@ import { integerCodec } from '../schema/integer.js';
 import type { Schema } from '../schema/schema.js';
 import type { Dataset } from './dataset.js';
 import { forEachNumber, numberReader } from './number-columns.js';
+import type { RecordStorage } from './record-store.js';
 
 /**
  * The reason why statistics could not be converted to or from scalars. The numbers may be secret, so errors
@@ -44,9 +45,30 @@ export const statisticsFields = ({ fields, key }: Schema): Field[] =>
  */
 export function columnStatistics(dataset: Dataset): bigint[] {
   const fields = statisticsColumns(dataset.schema);
+  const { store, rows } = dataset;
   const figures = new Array<bigint>(FIGURES * fields.length).fill(0n);
-  forEachNumber(dataset, fields, tally(figures, 1n));
-  return figures;
+  const last = lastStatistics.get(store);
+  const removed = last && rowsWithout(last.rows, rows, store.size);
+  if (removed && 2 * removed.length < rows.length) {
+    figures.splice(0, figures.length, ...last.figures);
+    forEachNumber(dataset.subset(removed), fields, tally(figures, -1n));
+    forEachNumber(dataset.subset(rowsWithout(rows, last.rows, store.size)), fields, tally(figures, 1n));
+  } else forEachNumber(dataset, fields, tally(figures, 1n));
+  lastStatistics.set(store, { rows, figures });
+  return [...figures];
+}
+
+/** The statistics that were last computed for each storage. Those of similar rows follow from the difference. */
+const lastStatistics = new WeakMap<
+  RecordStorage,
+  { readonly rows: Uint32Array; readonly figures: bigint[] }
+>();
+
+/** Returns the rows that are not among the others, in their order. All are below `size`. */
+function rowsWithout(rows: Uint32Array, others: Uint32Array, size: number): Uint32Array {
+  const isOther = new Uint8Array(size);
+  for (let i = 0; i < others.length; i++) isOther[others[i]!] = 1;
+  return rows.filter((row) => isOther[row] === 0);
 }
 
 /** Returns a function that adds one record's canonical bytes to `figures`, or subtracts them if `sign` is −1. */

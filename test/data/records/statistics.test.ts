@@ -33,6 +33,25 @@ const dataset = (rows: readonly (readonly [bigint | null, bigint | null])[]): Da
 const BOUND = 1n << 96n;
 
 describe('column statistics', () => {
+  it('are the same for any sequence of subsets of one storage as for copies of them', () => {
+    const all = dataset(Array.from({ length: 12 }, (_, i) => [BigInt(i * i - 40), i % 3 ? BigInt(i) : null]));
+    const omissions = fc.array(fc.array(fc.nat(11), { maxLength: 9 }));
+    const property = fc.property(omissions, (lists) => {
+      for (const omitted of lists) {
+        const subset = all.subset(all.rows.filter((row) => !omitted.includes(row)));
+        const copy = Dataset.fromRecords(
+          schema,
+          subset.entries.map(({ values }) => values),
+        );
+        const figures = columnStatistics(subset);
+        expect(figures).toEqual(columnStatistics(copy));
+        // The caller may change the result.
+        figures.fill(1n);
+      }
+    });
+    fc.assert(property, { numRuns: 30 });
+  });
+
   it('are count, sum and sum of squares of numbers that are not of the key, in the order of the fields', () => {
     expect(
       columnStatistics(
