@@ -76,7 +76,8 @@ function* inKeyOrder({ store, rows }: Dataset, others: readonly DecidedRecord[])
   // Allocating the bytes of each record would take longer than hashing them.
   const buffer = new Uint8Array(MAX_RECORD_BYTES);
   let next = 0;
-  for (const row of rows) {
+  for (let position = 0; position < rows.length; position++) {
+    const row = rows[position]!;
     const { first, keyDigests } = store.digestsAround(row);
     const at = DIGEST * (row - first);
     const keyDigest = keyDigests.subarray(at, at + DIGEST);
