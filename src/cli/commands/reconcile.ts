@@ -8,6 +8,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { readerWithState } from '../../node/feeds/export-state.js';
+import { readerOfSimilarFiles } from '../../node/feeds/similar-exports.js';
 import { kindOf } from '../../node/jobs/registry.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { DatasetsOptions } from '../../protocol/local/options.js';
@@ -177,15 +178,12 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const { schema } = source;
     kindOf(schema).expectReconcilable?.(source.file);
     const { skipBadRows = false, maxBadRows = () => false } = flags;
+    const inputs = applySelection(tableFiles(bankFiles, banks, source), schema, flags);
+    const shortcut =
+      flags.state === undefined ? readerOfSimilarFiles(inputs) : readerWithState(schema, flags.state);
     const all = collectTables(
       schema,
-      await readTableFiles(
-        schema,
-        applySelection(tableFiles(bankFiles, banks, source), schema, flags),
-        progress.show,
-        {},
-        flags.state === undefined ? undefined : readerWithState(schema, flags.state),
-      ),
+      await readTableFiles(schema, inputs, progress.show, {}, shortcut),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),
     );

@@ -398,7 +398,7 @@ export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Datase
  * Returns `rows` without the removed ones, and with each row of `added` inserted before its position in
  * `before`.
  */
-function mergeRows(
+export function mergeRows(
   rows: Uint32Array,
   isRemoved: Uint8Array,
   added: readonly number[],

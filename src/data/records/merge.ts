@@ -1,14 +1,8 @@
 /** Joins part of a dataset with new records, without copying a dataset that may be larger than memory. */
 
-import { Dataset } from './dataset.js';
-import { compareDigests, sortByKey } from './key-order.js';
-import {
-  DIGEST,
-  type DigestBlock,
-  type Entry,
-  type RecordStorage,
-  type RecordStore,
-} from './record-store.js';
+import { Dataset, mergeRows } from './dataset.js';
+import { compareDigests, searchKey, sortByKey } from './key-order.js';
+import { DIGEST, type DigestBlock, type Entry, type RecordStorage, RecordStore } from './record-store.js';
 
 /** The number of rows up to which a part of a dataset is copied, so that the rest of its storage can be freed. */
 const MAX_COPIED_ROWS = 2 ** 16;
@@ -46,6 +40,34 @@ export function mergeRecords(kept: Dataset, added: RecordStore): Dataset {
   }
   while (next < upper.length) rows[end++] = lower.size + upper[next++]!;
   return Dataset.sorted(schema, new LayeredStorage(lower, added)).subset(rows);
+}
+
+/**
+ * Returns a copy of a plain dataset for each list of changes. All copies share one storage, so that the roots and
+ * statistics of one are updated to those of the next.
+ * @param lists each has removals (null bytes) of keys that the dataset holds, and then additions in key-digest order
+ * of keys that it no longer holds
+ */
+export function changedCopies(
+  { schema, store, rows }: Dataset,
+  lists: readonly (readonly { readonly keyDigest: Uint8Array; readonly bytes: Uint8Array | null }[])[],
+): Dataset[] {
+  const upper = new RecordStore(schema);
+  const copies = lists.map((changes) => {
+    const isRemoved = new Uint8Array(rows.length);
+    const added: number[] = [];
+    const before: number[] = [];
+    for (const { keyDigest, bytes } of changes) {
+      const found = searchKey(store, rows, keyDigest);
+      if (bytes) {
+        added.push(store.size + upper.add(bytes, keyDigest));
+        before.push(found < 0 ? -1 - found : found);
+      } else isRemoved[found] = 1;
+    }
+    return mergeRows(rows, isRemoved, added, before);
+  });
+  const shared = new LayeredStorage(store, upper);
+  return copies.map((each) => Dataset.ofRows(schema, shared, each));
 }
 
 /** The rows of one storage, followed by those of another. */

@@ -18,9 +18,17 @@ export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile
   ({ readonly table: Table; readonly failure: null } | { readonly table: null; readonly failure: unknown });
 
 /**
+ * Returns a file's table, and calls `readWhole` if it knows no cheaper way. That function keeps the digests of the
+ * records for the next files, unless its argument is false.
+ */
+export type TableShortcut = (
+  file: TableFile,
+  readWhole: (cachesDigests?: boolean) => Promise<ReadTable>,
+) => Promise<ReadTable>;
+
+/**
  * Reads all files, even if some fail, so that all errors can be fixed in one go.
  * @param onProgress called with a line of progress for each file
- * @param shortcut gives a file's table, and calls `readWhole` if it knows no cheaper way
  * @throws `USAGE_INVALID` if two arguments are the same file
  */
 export function readTableFiles(
@@ -28,12 +36,19 @@ export function readTableFiles(
   files: readonly TableFile[],
   onProgress: (text: string) => void,
   scratch: ScratchOptions = {},
-  shortcut = (_file: TableFile, readWhole: () => Promise<ReadTable>) => readWhole(),
+  shortcut: TableShortcut = (_file, readWhole) => readWhole(),
 ): Promise<TableReadResult[]> {
-  const options = { ...scratch, skipBadRows: true, cache: files.length > 1 ? new DigestCache() : undefined };
-  const readWhole = async ({ file, dialect }: TableFile) =>
-    readDataset(schema, await openSource(file, { dialect, schema }), options);
-  return readEach(files, onProgress, (file) => shortcut(file, () => readWhole(file)));
+  const cache = files.length > 1 ? new DigestCache() : undefined;
+  return readEach(files, onProgress, (each) =>
+    shortcut(each, async (cachesDigests = true) => {
+      const source = await openSource(each.file, { dialect: each.dialect, schema });
+      return readDataset(schema, source, {
+        ...scratch,
+        skipBadRows: true,
+        cache: cachesDigests ? cache : undefined,
+      });
+    }),
+  );
 }
 
 /**

@@ -3,11 +3,15 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { RecordChange } from '../../data/base/claims.js';
+import type { Dataset } from '../../data/records/dataset.js';
+import { searchKey } from '../../data/records/key-order.js';
 import { keyDigestAt } from '../../data/records/merge.js';
 import type { Schema } from '../../data/schema/schema.js';
+import type { TableFile } from '../../sources/bank-tables.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { readCsv } from '../../sources/readers/csv/read-csv.js';
-import type { ReadTable } from '../../sources/table/table-loader.js';
+import { exclusionNotices } from '../../sources/table/row-filter.js';
+import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { statSync } from '../../system/files.js';
 import { StorageFault } from '../datasets/page-file.js';
 import { excerptBytes, type RowChanges } from './export-copy.js';
@@ -21,7 +25,7 @@ interface EarlierTable {
 
 /**
  * Returns the changes from one export to the next, with the tables of the removed and the added rows. Returns null
- * if only a whole read can tell the changes.
+ * if only a whole read can tell the changes. The removals come first, and then the additions in key-digest order.
  * @throws the errors of `readCsv`, with line numbers that mean nothing
  */
 export function changesBetween(
@@ -38,6 +42,45 @@ export function changesBetween(
   // A key that is held and was not freed is also in an unchanged row.
   if (additions.some(({ keyDigest }) => !freedKeys.has(toHex(keyDigest)) && isHeld(keyDigest))) return null;
   return { changes: [...removals, ...additions], removed, added };
+}
+
+/**
+ * Returns the table of an export, with changes to an earlier table in place of its dataset. The notices are those of
+ * a whole read, but the counts and samples in `columns` cover only the added rows. Returns null if only a whole read
+ * can tell the table.
+ * @param earlier the table of the export from which these rows differ; its rows must be independent of each other
+ * @throws as {@link changesBetween} does
+ */
+export function changedTable(
+  earlier: { readonly dataset: Dataset; readonly noticeFacts: NoticeFacts },
+  rows: RowChanges,
+  { file, dialect }: TableFile,
+): (Omit<ReadTable, 'dataset'> & { readonly changes: readonly RecordChange[] }) | null {
+  const held = earlier.dataset;
+  const isHeld = (key: Uint8Array) => searchKey(held.store, held.rows, key) >= 0;
+  const found = changesBetween(rows, { schema: held.schema, dialect, isHeld });
+  if (!found) return null;
+  const { changes, removed, added } = found;
+  const noticeFacts = updatedFacts(earlier.noticeFacts, removed.noticeFacts, added.noticeFacts);
+  // An export without records gets a notice.
+  if (!noticeFacts || held.size + added.dataset.size === removed.dataset.size) return null;
+  const notices = [...noticeFacts.ofHeader, ...exclusionNotices(dialect.where, noticeFacts.excluded)].map(
+    (notice) => `${file}: ${notice}`,
+  );
+  return { ...added, changes, notices, noticeFacts };
+}
+
+/** Returns the facts of a table after a change of rows, or null if it may now have a notice about particular rows. */
+function updatedFacts(
+  before: NoticeFacts,
+  removed: NoticeFacts | null,
+  added: NoticeFacts | null,
+): NoticeFacts | null {
+  if (!removed || !added) return null;
+  // The removed rows may have been the only ones to show that a separator is a decimal point.
+  if (removed.rulesOutThousands.some((did, field) => did && !added.rulesOutThousands[field])) return null;
+  const excluded = before.excluded.map((rows, i) => rows - removed.excluded[i]! + added.excluded[i]!);
+  return { ...added, excluded };
 }
 
 function recordsOf({ dataset: { store, rows } }: ReadTable): RecordChange[] {

@@ -85,9 +85,10 @@ export class ExportCopy {
 
   /**
    * Returns the rows in which a later export in the same dialect differs, or null if the header or too much does.
+   * @param maxBytes a lower limit on the total length of those rows
    * @throws the errors of {@link of}
    */
-  async changesTo(path: string): Promise<RowChanges | null> {
+  async changesTo(path: string, maxBytes = MAX_CHANGED_BYTES): Promise<RowChanges | null> {
     const unseen = this.rows.counts();
     const added: Uint8Array[] = [];
     const removed: Uint8Array[] = [];
@@ -95,7 +96,9 @@ export class ExportCopy {
     const collect = (list: Uint8Array[], row: Uint8Array): boolean => {
       list.push(Buffer.from(row));
       bytes += row.length;
-      return added.length + removed.length <= MAX_CHANGED_ROWS && bytes <= MAX_CHANGED_BYTES;
+      return (
+        added.length + removed.length <= MAX_CHANGED_ROWS && bytes <= Math.min(maxBytes, MAX_CHANGED_BYTES)
+      );
     };
     const compare = (row: Uint8Array): boolean => {
       const entry = this.rows.find(row);

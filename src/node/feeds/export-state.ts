@@ -21,13 +21,12 @@ import { systemCode } from '../../host/storage/log-error.js';
 import type { TableFile } from '../../sources/bank-tables.js';
 import { csvPathOf } from '../../sources/open.js';
 import { SourceFile } from '../../sources/source-file.js';
-import { exclusionNotices } from '../../sources/table/row-filter.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { lstatSync } from '../../system/files.js';
 import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
 import { StorageFault } from '../datasets/page-file.js';
 import { type DatasetStorageError, scratchPages } from '../datasets/read-dataset.js';
-import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
+import { changedTable, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
 import { ExportCopy } from './export-copy.js';
 
 /** The version of state files. Raise it whenever their layout or the meaning of a cell changes. */
@@ -91,40 +90,19 @@ async function readChanges(
     earlier = await ExportCopy.from({ name: path, size: ends[0]!, read }, dialect, {});
     const pages = { read: (page: number) => read(ends[page]!, ends[page + 1]!) };
     const held = Dataset.sorted(schema, new PagedRecords(schema, pages, index.records));
-    const isHeld = (key: Uint8Array) => searchKey(held.store, held.rows, key) >= 0;
     const rows = await earlier?.changesTo(exportPath);
-    if (!earlier || !rows) return null;
-    const found = changesBetween(rows, { schema, dialect, isHeld });
-    const noticeFacts =
-      found && updatedFacts(index.facts, found.removed.noticeFacts, found.added.noticeFacts);
-    if (!noticeFacts) return null;
-    const dataset = withChanges(held, found.changes);
-    const notices = [...noticeFacts.ofHeader, ...exclusionNotices(dialect.where, noticeFacts.excluded)].map(
-      (notice) => `${file.file}: ${notice}`,
-    );
-    // An export without records gets a notice.
-    if (dataset.size === 0) return null;
+    const changed = rows && changedTable({ dataset: held, noticeFacts: index.facts }, rows, file);
+    if (!earlier || !changed) return null;
+    const { changes, ...findings } = changed;
+    const table = { ...findings, dataset: withChanges(held, changes) };
     const copy = earlier;
     copy.apply(rows);
     earlier = null;
-    return { table: { ...found.added, dataset, notices, noticeFacts }, copy };
+    return { table, copy };
   } finally {
     earlier?.close();
     state.close();
   }
-}
-
-/** Returns the facts of a table after a change of rows, or null if it may now have a notice about particular rows. */
-function updatedFacts(
-  before: NoticeFacts,
-  removed: NoticeFacts | null,
-  added: NoticeFacts | null,
-): NoticeFacts | null {
-  if (!removed || !added) return null;
-  // The removed rows may have been the only ones to show that a separator is a decimal point.
-  if (removed.rulesOutThousands.some((did, field) => did && !added.rulesOutThousands[field])) return null;
-  const excluded = before.excluded.map((rows, i) => rows - removed.excluded[i]! + added.excluded[i]!);
-  return { ...added, excluded };
 }
 
 /** Merges changes into a copy of a dataset on scratch pages. Of two changes to a key, the later one counts. */

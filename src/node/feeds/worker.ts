@@ -1,0 +1,13 @@
+/** The program of the thread that compares the banks' exports for `similar-exports.ts`. */
+
+import { parentPort, workerData } from 'node:worker_threads';
+import { nullIfRefused } from './export-changes.js';
+import { ExportCopy, type RowChanges } from './export-copy.js';
+import type { ComparisonTask } from './similar-exports.js';
+
+const { first, others, dialect, maxBytes } = workerData as ComparisonTask;
+const copy = await ExportCopy.of(first, dialect, {}).catch(nullIfRefused);
+const changes: (RowChanges | null)[] = [];
+for (const path of others) changes.push(copy && (await copy.changesTo(path, maxBytes).catch(nullIfRefused)));
+copy?.close();
+parentPort!.once('message', () => parentPort!.postMessage(changes));
