@@ -4,7 +4,6 @@ import { vi } from 'vitest';
 import type { Suite } from '../../src/consortium/signing/suite.js';
 import type { Bls } from '../../src/crypto/bls/bls.js';
 import type { loadBls } from '../../src/crypto/bls/load.js';
-import type * as secrets from '../../src/protocol/local/dry-run-secrets.js';
 import type * as suites from '../../src/protocol/local/memoised-suite.js';
 
 // Memoises the cryptography of simulations. A small simulation spends most of its time making keys, proving
@@ -28,17 +27,6 @@ vi.mock('@scure/bip39', async (original) => ({
       pbkdf2Sync(mnemonic.normalize('NFKD'), `mnemonic${passphrase.normalize('NFKD')}`, 2048, 64, 'sha512'),
     ),
 }));
-
-vi.mock('../../src/protocol/local/dry-run-secrets.js', async (original) => {
-  const actual = await original<typeof secrets>();
-  const { BankSecrets } = await import('../../src/crypto/keys/keys.js');
-  const known = new Map<string, unknown>();
-  return {
-    ...actual,
-    dryRunSecrets: (entropy: Uint8Array) =>
-      new BankSecrets(remember(known, hex(entropy), () => actual.dryRunSecrets(entropy))),
-  };
-});
 
 vi.mock('../../src/crypto/bls/load.js', async (original) => {
   const actual = await original<{ loadBls: typeof loadBls }>();

@@ -4,7 +4,7 @@
  * that carries over from epoch to epoch (the chain).
  */
 
-import type { Bls, ProvenKey } from '../../crypto/bls/bls.js';
+import { type Bls, ProvenKey } from '../../crypto/bls/bls.js';
 import { equalBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import {
   bytes,
@@ -21,7 +21,7 @@ import {
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { encodingError } from '../../crypto/encoding/io.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { BankPublicKeys } from '../../crypto/keys/keys.js';
+import type { BankPublicKeys, BankSecrets } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
 import { expectSchema } from '../../data/option-error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
@@ -149,29 +149,34 @@ const flagsCodec: Codec<Flags> = {
   },
 };
 
-const bankCodec = struct<BankEntry>({
+const signedBankFields = {
   id: text(64, 'bank id'),
   bls: fixed(48, 'bls'),
-  possession: fixed(96, 'possession'),
   identity: fixed(32, 'identity'),
   vrf: fixed(32, 'vrf'),
   x25519: fixed(32, 'x25519'),
   genesisCommitment: fixed(32, 'genesis commitment'),
   genesisShare: fixed(32, 'genesis share'),
-});
+};
 
-const bodyCodec = struct<Required<SignedBody>>({
-  protocol: u16,
-  name: text(256, 'name'),
-  faults: u16,
-  schema: optionalSchemaCodec,
-  parameters: parametersCodec,
-  flags: flagsCodec,
-  banks: list(bankCodec, MAX_BANKS, 'banks'),
-  roles: optional(rolesCodec),
-  proofs: optional(proofTermsCodec),
-  oprf: optional(oprfTermsCodec),
-}) as Codec<SignedBody>;
+const bodyCodecWith = (bank: Codec<Omit<BankEntry, 'possession'>>) =>
+  struct<Required<SignedBody>>({
+    protocol: u16,
+    name: text(256, 'name'),
+    faults: u16,
+    schema: optionalSchemaCodec,
+    parameters: parametersCodec,
+    flags: flagsCodec,
+    banks: list(bank as Codec<BankEntry>, MAX_BANKS, 'banks'),
+    roles: optional(rolesCodec),
+    proofs: optional(proofTermsCodec),
+    oprf: optional(oprfTermsCodec),
+  }) as Codec<SignedBody>;
+
+/** The body as it is stored. */
+const bodyCodec = bodyCodecWith(struct({ ...signedBankFields, possession: fixed(96, 'possession') }));
+/** The body as it is hashed. It is never decoded. */
+const digestCodec = bodyCodecWith(struct(signedBankFields));
 
 const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
   body: bytes(1 << 22, 'manifest body'),
@@ -186,12 +191,15 @@ export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
   return hash('genesis-commit', utf8(id), share);
 }
 
-const encodeBody = (body: ManifestBody): Uint8Array =>
-  encode(bodyCodec, { protocol: PROTOCOL_VERSION, ...body, flags: body });
+const encodeBody = (codec: Codec<SignedBody>, body: ManifestBody): Uint8Array =>
+  encode(codec, { protocol: PROTOCOL_VERSION, ...body, flags: body });
 
-/** Returns the digest of a manifest's canonical bytes, which every bank signs with its Ed25519 key. */
+/**
+ * Returns the digest of a manifest's body, which every bank signs with its Ed25519 key. It omits the proofs of possession,
+ * so that a simulation need not make them. They need no signature, because a BLS key has exactly one valid proof.
+ */
 export function manifestDigest(body: ManifestBody): Uint8Array {
-  return hash('manifest', encodeBody(body));
+  return hash('manifest', encodeBody(digestCodec, body));
 }
 
 /**
@@ -223,7 +231,7 @@ export class Manifest {
     readonly body: ManifestBody,
     /** @internal Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
     readonly signatures: readonly Uint8Array[],
-    /** @internal The banks' BLS keys, each with a verified proof of possession. */
+    /** @internal The banks' BLS keys, each with a verified proof of possession or a known secret key. */
     readonly keys: readonly ProvenKey[],
   ) {
     this.size = body.banks.length;
@@ -282,22 +290,7 @@ export class Manifest {
     signatures: readonly Uint8Array[],
     suite: { readonly bls: Bls; readonly identity: IdentityScheme },
   ): Manifest {
-    const ids = body.banks.map(({ id }) => id);
-    expectTerms({ ...body, profile: profileOf(body) }, ids);
-    const fault = proofTermsFault(body) ?? oprfTermsFault(body);
-    if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
-    for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
-      expectDistinct(body.banks, what);
-    const cancelling = cancellingKeys(body.banks);
-    if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
-    for (const bank of body.banks) {
-      if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
-        refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
-    }
-    if (body.roles?.length === 0)
-      refuse({ code: 'MANIFEST_MALFORMED', reason: 'its list of roles is empty: leave the list out' });
-    if (body.roles?.some(({ banks }) => banks.some((bank) => bank >= body.banks.length)))
-      refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role names a bank that does not exist' });
+    expectBody(body);
     const digest = manifestDigest(body);
     if (signatures.length !== body.banks.length)
       refuse({ code: 'MANIFEST_MALFORMED', reason: 'it needs exactly one signature from each bank' });
@@ -316,9 +309,30 @@ export class Manifest {
     return new Manifest(body, signatures, provenKeys(body.banks, suite.bls));
   }
 
+  /**
+   * @internal Signs a body with the secrets of all its banks, and marks it as a dry run. The keys and signatures come
+   * from these secrets, so they are not verified, and no proof of possession is read. Whoever decodes the manifest
+   * verifies all of them.
+   * @throws {@link ManifestError}, or the errors of `expectTerms`
+   */
+  static ofDryRun(
+    terms: ManifestBody,
+    secrets: readonly BankSecrets[],
+    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
+  ): Manifest {
+    const body = { ...terms, dryRun: true };
+    expectBody(body);
+    const digest = manifestDigest(body);
+    return new Manifest(
+      body,
+      secrets.map((own) => suite.identity.sign(own.identity, digest)),
+      secrets.map((own) => own.use('bls', (key) => ProvenKey.ofSecret(key, suite.bls))),
+    );
+  }
+
   /** @internal Returns the canonical bytes of the manifest with its signatures. */
   encode(): Uint8Array {
-    return encode(signedCodec, { body: encodeBody(this.body), signatures: [...this.signatures] });
+    return encode(signedCodec, { body: encodeBody(bodyCodec, this.body), signatures: [...this.signatures] });
   }
 
   /**
@@ -409,6 +423,26 @@ export function expectSignedSchema(schema: Schema | undefined, manifest: Manifes
     { code: 'SCHEMA_MISMATCH', epoch },
     `the program's schema differs from the one that the banks signed for epoch ${epoch}, "${name}" version ${version}`,
   );
+}
+
+/** Checks everything in a body that needs no curve arithmetic. */
+function expectBody(body: ManifestBody): void {
+  const ids = body.banks.map(({ id }) => id);
+  expectTerms({ ...body, profile: profileOf(body) }, ids);
+  const fault = proofTermsFault(body) ?? oprfTermsFault(body);
+  if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
+  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
+    expectDistinct(body.banks, what);
+  const cancelling = cancellingKeys(body.banks);
+  if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
+  for (const bank of body.banks) {
+    if (!equalBytes(genesisCommitment(bank.id, bank.genesisShare), bank.genesisCommitment))
+      refuse({ code: 'MANIFEST_REVEAL_MISMATCH', bank: bank.id });
+  }
+  if (body.roles?.length === 0)
+    refuse({ code: 'MANIFEST_MALFORMED', reason: 'its list of roles is empty: leave the list out' });
+  if (body.roles?.some(({ banks }) => banks.some((bank) => bank >= body.banks.length)))
+    refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role names a bank that does not exist' });
 }
 
 function expectDistinct(

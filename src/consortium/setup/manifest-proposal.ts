@@ -77,8 +77,8 @@ export interface GenesisReveal {
 }
 
 /**
- * Returns the digest that identifies a proposal, 32 bytes. It covers everything in the manifest but shares
- * and signatures.
+ * Returns the digest that identifies a proposal, 32 bytes. It covers everything in the manifest but shares,
+ * signatures and proofs of possession.
  */
 export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Array {
   const banks = proposal.banks.map((bank) => ({ ...bank, genesisShare: new Uint8Array(32) }));

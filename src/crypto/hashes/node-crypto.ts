@@ -13,8 +13,6 @@ export interface NodeCrypto {
     key: Uint8Array,
     vector: Uint8Array,
   ): { update(bytes: Uint8Array): Uint8Array; final(): Uint8Array };
-  pbkdf2Sync(password: string, salt: string, rounds: number, length: number, hash: 'sha512'): Uint8Array;
-  hkdfSync(hash: 'sha256', key: Uint8Array, salt: Uint8Array, info: '', length: number): ArrayBuffer;
   createPublicKey(key: { readonly key: Uint8Array; readonly format: 'der'; readonly type: 'spki' }): NodeKey;
   createPrivateKey(key: { readonly key: Readonly<Record<string, string>>; readonly format: 'jwk' }): NodeKey;
   createPrivateKey(key: {

@@ -376,9 +376,14 @@ export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
   }
 }
 
-const derivePublicKeys = (bls: Bls, secrets: BankSecrets): BankPublicKeys => ({
+function derivePublicKeys(bls: Bls, secrets: BankSecrets): BankPublicKeys {
+  const { bls: publicKey, ...others } = unprovenPublicKeys(bls, secrets);
+  return { bls: publicKey, possession: secrets.use('bls', (key) => bls.provePossession(key)), ...others };
+}
+
+/** @internal Derives a bank's public keys without the proof of possession, which takes most of the time. */
+export const unprovenPublicKeys = (bls: Bls, secrets: BankSecrets): Omit<BankPublicKeys, 'possession'> => ({
   bls: secrets.use('bls', (key) => bls.publicKey(key)),
-  possession: secrets.use('bls', (key) => bls.provePossession(key)),
   identity: secrets.publicIdentity(),
   // RFC 9381 §5.5 expands and multiplies an edwards25519 secret key as RFC 8032 does.
   vrf: secrets.use('vrf', (key) => identity.publicKey(key)),

@@ -1,9 +1,9 @@
 import { generateOprfKey } from '../../consortium/dkg/in-process.js';
 import {
+  type BankEntry,
   genesisCommitment,
   Manifest,
   type ManifestBody,
-  manifestDigest,
 } from '../../consortium/manifest/manifest.js';
 import type { OprfLimits } from '../../consortium/manifest/oprf-terms.js';
 import {
@@ -14,10 +14,15 @@ import {
 import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
 import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { type Bls, ProvenKey, proveEach } from '../../crypto/bls/bls.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import type { Bls } from '../../crypto/bls/bls.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { type BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../crypto/keys/keys.js';
+import {
+  type BankSecrets,
+  deriveSecrets,
+  generateMnemonic,
+  publicKeys,
+  unprovenPublicKeys,
+} from '../../crypto/keys/keys.js';
 import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
@@ -40,9 +45,25 @@ export interface BankKeys {
   readonly publicKeys: ReturnType<typeof publicKeys>;
 }
 
-/** Derives a bank's keys from a seeded generator. Anyone who knows the seed has these keys. */
+/**
+ * Derives a bank's keys from a seeded generator. Anyone who knows the seed has these keys. The proof of possession is
+ * made when it is first read, because it takes about 35 ms and only a manifest that is written out needs it.
+ */
 export function drawKeys(bls: Bls, random: Random): BankKeys {
-  return keysFrom(bls, dryRunSecrets(random.bytes(32)));
+  const secrets = dryRunSecrets(random.bytes(32));
+  // The proof may be read after the secrets have been erased.
+  const secretKey = secrets.use('bls', (key) => key.slice());
+  let possession: Uint8Array | undefined;
+  return {
+    secrets,
+    publicKeys: {
+      ...unprovenPublicKeys(bls, secrets),
+      get possession() {
+        possession ??= bls.provePossession(secretKey);
+        return possession;
+      },
+    },
+  };
 }
 
 /** Generates a bank's keys from the platform's cryptographic randomness. */
@@ -58,26 +79,9 @@ export function freshBytes(): Uint8Array {
   return globalThis.crypto.getRandomValues(new Uint8Array(32));
 }
 
-/** The BLS keys that were derived in this process, so that their proofs of possession need no check. */
-const ownProvenKeys = new WeakMap<BankKeys, ProvenKey>();
-
 /** Derives the public keys that belong to `secrets`. */
 export function keysFrom(bls: Bls, secrets: BankSecrets): BankKeys {
-  const keys = { secrets, publicKeys: publicKeys(bls, secrets) };
-  ownProvenKeys.set(
-    keys,
-    secrets.use('bls', (key) => ProvenKey.ofSecret(key, bls)),
-  );
-  return keys;
-}
-
-/** Returns a suite that skips the pairing check of possession for keys that were derived in this process. */
-function trustingOwnKeys(suite: Suite, keys: readonly BankKeys[]): Suite {
-  const own = keys.flatMap((each) => ownProvenKeys.get(each) ?? []);
-  const proveKey: Bls['proveKey'] = (key, possession) =>
-    own.find(({ bytes }) => equalBytes(bytes, key)) ?? suite.bls.proveKey(key, possession);
-  const proveKeys: Bls['proveKeys'] = (batch) => proveEach(batch, proveKey);
-  return { ...suite, bls: { ...suite.bls, proveKey, proveKeys } };
+  return { secrets, publicKeys: publicKeys(bls, secrets) };
 }
 
 /** The options of {@link createConsortium}. */
@@ -98,7 +102,7 @@ export interface ConsortiumOptions {
   readonly parameters?: Partial<ProtocolParameters>;
   /** Requires proofs of statistics. `statistics` then defaults to `on`. */
   readonly proofs?: ProofTerms | undefined;
-  /** Existing keys of each bank. Passing them saves time: deriving keys takes longer than a small epoch. */
+  /** Existing keys of each bank. By default they are drawn from `random`. */
   readonly keys?: readonly BankKeys[] | undefined;
   /** Keeps the derived keys by the bank's name, for further consortia whose `random` has the same seed. */
   readonly keyCache?: Map<string, BankKeys> | undefined;
@@ -116,9 +120,8 @@ export interface ConsortiumOptions {
 }
 
 /**
- * Creates a consortium by the same steps as real banks: a mnemonic for each bank, keys and proofs of possession derived from it,
- * committed and opened shares of the genesis seed, and a manifest that all sign. The manifest is always marked as a dry run, because
- * all keys were in one process. Proofs of possession that were made here are not verified again.
+ * Creates a consortium in this process: keys for each bank, committed and opened shares of the genesis seed, and a manifest
+ * that all sign. The manifest is always marked as a dry run, because all keys were in one process.
  *
  * @throws the errors of `expectTerms`
  */
@@ -163,21 +166,19 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
     parameters,
     ...(options.proofs && { proofs: options.proofs }),
     ...(oprfKey && { oprf: oprfKey.terms }),
-    dryRun: true,
     ...(options.emptyStart && { emptyStart: true }),
-    banks: ids.map((id, i) => ({
-      id,
-      ...keys[i]!.publicKeys,
-      genesisCommitment: genesisCommitment(id, shares[i]!),
-      genesisShare: shares[i]!,
-    })),
+    banks: ids.map((id, i) => bankEntry(id, keys[i]!, shares[i]!)),
   };
-  const digest = manifestDigest(body);
   const secrets = keys.map((each) => each.secrets);
-  const signatures = secrets.map((secret) => suite.identity.sign(secret.identity, digest));
   return {
-    manifest: Manifest.assemble(body, signatures, trustingOwnKeys(suite, keys)),
+    manifest: Manifest.ofDryRun(body, secrets, suite),
     secrets,
     ...(oprfKey && { shares: oprfKey.shares }),
   };
+}
+
+/** Returns a bank's entry in the manifest. It copies properties and not their values, so a deferred proof stays deferred. */
+function bankEntry(id: string, keys: BankKeys, genesisShare: Uint8Array): BankEntry {
+  const entry = { id, genesisCommitment: genesisCommitment(id, genesisShare), genesisShare };
+  return Object.defineProperties(entry, Object.getOwnPropertyDescriptors(keys.publicKeys)) as BankEntry;
 }

@@ -176,6 +176,7 @@ export function simulationResult<S extends Schema>(finished: FinishedSimulation)
     finished.setup.reportOf ?? null,
     (bank) => !finished.adversaries.has(bank),
   );
+  let document: ManifestDocument | undefined;
   return {
     ...reconciledTable(
       finished.setup.schema as S,
@@ -183,7 +184,11 @@ export function simulationResult<S extends Schema>(finished: FinishedSimulation)
       result ? resultRows(result.outcome) : [],
     ),
     report: finished.report as SimulationReport,
-    manifest: manifestDocument(manifest),
+    // The document holds the banks' proofs of possession, which are slow to make and seldom needed.
+    get manifest() {
+      document ??= manifestDocument(manifest);
+      return document;
+    },
     seal: result && sealDocument(manifest, result.seal),
     timeline: finished.timeline,
   };

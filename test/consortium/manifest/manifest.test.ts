@@ -195,7 +195,7 @@ describe('a manifest', () => {
       { ...body, parameters: { ...body.parameters, statistics: 'none' as const } },
       { ...body, banks: [...body.banks].reverse() },
       withBank(0, { x25519: new Uint8Array(32) }),
-      withBank(3, { possession: new Uint8Array(96) }),
+      withBank(3, { bls: new Uint8Array(48) }),
     ].map((each) => toHex(manifestDigest(each)));
     expect(new Set(ids).size).toBe(ids.length);
   });
