@@ -186,11 +186,16 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     return true;
   }
 
-  protected step([input]: InputBatch<MachineInput>): ProcessStep {
+  protected step([input]: InputBatch<MachineInput>): ProcessStep | null {
     const channel: MachineChannel = this.#gathering ? 'start-barrier' : 'epochs';
     const now = { elapsed: this.#gathering?.now() ?? 0, wall: 0 };
     this.#crash = undefined;
-    const steps = this.#machine.step(input.type === 'message' ? { ...input, channel } : input, now);
+    const steps = this.#machine.step(
+      input.type === 'message' ? { type: 'message', channel, from: input.from, bytes: input.bytes } : input,
+      now,
+    );
+    // Most messages of the barrier have no effect until its next decision.
+    if (steps.length === 0) return null;
     const ofBank = steps.filter((step) => step.channel === 'epochs');
     const startOutput = steps.flatMap((step) => (step.channel === 'start-barrier' ? step.output : []));
     // A run's claims are written before the log, so they survive a crash that tears it.

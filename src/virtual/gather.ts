@@ -19,23 +19,26 @@ export function gather(
   { unstable: _, ...model }: NetworkModel,
   random: Random,
 ): BarrierRecord {
+  // Only the bank that handled the latest event can have passed the barrier since the event before.
+  let latest = 0;
   const world = new World({
     nodes: processes.map((process) => process ?? SILENT_NODE),
     network: { ...model, partitions: [], loss: 0, duplicate: 0, reorder: 0 },
     random,
     label: () => 'status',
+    onTrace: ({ to }) => {
+      latest = to;
+    },
   });
   const present = [...processes.keys()].filter((bank) => processes[bank]);
   const linkedTo = (bank: number) => present.filter((other) => other !== bank);
   for (const bank of present) processes[bank]!.enterBarrier(datasets[bank]!, linkedTo(bank), () => world.now);
-  let waiting = present;
+  const waiting = new Set(present);
   let delays = 0;
   const until = (): boolean => {
-    if (waiting.every((bank) => !processes[bank]!.hasPassedBarrier)) return waiting.length === 0;
-    for (const bank of waiting)
-      if (processes[bank]!.hasPassedBarrier) delays = Math.max(delays, world.depthOf(bank));
-    waiting = waiting.filter((bank) => !processes[bank]!.hasPassedBarrier);
-    return waiting.length === 0;
+    if (processes[latest]?.hasPassedBarrier && waiting.delete(latest))
+      delays = Math.max(delays, world.depthOf(latest));
+    return waiting.size === 0;
   };
   world.run({ until, maxTimeMs: PATIENCE * model.deltaMs, maxEvents: Number.POSITIVE_INFINITY });
   for (const bank of present) processes[bank]!.leaveBarrier();

@@ -196,7 +196,8 @@ export class StatusBoard {
     const counts = new Map<number, number>();
     for (const bank of this.banksWith(epoch, () => true)) {
       const { wish, run } = this.statuses.get(bank)!;
-      for (const named of new Set([wish, run])) counts.set(named, (counts.get(named) ?? 0) + 1);
+      counts.set(wish, (counts.get(wish) ?? 0) + 1);
+      if (run !== wish) counts.set(run, (counts.get(run) ?? 0) + 1);
     }
     return [...counts]
       .flatMap(([run, count]) => (run > 0 && count > this.thresholds.faults ? [run] : []))
@@ -205,14 +206,19 @@ export class StatusBoard {
 
   /** Returns the latest run such that at least one honest bank asks for it or for a later one. */
   wishedRun(epoch: number): number {
-    return this.#honestLowerBound((status, bank) =>
-      status.epoch === epoch && this.present.includes(bank) ? status.wish : 0,
-    );
+    return this.#honestLowerBound((status) => (status.epoch === epoch ? status.wish : 0), this.present);
   }
 
-  /** Returns the (f + 1)-th highest value among the statuses. An honest bank has a value at least that high. */
-  #honestLowerBound(of: (status: BarrierStatus, bank: number) => number): number {
-    const values = [...this.statuses].map(([bank, status]) => of(status, bank));
+  /** Returns the (f + 1)-th highest value among these banks' statuses. An honest bank has a value at least that high. */
+  #honestLowerBound(
+    of: (status: BarrierStatus) => number,
+    banks: Iterable<number> = this.statuses.keys(),
+  ): number {
+    const values: number[] = [];
+    for (const bank of banks) {
+      const status = this.statuses.get(bank);
+      if (status) values.push(of(status));
+    }
     return values.sort((a, b) => b - a)[this.thresholds.faults] ?? 0;
   }
 }
