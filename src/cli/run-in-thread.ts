@@ -17,7 +17,10 @@ export interface CommandThreadData {
 /** The interval at which the elapsed time in the progress line is updated. */
 const TICK_MS = 1000;
 
-/** V8's settings for `reconcile` and `match`. They affect only the cost. Every supported V8 must know each, or it prints an error. */
+/** The commands that run with the settings below. */
+const BATCH_COMMANDS = ['reconcile', 'match', 'simulate', 'sweep'];
+
+/** V8's settings for those commands. They affect only the cost. Every supported V8 must know each, or it prints an error. */
 const BATCH_FLAGS = [
   // The records are in buffers outside a small heap, and by default every few megabytes start a full collection.
   '--initial-old-space-size=128',
@@ -29,7 +32,7 @@ const BATCH_FLAGS = [
 
 /** The total size of the files below which the input is small: hundreds of functions run, but none for long. */
 const SMALL_INPUT_BYTES = 2 ** 25;
-/** Further settings for a small input, for which most optimisation and parallel collection cost more than they save. */
+/** Further settings for a small input or a simulation, for which most optimisation and parallel collection cost more than they save. */
 const SMALL_INPUT_FLAGS = [
   '--max-inlined-bytecode-size=60',
   '--max-inlined-bytecode-size-cumulative=200',
@@ -51,7 +54,7 @@ function tuneForBatch(args: readonly string[]): void {
  * its thread, so the main thread handles signals and draws the progress line.
  */
 export async function runInThread(args: readonly string[]): Promise<number> {
-  if (args[0] === 'reconcile' || args[0] === 'match') tuneForBatch(args);
+  if (BATCH_COMMANDS.includes(args[0] ?? '')) tuneForBatch(args);
   const phase = new StopGate();
   const progress = progressOn(process.stderr);
   const workerData: CommandThreadData = {

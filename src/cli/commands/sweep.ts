@@ -1,4 +1,3 @@
-import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
@@ -15,7 +14,7 @@ import { expectFile, writeFiles } from '../../system/output.js';
 import { commandLine, decimalNumber, oneOf, wholeNumber } from '../options.js';
 import { type JsonFlag, printPage, warn } from '../output.js';
 import { progressOn } from '../progress.js';
-import { measureInThreads } from '../sweep/threads.js';
+import { defaultThreads, measureInThreads } from '../sweep/threads.js';
 
 interface SweepFlags extends Omit<SweepOptions, 'onProgress'>, JsonFlag {
   readonly threads?: number;
@@ -65,7 +64,11 @@ export function define(command: Command): void {
       decimalNumber(0, 1),
     )
     .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
-    .option('--threads <n>', 'runs at the same time (default: the number of cores)', wholeNumber(1, 256))
+    .option(
+      '--threads <n>',
+      'runs at the same time (default: up to the number of cores)',
+      wholeNumber(1, 256),
+    )
     .option('--force', 'run a grid that is estimated to take more than ten minutes of processor time')
     .option('--csv <file.csv>', 'write one line for each epoch of each run')
     .option('--report <file.html>', 'write a page with plots')
@@ -96,7 +99,7 @@ async function run({ threads, csv, report, json = false, ...options }: SweepFlag
   const progress = progressOn(process.stderr);
   const show = (done: number): void => progress.show(`${done} of ${grid.points.length} runs done`);
   show(0);
-  const rows = await measureInThreads(grid, threads ?? availableParallelism(), show).finally(progress.clear);
+  const rows = await measureInThreads(grid, threads ?? defaultThreads(grid), show).finally(progress.clear);
   const result = sweepResult(grid, rows);
 
   const files = new Map<string, string>();

@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import type { SweepRow } from '../../report/model/sweep.js';
 import { estimatedSeconds, type Grid } from '../../sim/sweep/grid.js';
 import { PointRunner } from '../../sim/sweep/point-runner.js';
@@ -5,6 +6,15 @@ import { builtProgram, Thread } from '../../system/thread.js';
 
 /** A run creates many short-lived objects, so a larger young generation saves garbage collections. */
 const HEAP = { maxYoungGenerationSizeMb: 192 };
+
+/** The estimated work that justifies one more thread, which takes about three seconds to load and compile the simulator. */
+const SECONDS_PER_THREAD = 10;
+
+/** Returns the number of threads that suits a grid: one for a small grid, and at most one for each core. */
+export function defaultThreads({ points, ...settings }: Grid, cores = availableParallelism()): number {
+  const seconds = points.reduce((sum, point) => sum + estimatedSeconds(point, settings), 0);
+  return Math.min(cores, Math.ceil(seconds / SECONDS_PER_THREAD));
+}
 
 /**
  * Measures the points of a grid in at most `count` threads, and returns the rows in the grid's order. A row depends

@@ -11,7 +11,7 @@ import { PointRunner } from './point-runner.js';
  * Each row has the figures of {@link simulate} for the same settings and seed, but `bytes` includes the OPRF. Every run is checked
  * for agreement, integrity and termination. Runs with an adversary get all checks of `simulate`, which also recompute
  * the result from the records. The runs occupy the calling thread one after another; the command `concordat sweep`
- * spreads them over all cores.
+ * spreads a large grid over all cores.
  *
  * @throws `OPTION_INVALID`, also for a grid that is too large without `force`; `ADVERSARY_UNKNOWN`
  * @example Find the size of a table below which naive broadcast sends less

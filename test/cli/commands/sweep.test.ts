@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { defaultThreads } from '../../../src/cli/sweep/threads.js';
 import { sweep } from '../../../src/sim/index.js';
+import { planGrid } from '../../../src/sim/sweep/grid.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { build, concordat, refusal, spawned } from '../built.js';
 import { Folder } from '../folder.js';
@@ -14,6 +16,11 @@ afterAll(() => folder.remove());
 const GRID = ['--banks', '4', '--records', '100,10', '--divergence', '0,0.1'];
 
 describe('concordat sweep', () => {
+  it('runs the default grid in one thread, and a large grid on all cores', () => {
+    expect(defaultThreads(planGrid({}), 4)).toBe(1);
+    expect(defaultThreads(planGrid({ records: [1000, 100_000] }), 4)).toBe(4);
+  });
+
   it('gives in two threads what the library gives in one, and writes its files', async () => {
     const files = ['--csv', 'rows.csv', '--report', 'page.html'];
     const { code, stdout, stderr } = spawned(
