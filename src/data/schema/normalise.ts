@@ -13,9 +13,11 @@ import type { NormaliseStep } from './field.js';
  * on new characters, which causes a break but never disagreement on the result.
  */
 export function normaliseText(steps: readonly NormaliseStep[], text: string): string {
-  let out = composed(text);
-  for (const step of steps) out = applyStep(step, out);
-  return steps.length === 0 ? out : composed(out);
+  const start = composed(text);
+  let out = start;
+  // The list is frozen, and V8 iterates over a frozen array much more slowly than it indexes one.
+  for (let i = 0; i < steps.length; i++) out = applyStep(steps[i]!, out);
+  return out === start ? out : composed(out);
 }
 
 /**

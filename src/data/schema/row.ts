@@ -178,12 +178,19 @@ export function typeName(value: unknown): string {
 }
 
 /**
- * Converts a property of a row to a value of the core. The caller must still check its bounds with `checkValue`.
+ * Converts a property of a row to a value of the core, and checks it.
  * @param normalise whether a text first goes through the field's normalisation steps
  * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
  */
 function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
   if (typeof property === 'string') return (normalise ? readValue : parseValue)(field, property);
+  const value = fromTypedValue(field, property);
+  checkValue(field, value);
+  return value;
+}
+
+/** Converts a property that is not a text. */
+function fromTypedValue(field: Field, property: unknown): Value {
   if (property === null) return null;
   const { type, name } = field;
   if (type === 'integer' && typeof property === 'bigint') return property;
@@ -222,12 +229,7 @@ export function readField(field: Field, row: object, normalise: boolean): Value 
 export function readKey({ fields, key }: Schema, row: unknown): Value[] {
   if (!isRowObject(row))
     valueError(key[0]!, `is missing: give an object with the key fields, not ${typeName(row)}`);
-  return fields.map((field) => {
-    if (!key.includes(field.name)) return null;
-    const value = readField(field, row, true);
-    checkValue(field, value);
-    return value;
-  });
+  return fields.map((field) => (key.includes(field.name) ? readField(field, row, true) : null));
 }
 
 /**
@@ -263,10 +265,7 @@ export function readPartialRow(schema: Schema, row: unknown): (Value | undefined
   for (const name of given.keys())
     if (!schema.fields.some((field) => field.name === name))
       valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
-  return schema.fields.map((field) => {
-    if (given.get(field.name) === undefined) return undefined;
-    const value = fromFieldValue(field, given.get(field.name), false);
-    checkValue(field, value);
-    return value;
-  });
+  return schema.fields.map((field) =>
+    given.get(field.name) === undefined ? undefined : fromFieldValue(field, given.get(field.name), false),
+  );
 }

@@ -5,7 +5,7 @@ import { refusalOf } from '../../crypto/encoding/error.js';
 import { writeRecord } from './record.js';
 import { isRowObject, type Row, readField, toRow, typeName, unknownPropertyReason } from './row.js';
 import type { Schema } from './schema-types.js';
-import { checkValue, type Value } from './value.js';
+import type { Value } from './value.js';
 
 /** Accepts the same rows as `Dataset.fromObjects`, but reports every problem of a row instead of the first. */
 export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Result<Row> {
@@ -16,11 +16,7 @@ export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Resu
       issues.push({ message: `"${name}" ${unknownPropertyReason(schema, name)}`, path: [name] });
   const values: Value[] = [];
   for (const field of schema.fields) {
-    const refusal = refusalOf(() => {
-      const value = readField(field, row, true);
-      checkValue(field, value);
-      values.push(value);
-    });
+    const refusal = refusalOf(() => values.push(readField(field, row, true)));
     if (refusal) issues.push({ message: refusal.message, path: [field.name] });
   }
   if (issues.length > 0) return { issues };

@@ -4,7 +4,6 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import { loadAsync, rowLoader } from '../../data/records/row-loader.js';
 import { parseDay } from '../../data/schema/date.js';
-import { checkValue } from '../../data/schema/value.js';
 import {
   type BadRowHandler,
   type ExportSettings,
@@ -83,7 +82,6 @@ export function readProgramRows(
     const builder = new BookBuilder(matchingRules(schema), onlyCounterparty(manifest, bank) ?? '');
     const { rows } = builder;
     const load = rowLoader(schema, {}, (values) => {
-      for (const [index, field] of schema.fields.entries()) checkValue(field, values[index]!);
       const line = rows.length + 1;
       const problem = builder.add({ line, cells: [] }, [...values]);
       if (problem) usageError(`row ${line}: ${problem}`);

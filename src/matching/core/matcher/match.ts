@@ -8,11 +8,10 @@ import { optionError } from '../../../data/option-error.js';
 import { rowLoader } from '../../../data/records/row-loader.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
-import { checkValue, type Value, valueError } from '../../../data/schema/value.js';
+import { type Value, valueError } from '../../../data/schema/value.js';
 import { pick, type Side, sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, MatchKind } from '../types.js';
-import { allMatches } from './candidates.js';
 import { matchRows, NO_HISTORY, toleratedTotals } from './match-rows.js';
 import { fillReference, findOffsets, repeatedReferences } from './preparation.js';
 
@@ -139,13 +138,26 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
     theirs: theirs.given(second),
   });
   const names = (fields: readonly number[]): string[] => fields.map((field) => rules.fields[field]!.name);
+  // Most matches are exact, so they are built without the lists of indexes that the others need.
+  const { equal } = result;
+  const partners = theirs.at(equal.second);
+  const exact = ours.at(equal.first).map(
+    (row, place): Match<RowInput<S>> => ({
+      kind: 'exact',
+      pass: 'exact',
+      differences: [],
+      ours: [row],
+      theirs: [partners[place]!],
+    }),
+  );
+  const others = result.matches.map((each) => ({
+    kind: each.kind,
+    pass: rules.passes[each.pass!]!.name,
+    differences: names(each.differences),
+    ...given(each),
+  }));
   return {
-    matches: allMatches(result).map((each) => ({
-      kind: each.kind,
-      pass: each.pass === null ? 'exact' : rules.passes[each.pass]!.name,
-      differences: names(each.differences),
-      ...given(each),
-    })),
+    matches: exact.concat(others),
     offsets: { ours: ours.offsets, theirs: theirs.offsets },
     ambiguous: given(result.ambiguous),
     unpaired: given(result.unpaired),
@@ -171,8 +183,6 @@ function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
   const given: R[] = [];
   const loaded: (readonly Value[])[] = [];
   const load = rowLoader(schema, {}, (values) => {
-    for (let index = 0; index < values.length; index++)
-      checkValue(schema.fields[index]!, values[index] as Value);
     if (counterparty !== null && values[counterparty] !== (loaded[0] ?? values)[counterparty])
       valueError(schema.fields[counterparty]!.name, 'differs from the rows before: match one pair at a time');
     loaded.push(fillReference(rules, values));
@@ -195,6 +205,8 @@ function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
   const byId = (indexes: number[]) =>
     indexes.length < 2 ? indexes : pick(indexes, sortRows(pick(loaded, indexes), unshared).order);
   return {
+    /** Returns the object at each of these places of `shared`. */
+    at: (places: Uint32Array) => pick(pick(given, order), places),
     /** Returns the objects at some places of `shared`, in the order of their ids and local fields. */
     given: (places: readonly number[]) =>
       byId(places.map((place) => order[place]!)).map((index) => given[index]!),
