@@ -204,7 +204,7 @@ export function manifestDigest(body: ManifestBody): Uint8Array {
 
 /**
  * The configuration of a consortium, signed by all its banks: their names and public keys, the number f of Byzantine
- * banks to tolerate, the schema and the parameters. Every instance has been verified. Get one from
+ * banks to tolerate, the schema and the parameters. Every instance has been verified, or was made here for a dry run. Get one from
  * {@link loadManifest} or {@link ManifestSetup}, and store it with {@link manifestDocument}.
  *
  * @category Manifests and seals

@@ -32,6 +32,15 @@ function run(strategy: string, change: Partial<Cell> = {}) {
   return { seen, attacker: seen.byzantine[0]! };
 }
 
+/** Returns the run of the first seed in which the attacker makes a certain random choice or gets a certain role. */
+function runWhere(strategy: string, holds: (attacker: Attacker) => boolean, change: Partial<Cell> = {}) {
+  for (let seed = 1; seed <= 10; seed++) {
+    const found = run(strategy, { ...change, seed });
+    if (holds(found.attacker)) return found;
+  }
+  throw new Error(`no seed gives this case of ${strategy}`);
+}
+
 const sentOf = <T extends Message['type']>({ sent }: Attacker, type: T) =>
   sent.flatMap(({ to, message }) =>
     message.type === type ? [{ to, message: message as MessageOf<T> }] : [],
@@ -203,7 +212,7 @@ describe('copycat', () => {
 
 describe('feigned-lack', () => {
   it('commits to about half of its records and asks everybody for every row of the table', () => {
-    const { seen, attacker } = run('feigned-lack');
+    const { seen, attacker } = runWhere('feigned-lack', ({ context }) => context!.dataset.size > 0);
     const { size } = attacker.context!.dataset;
     expect(size).toBeGreaterThan(15);
     expect(size).toBeLessThan(45);
@@ -215,11 +224,9 @@ describe('feigned-lack', () => {
 
 describe('forge-stats', () => {
   it('gives back a share of the sum that is none, and is suspected of it or not needed', () => {
-    const { seen, attacker } = run('forge-stats', { statistics: 'sharing' });
-    const shares = sentOf(attacker, 'release').flatMap(({ message }) =>
-      message.share ? [message.share] : [],
-    );
-    expect(shares.length).toBeGreaterThan(0);
+    const hasReleased = (attacker: Attacker) =>
+      sentOf(attacker, 'release').some(({ message }) => message.share);
+    const { seen, attacker } = runWhere('forge-stats', hasReleased, { statistics: 'sharing' });
     expect(seen.record.suspicions.every(({ bank }) => bank === attacker.bank)).toBe(true);
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import type { MessageType } from '../../../src/protocol/wire/messages.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
@@ -32,6 +33,11 @@ describe('simulate', () => {
     expect(Object.keys(result)).toEqual(Object.keys(await simulate(own)));
     expectTypeOf(result.rows[0]!.payment).toEqualTypeOf<bigint>();
     expect(JSON.parse(JSON.stringify(result)).rows).toHaveLength(10);
+  });
+
+  it('returns a manifest and a seal that verify after a round trip through JSON', async () => {
+    const { manifest, seal } = JSON.parse(JSON.stringify(await simulate(own)));
+    await expect(verifySeal(manifest, seal)).resolves.toMatchObject({ epoch: 0 });
   });
 
   it('runs on a network model of the caller', async () => {

@@ -97,6 +97,9 @@ describe('match', () => {
     expect(() => match({ rules, ours, theirs: book('north', [['1'], ['1.234']]) })).toThrow(
       /^theirs, row 1: "amount"/,
     );
+    expect(() => match({ rules, ours: [{ ...ours[0]!, amount: null as never }], theirs })).toThrow(
+      /^ours, row 0: "amount" is absent/,
+    );
     expect(() => match({ rules, ours: [ours[0]!, theirs[0]!], theirs })).toThrow(
       /^ours, row 1: "bank" differs from the rows before/,
     );
