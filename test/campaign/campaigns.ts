@@ -37,8 +37,10 @@ import { withStoreLoss } from './replication/store-loss.js';
 import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
-/** Creates each campaign, by the name that `npm run campaign` takes. */
-export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promise<Campaign<unknown>>>> = {
+/** Creates each campaign, by the name that `npm run campaign` takes. Only `epochs` and `nodes` take a number of banks. */
+export const CAMPAIGNS: Readonly<
+  Record<string, (banks?: number) => Campaign<unknown> | Promise<Campaign<unknown>>>
+> = {
   epochs,
   resolution: resolutionCampaign,
   nodes,
@@ -51,10 +53,10 @@ export const CAMPAIGNS: Readonly<Record<string, () => Campaign<unknown> | Promis
 };
 
 /** Whole epochs in every protocol variant, with real cryptography. */
-async function epochs(): Promise<Campaign<Scenario>> {
+async function epochs(banks?: number): Promise<Campaign<Scenario>> {
   const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
   return {
-    draw: drawScenario,
+    draw: (seed) => drawScenario(seed, banks),
     run(scenario) {
       const verdict = campaign.run(scenario);
       const { oprf } = verdict;
@@ -108,10 +110,10 @@ async function epochs(): Promise<Campaign<Scenario>> {
 }
 
 /** Whole nodes on simulated computers, with simulated signatures. */
-async function nodes(): Promise<Campaign<NodeScenario>> {
+async function nodes(banks?: number): Promise<Campaign<NodeScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => withFunction(drawNodeScenario(seed)),
+    draw: (seed) => withFunction(drawNodeScenario(seed, banks)),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,

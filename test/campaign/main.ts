@@ -1,6 +1,6 @@
 // Runs a campaign: simulated scenarios with Byzantine banks, crashes, torn logs, losses and partitions, each drawn from a seed.
 //
-//   npm run campaign -- [NAME] [--seeds A..B] [--minutes M]
+//   npm run campaign -- [NAME] [--seeds A..B] [--banks N] [--minutes M]
 //   npm run campaign -- [NAME] --scenario '{…}'
 //
 // For each failure it prints one command that repeats it, and one that runs the smallest similar scenario.
@@ -12,7 +12,9 @@ import { CAMPAIGNS } from './campaigns.js';
 function usage(reason: string): never {
   const names = Object.keys(CAMPAIGNS).join('|');
   console.error(`campaign: ${reason}`);
-  console.error(`usage: npm run campaign -- [${names}] [--seeds A..B] [--minutes M] [--scenario JSON]`);
+  console.error(
+    `usage: npm run campaign -- [${names}] [--seeds A..B] [--banks N] [--minutes M] [--scenario JSON]`,
+  );
   process.exit(2);
 }
 
@@ -21,6 +23,7 @@ function readOptions() {
     allowPositionals: true,
     options: {
       seeds: { type: 'string', default: '1..20' },
+      banks: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
       scenario: { type: 'string' },
     },
@@ -35,8 +38,11 @@ function readOptions() {
   if (last < first) usage(`${values.seeds} is empty`);
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
+  const banks = values.banks === undefined ? undefined : Number(values.banks);
+  if (banks !== undefined && !(['epochs', 'nodes'].includes(name) && Number.isInteger(banks) && banks >= 5))
+    usage('--banks takes a number from 5, and applies to epochs and nodes');
   const scenario: unknown = values.scenario === undefined ? null : JSON.parse(values.scenario);
-  return { name, first, last, minutes, scenario };
+  return { name, first, last, banks, minutes, scenario };
 }
 
 let options: ReturnType<typeof readOptions>;
@@ -45,8 +51,9 @@ try {
 } catch (error) {
   usage((error as Error).message);
 }
-const { name, first, last, minutes, scenario } = options;
-const runner = new CampaignRunner(await CAMPAIGNS[name]!(), `npm run campaign -- ${name}`, console.log);
+const { name, first, last, banks, minutes, scenario } = options;
+const command = `npm run campaign -- ${name}${banks ? ` --banks ${banks}` : ''}`;
+const runner = new CampaignRunner(await CAMPAIGNS[name]!(banks), command, console.log);
 const started = performance.now();
 
 if (scenario) await runner.runScenario(scenario);

@@ -25,7 +25,7 @@ const seeds = (from: number, to: number): number[] =>
 const share = <T>(of: readonly T[], has: (each: T) => boolean): number => of.filter(has).length / of.length;
 
 describe('the scenarios of seeds', () => {
-  const drawn = seeds(1, 1000).map(drawScenario);
+  const drawn = seeds(1, 1000).map((seed) => drawScenario(seed));
 
   it('are plain data, the same for the same seed', () => {
     for (const scenario of drawn.slice(0, 100)) {
@@ -168,7 +168,7 @@ describe('whole epochs with real cryptography', () => {
   it('keep every guarantee, whatever f banks, the network, crashes and torn logs do', async () => {
     const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
     const small = seeds(1, 800)
-      .map(drawScenario)
+      .map((seed) => drawScenario(seed))
       .filter(({ banks, records, epochs }) => banks === 4 && records <= 24 && epochs === 2)
       .slice(0, 40);
     const runs = small.map((scenario) => ({ seed: scenario.seed, ...campaign.run(scenario) }));

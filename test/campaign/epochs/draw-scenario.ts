@@ -95,8 +95,8 @@ export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Sc
   `${oprf ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
-export function drawScenario(seed: number): Scenario {
-  const drawn = drawWithoutRuns(seed);
+export function drawScenario(seed: number, banks?: number): Scenario {
+  const drawn = drawWithoutRuns(seed, banks);
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
@@ -116,10 +116,10 @@ function withAuthority(scenario: Scenario): Scenario {
 }
 
 /** Draws the scenario of a seed as it is before a history and runs are added. */
-export function drawWithoutRuns(seed: number): Scenario {
+export function drawWithoutRuns(seed: number, banks?: number): Scenario {
   const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
-  const scenario = isPrivate ? withPrivateProfile(drawAmong(PRIVATE_SIZES, seed)) : drawAmong(SIZES, seed);
-  return withAttackOnTotals(scenario);
+  const drawn = drawAmong(banks ? [banks] : isPrivate ? PRIVATE_SIZES : SIZES, seed);
+  return withAttackOnTotals(isPrivate ? withPrivateProfile(drawn) : drawn);
 }
 
 /** In some scenarios with statistics, gives all Byzantine banks one more strategy, against the totals. */

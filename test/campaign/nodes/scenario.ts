@@ -68,10 +68,11 @@ export interface NodeScenario {
   readonly healMs: number;
 }
 
-export function drawNodeScenario(seed: number): NodeScenario {
+export function drawNodeScenario(seed: number, size?: number): NodeScenario {
   const random = new Random(seed).fork('nodes');
   const change = random.pick(['none', 'none', 'none', 'none', 'add', 'remove', 'rotate', 'two']);
-  const banks = [...'abcdefg'].slice(0, random.chance(0.03) ? 7 : change === 'remove' ? 5 : 4);
+  const drawnSize = random.chance(0.03) ? 7 : change === 'remove' ? 5 : 4;
+  const banks = Array.from({ length: size ?? drawnSize }, (_, i) => 'abcdefg'[i] ?? `h${i}`);
   // Consents arrive within one or two periods, so that they meet the start of an epoch at any stage.
   const spreadMs = (1 + random.int(2)) * PERIOD_MS;
   const operators = random.fork('operators');
