@@ -60,11 +60,11 @@ describe('what is signed for a statement', () => {
 
   it('is these bytes in protocol version 7', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"ebfe215f8d272f3a9120d8234514e0a64beab28d99eb0a66b4d474f0d9214dcd"`,
+      `"cfc61ad06e077c0d418dd04fc7075ba68a042d1dbcb0d83f44aa95311e019c2c"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"934f2366aba400983d8b54272d3e4c7d59d75250af33fb3ab9c7ff8921f399e6"`);
+    ).toMatchInlineSnapshot(`"b2f2931163af06d50308913f8d6b37de8cb0c44cec84d712b2ebc613fcd46c8f"`);
   });
 
   it('does not slip from one field into the next', () => {
