@@ -119,7 +119,8 @@ export class SliceReconstructor {
    *
    * Every bank needs k = q − f slices of each dispersal, and gets them unasked from itself and the k − 1
    * banks before it in the ring of indices. Sending all slices to all banks would cost n/k times as much. The
-   * other banks get only the commit certificate, so that they start too. A dealer needs no slices of its own payload.
+   * other banks get only the commit certificate, so that they start too. A dealer gets no slices of its own payload
+   * from others. It keeps its own, which may be one of only k that are left if it has lost the records.
    */
   begin(): void {
     if (this.#dispersals.size === 0) return;
@@ -127,7 +128,7 @@ export class SliceReconstructor {
     const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
     for (let bank = 0; bank < manifest.size; bank++) {
-      const slices = whole.slices.filter(({ dealer }) => dealer !== bank);
+      const slices = whole.slices.filter(({ dealer }) => dealer !== bank || bank === self);
       sender.send(bank, this.#distance(self, bank) < this.#threshold ? { ...whole, slices } : empty);
     }
     if (whole.slices.length > 0 || whole.share) this.#reportDisclosures();

@@ -97,13 +97,19 @@ describe('slices', () => {
     expect(net.packets('release-request')).toEqual([]);
   });
 
-  it('are requested by a dealer that restarts without the records that it dealt', () => {
+  it('are requested by a dealer that restarts without the records that it dealt, and its own slice counts', () => {
     const dealer = leader === 0 ? 1 : 0;
-    const net = new Net(fixture, { datasets }).start();
+    const silent = others(fixture, dealer).slice(2); // The dealer hears of two slices, and k is 3.
+    const net = new Net(fixture, {
+      datasets,
+      delay: ({ from, to, message }) =>
+        message.type === 'release' && to === dealer && silent.includes(from) ? null : 100,
+    }).start();
     net.run(100 * DELTA, () => net.output(dealer, 'agreed').length > 0);
     net.restart(dealer, sampleDataset({ [dealer]: 7, 20: 9 }));
     net.run(100 * DELTA, () => net.sealed(others(fixture)));
-    for (const bank of others(fixture)) expect(toHex(net.output(bank, 'sealed')[0]!.seal.root)).toBe(honest);
+    expect(net.output(dealer, 'sealed')).toHaveLength(1);
+    expectSame(net);
     expect(net.packets('release-request').map(({ from }) => from)).toContain(dealer);
   });
 
