@@ -104,8 +104,8 @@ const MIN_GROWTH = 1 / 4;
  * too many keys. Both sides compute it from the leader's estimate.
  *
  * A part has at most 16 times as many symbols as the parts before it, or 4,096 if that is more. All parts
- * together have at most three for each estimated difference plus 64, or a quarter more than before if that is
- * more. Starting from 8 symbols, three parts decode 2^18 changed keys.
+ * together have at most three for each estimated difference plus 64, or up to a quarter more than before if that
+ * is more. Starting from 8 symbols, three parts decode 2^18 changed keys.
  *
  * @param keys the most keys on which a bank may differ from the leader
  */
@@ -116,7 +116,8 @@ export function furtherSymbols({ estimate, surplus, received }: Observation, key
     symbolsFor(estimate, received, ESTIMATE_MARGIN),
     MAX_PER_DIFFERENCE * estimate + MAX_EXTRA,
   );
-  const least = Math.ceil(received * (1 + MIN_GROWTH));
+  // The estimate caps the growth, or a leader could state no difference, evade the audit, and still double its symbols.
+  const least = received + Math.ceil(Math.min(received * MIN_GROWTH, (estimate + MAX_EXTRA) / 2));
   return (
     Math.min(Math.max(wanted, least), limit, received + Math.max(ALWAYS_ALLOWED, MAX_GROWTH * received)) -
     received

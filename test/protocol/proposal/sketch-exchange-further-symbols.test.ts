@@ -78,6 +78,16 @@ describe('further symbols', () => {
       }
   });
 
+  it('are few in all parts together if the leader states a small difference, however many came first', () => {
+    for (const first of [8, 64, 256, 5000])
+      for (const estimate of [0, 1, 10, 100]) {
+        let received = first;
+        for (let part = 1; part <= MAX_PARTS; part++)
+          received += furtherSymbols({ estimate, surplus: 0, received }, 1 << 16)!;
+        expect(received - first).toBeLessThanOrEqual(5 * estimate + 100);
+      }
+  });
+
   it('are none for records that one side lacks on more keys than may differ', () => {
     expect(furtherSymbols({ estimate: 300, surplus: 300, received: 4000 }, 200)).toBeNull();
     expect(furtherSymbols({ estimate: 300, surplus: 0, received: 256 }, 200)).not.toBeNull();
