@@ -172,8 +172,8 @@ export class View {
   }
 
   /**
-   * Whether this bank may have led the view with other records before a restart. It would then reveal symbols of
-   * two datasets under one sketch key, and their difference would show a follower which records have changed.
+   * Whether this bank may have led the view with other records before a restart. Its estimates and drafts would
+   * then describe two datasets under one sketch key, and show a follower what has changed.
    */
   get #mayHaveLedOtherRun(): boolean {
     const { wal, chain, own } = this.context;
