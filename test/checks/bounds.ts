@@ -152,7 +152,7 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'Data about a non-attesting bank',
-    bound: '130 bytes, and 16 for each row that hides its version.',
+    bound: 'About 300 bytes, and 16 for each row that hides its version.',
     code: { 'src/protocol/draft/attestations.ts': ['nonAttesterCodec'] },
   },
   {
@@ -176,7 +176,7 @@ export const BOUNDS: readonly Bound[] = [
       'Eight messages, no more symbols than rows, and decompression in blocks up to the committed sizes.',
     code: {
       'src/matching/core/exchange/row-exchange.ts': ['MAX_EXCHANGE_MESSAGES', 'maxExchangeMessageBytes'],
-      'src/matching/core/exchange/compression.ts': ['decompress'],
+      'src/crypto/encoding/compression.ts': ['decompress'],
     },
   },
 ];
