@@ -169,12 +169,14 @@ export function refuseInternalOptions(options: object): void {
 /** Returns the result of a simulation in which the baseline was measured, as an honest bank holds it. */
 export function simulationResult<S extends Schema>(finished: FinishedSimulation): SimulationResult<S> {
   const { manifest } = finished.consortium;
+  // The getter below keeps alive every variable that a closure of this function uses, so none may use `finished`.
+  const { adversaries } = finished;
   const ids = manifest.banks.map(({ id }) => id);
   const result = shownResult(
     finished.last,
     ids,
     finished.setup.reportOf ?? null,
-    (bank) => !finished.adversaries.has(bank),
+    (bank) => !adversaries.has(bank),
   );
   let document: ManifestDocument | undefined;
   return {

@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -8,6 +11,9 @@ import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import type { ProtocolMessageType } from '../../../src/sim/adversaries/protocol-message.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js';
+import { planOnGeneratedData } from '../../../src/sim/simulate/generated-plan.js';
+import { runConsortium } from '../../../src/sim/simulate/measured-consortium.js';
+import { simulationResult } from '../../../src/sim/simulate/simulate.js';
 import { reconcile, Simulation, simulate } from '../remembered.js';
 
 const { schema, datasets, truth } = generateDatasets({
@@ -38,6 +44,20 @@ describe('simulate', () => {
   it('returns a manifest and a seal that verify after a round trip through JSON', async () => {
     const { manifest, seal } = JSON.parse(JSON.stringify(await simulate(own)));
     await expect(verifySeal(manifest, seal)).resolves.toMatchObject({ epoch: 0 });
+  });
+
+  it('returns a result that does not keep the simulated banks in memory', async () => {
+    const run = async () => {
+      const finished = await runConsortium(await planOnGeneratedData({ banks: 4, records: 10 }));
+      return { result: simulationResult(finished), simulation: new WeakRef(finished.simulation) };
+    };
+    const { result, simulation } = await run();
+    // A weak reference holds its target until the end of the turn in which it was made.
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    runInNewContext('gc')();
+    expect(simulation.deref() === undefined).toBe(true);
+    expect(result.manifest.banks).toHaveLength(4);
   });
 
   it('runs on a network model of the caller', async () => {
