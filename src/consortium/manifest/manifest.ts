@@ -204,8 +204,9 @@ export function manifestDigest(body: ManifestBody): Uint8Array {
 
 /**
  * The configuration of a consortium, signed by all its banks: their names and public keys, the number f of Byzantine
- * banks to tolerate, the schema and the parameters. Every instance has been verified, or was made here for a dry run. Get one from
- * {@link loadManifest} or {@link ManifestSetup}, and store it with {@link manifestDocument}.
+ * banks to tolerate, the schema and the parameters. Every instance has been verified, unless this process made all its
+ * keys for a dry run. Get one from {@link loadManifest} or {@link ManifestSetup}, and store it with
+ * {@link manifestDocument}.
  *
  * @category Manifests and seals
  * @stable
@@ -221,13 +222,13 @@ export class Manifest {
   readonly executors: number;
   /** @internal The number of result votes in a seal: 2f + 1. */
   readonly sealQuorum: number;
-  /** The SHA-256 digest of the signed body. Every signed statement includes it. */
+  /** The SHA-256 digest of the body without its proofs of possession. Every signed statement includes it. */
   readonly consortiumId: Uint8Array;
   /** @internal The seed of epoch 0, derived from all banks' shares. */
   readonly genesisSeed: Uint8Array;
 
   private constructor(
-    /** @internal The contents that the banks signed. */
+    /** @internal The contents that the banks signed, and their proofs of possession. */
     readonly body: ManifestBody,
     /** @internal Ed25519 signature of each bank over {@link manifestDigest}, in the order of the banks. */
     readonly signatures: readonly Uint8Array[],

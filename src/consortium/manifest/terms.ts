@@ -1,7 +1,7 @@
 /**
  * Checks the terms of a consortium against each other and against its members, as far as that needs no keys.
  *
- * `Manifest.assemble` calls this check, so no manifest escapes it. Each way to create a manifest also calls it first, to
+ * `Manifest` itself calls this check, so no manifest escapes it. Each way to create a manifest also calls it first, to
  * fail before keys are made or exchanged. A new rule on terms belongs here, and not in a command.
  */
 

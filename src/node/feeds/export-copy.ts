@@ -85,7 +85,7 @@ export class ExportCopy {
 
   /**
    * Returns the rows in which a later export in the same dialect differs, or null if the header or too much does.
-   * @param maxBytes a lower limit on the total length of those rows
+   * @param maxBytes the largest total length of those rows; it cannot raise the default
    * @throws the errors of {@link of}
    */
   async changesTo(path: string, maxBytes = MAX_CHANGED_BYTES): Promise<RowChanges | null> {

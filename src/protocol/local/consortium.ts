@@ -29,7 +29,7 @@ import type { Random } from './random.js';
 
 /** A consortium together with the secrets of all its banks. Only a dry run has one. */
 export interface Consortium {
-  /** The manifest, signed by all banks and verified. */
+  /** The manifest, signed by all banks and marked as a dry run. */
   readonly manifest: Manifest;
   /** The secrets of each bank, in the order of the manifest. */
   readonly secrets: readonly BankSecrets[];
