@@ -10,7 +10,6 @@
 import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
-import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decode } from '../../src/crypto/encoding/encoding.js';
 import type { Dataset } from '../../src/data/records/dataset.js';
 import { createConsortium } from '../../src/protocol/local/consortium.js';
@@ -75,11 +74,11 @@ const consortium = createConsortium({
 /** Runs two epochs with these Byzantine banks. */
 function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Dataset[])[], seed = 1) {
   const sent = BANKS.map(() => 0);
-  /** The bytes of each base that each honest bank has served to the Byzantine one. */
+  /** The tables that each honest bank has served to the Byzantine one between two of its seals. */
   const served = new Map<string, number>();
   let servedBytes = 0;
   let buffered = 0;
-  const simulation = new SimulatedConsortium({
+  const simulation: SimulatedConsortium = new SimulatedConsortium({
     schema,
     faults: 1,
     network,
@@ -93,8 +92,9 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
       if (byzantine.has(from) || !byzantine.has(to)) return;
       const message = decode(codec, bytes);
       if (message.type !== 'base-part') return;
-      const name = `${from}/${toHex(message.root)}`;
-      served.set(name, (served.get(name) ?? 0) + bytesOfChildren(message.children.flat()));
+      const name = `${from}/${simulation.chainOf(from).epoch}`;
+      const tableBytes = simulation.basesOf(`bank-${from}`)?.getForPeer(message.root)?.leafBytes ?? 1;
+      served.set(name, (served.get(name) ?? 0) + bytesOfChildren(message.children.flat()) / tableBytes);
       servedBytes += bytes.length;
     },
   });
@@ -105,14 +105,8 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
     onBuffered(bank, sender, bytes);
   };
   const epochs = [simulation.runEpoch(), simulation.runEpoch(byEpoch[1])];
-  // Each of these bases is current for one epoch.
-  const tables = epochs.flatMap(({ sealed }) => {
-    const { base } = sealed.find((each, bank) => each?.outcome && !byzantine.has(bank))!.outcome!;
-    const tableBytes = bytesOfChildren(base.encodedLeaves(0, base.summary.leaves));
-    return BANKS.map((bank) => (served.get(`${bank}/${toHex(base.summary.root)}`) ?? 0) / tableBytes);
-  });
   return {
-    tables: Math.max(...tables),
+    tables: Math.max(0, ...served.values()),
     servedBytes,
     bytesExcept: (bank: number) => sent.reduce((sum, bytes, i) => sum + (i === bank ? 0 : bytes), 0),
     buffered,
