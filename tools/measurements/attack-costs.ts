@@ -7,6 +7,7 @@
 // The script exits with 1 if honest banks send more than five times as many bytes per view, unless the strategy is
 // an exception, or if they buffer too many unverified bytes from the Byzantine bank. Parts of the base that the
 // Byzantine bank draws have a bound of their own instead: three tables from each honest bank in an epoch.
+// As in the campaigns, the sketch in a draft that leaves a bank out is shown, but does not count towards the bound.
 import { parseArgs } from 'node:util';
 import { defaultSuite } from '../../src/consortium/signing/suite.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
@@ -21,6 +22,7 @@ import type { Adversary } from '../../src/sim/adversaries/adversary.js';
 import { generate } from '../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { draftSketchBytes } from '../../test/campaign/epochs/costs.js';
 import { printHeader, printRow } from './markdown.js';
 
 const { only, records, seeds } = parseArgs({
@@ -77,6 +79,7 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
   /** The tables that each honest bank has served to the Byzantine one between two of its seals. */
   const served = new Map<string, number>();
   let servedBytes = 0;
+  let sketchBytes = 0;
   let buffered = 0;
   const simulation: SimulatedConsortium = new SimulatedConsortium({
     schema,
@@ -87,6 +90,10 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
     seed,
     banks: byEpoch[0]!.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
     adversaries: byzantine,
+    onTrace(event) {
+      if (event.kind === 'deliver' && !byzantine.has(event.from))
+        sketchBytes += draftSketchBytes(event, BANKS.length);
+    },
     onSend: (from, to, bytes) => {
       sent[from]! += bytes.length;
       if (byzantine.has(from) || !byzantine.has(to)) return;
@@ -107,7 +114,7 @@ function run(byzantine: Map<number, Adversary>, byEpoch: readonly (readonly Data
   const epochs = [simulation.runEpoch(), simulation.runEpoch(byEpoch[1])];
   return {
     tables: Math.max(0, ...served.values()),
-    servedBytes,
+    exemptBytes: servedBytes + sketchBytes,
     bytesExcept: (bank: number) => sent.reduce((sum, bytes, i) => sum + (i === bank ? 0 : bytes), 0),
     buffered,
     ms: epochs.reduce((sum, { tookMs, views }) => sum + tookMs / views, 0),
@@ -127,7 +134,7 @@ function costOf(strategy: Adversary, bank: number) {
     const honest = strategy.records ? run(new Map(), attacked.datasets) : honestRun;
     return {
       bytesRatio: attacked.bytesExcept(bank) / honest.bytesExcept(bank),
-      servedRatio: attacked.servedBytes / honest.bytesExcept(bank),
+      exemptRatio: attacked.exemptBytes / honest.bytesExcept(bank),
       tables: attacked.tables,
       timeRatio: attacked.ms / honest.ms,
       views: attacked.views,
@@ -157,7 +164,7 @@ for (const name of names) {
     max('buffered').toLocaleString('en'),
   ]);
   const isTooExpensive = costs.some(
-    ({ bytesRatio, servedRatio, views }) => bytesRatio - servedRatio > MAX_RATIO * views,
+    ({ bytesRatio, exemptRatio, views }) => bytesRatio - exemptRatio > MAX_RATIO * views,
   );
   if (isTooExpensive && !EXCEPTIONS.has(name)) process.exitCode = 1;
   if (max('tables') > MAX_TABLES || max('buffered') > MAX_BUFFERED_BYTES) process.exitCode = 1;
