@@ -14,6 +14,7 @@ import {
   varint,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 
 /** The stages of a bank. Their order is part of the wire format. */
 export const BARRIER_STAGES = [
@@ -115,9 +116,13 @@ const codec = struct<StatusMessage>({
 /** Encodes a status as a message for the channel `start-barrier`. */
 export const encodeBarrierStatus = (status: BarrierStatus, wall: number): Uint8Array =>
   encode(codec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
-/** Decodes a status. Returns null if it is malformed. */
+
+/** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
+const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
+
+/** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
 export const decodeBarrierStatus = (bytes: Uint8Array): StatusMessage | null =>
-  unlessRefused(() => decode(codec, bytes));
+  getOrInsert(decoded, bytes, () => unlessRefused(() => decode(codec, bytes)));
 
 /** The sizes from which the thresholds follow. A manifest has them. */
 export interface Thresholds {
@@ -184,8 +189,12 @@ export class StatusBoard {
 
   /** Counts the present banks whose status satisfies a condition, and those that are past the epoch. */
   support(epoch: number, holds: (status: BarrierStatus) => boolean): number {
-    const past = this.present.filter((bank) => (this.statuses.get(bank)?.epoch ?? 0) > epoch);
-    return past.length + this.banksWith(epoch, holds).length;
+    let count = 0;
+    for (const bank of this.present) {
+      const status = this.statuses.get(bank);
+      if (status && (status.epoch > epoch || (status.epoch === epoch && holds(status)))) count++;
+    }
+    return count;
   }
 
   /**
