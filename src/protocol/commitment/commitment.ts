@@ -102,11 +102,14 @@ export function verifyCommitment(manifest: Manifest, suite: Suite, commitment: S
   return isSignedBy(manifest, suite, commitment.bank, commitmentStatement(commitment), commitment.signature);
 }
 
+/** The length in bytes of a leaf's salt. Testing a guess of the record takes 2^128 hashes. */
+export const LEAF_SALT_LENGTH = 16;
+
 /** A record with the data needed to recompute its leaf in the bank's data tree. */
 export interface OpenedRecord {
   /** The record's index among the bank's claims, in key-digest order from 0. */
   readonly index: number;
-  /** The salt of the leaf, 32 bytes. */
+  /** The salt of the leaf, 16 bytes. */
   readonly salt: Uint8Array;
   /**
    * The record's canonical bytes. Under the `private` profile its two OPRF elements follow, which are not

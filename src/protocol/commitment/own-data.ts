@@ -19,8 +19,6 @@ import * as pedersen from '../../crypto/sharing/pedersen.js';
 import type { Base } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
-import { DIGEST } from '../../data/records/record-store.js';
-import { copyDigest } from '../../data/records/records-root.js';
 import { statisticsToScalars } from '../../data/records/statistics.js';
 import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 import {
@@ -30,7 +28,7 @@ import {
   numberClaims,
   tableStatistics,
 } from '../../data/sketch/numbered-claims.js';
-import type { OpenedRecords, StatisticsOpening } from './commitment.js';
+import { LEAF_SALT_LENGTH, type OpenedRecords, type StatisticsOpening } from './commitment.js';
 import { CommonClaims, KeyedClaims } from './keyed-claims.js';
 
 /** The error for an attempt to open a record that the bank does not hold. `id` is the key id in hex. */
@@ -128,7 +126,7 @@ export class OwnData implements Erasable {
   }
 
   /**
-   * Returns the Merkle root over the claimed records in key-digest order, followed by the removals. Each leaf has its own 256-bit salt, because
+   * Returns the Merkle root over the claimed records in key-digest order, followed by the removals. Each leaf has its own 128-bit salt, because
    * account numbers and amounts can be guessed, and an unsalted leaf in an inclusion proof would confirm a
    * guess.
    */
@@ -227,14 +225,14 @@ export class OwnData implements Erasable {
   }
 
   /**
-   * Returns the salts of `count` leaves, starting at index `from`. Each salt is 32 bytes of one ChaCha20 key
-   * stream (RFC 8439).
+   * Returns the salts of `count` leaves, starting at index `from`. They are consecutive parts of one ChaCha20 key
+   * stream (RFC 8439), four in each of its blocks.
    */
   #salts(from: number, count: number): Uint8Array {
     const key = this.#derive('leaf-salt');
-    const skipped = DIGEST * (from % 2);
-    const stream = new Uint8Array(skipped + DIGEST * count);
-    fillKeyStream(key, from >>> 1, stream);
+    const skipped = LEAF_SALT_LENGTH * (from % 4);
+    const stream = new Uint8Array(skipped + LEAF_SALT_LENGTH * count);
+    fillKeyStream(key, from >>> 2, stream);
     eraseBytes(key, stream.subarray(0, skipped));
     return stream.subarray(skipped);
   }
@@ -257,7 +255,9 @@ export class OwnData implements Erasable {
     const { store, rows } = records;
     const salts = this.#salts(from, count);
     const leaves = leafHashes(count, (i, memory, at) => {
-      const end = copyDigest(salts, i, memory, at);
+      for (let byte = 0; byte < LEAF_SALT_LENGTH; byte++)
+        memory[at + byte] = salts[LEAF_SALT_LENGTH * i + byte]!;
+      const end = at + LEAF_SALT_LENGTH;
       if (from + i < rows.length) return store.write(rows[from + i]!, memory, end);
       const number = uint64(removed[from + i - rows.length]!);
       memory.set(number, end);

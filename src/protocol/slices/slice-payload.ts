@@ -27,7 +27,12 @@ import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { decodeWireRecord, oprfElementBytes, withoutOprfElements } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { KEY_ID_LENGTH, SketchKey } from '../../data/sketch/sketch-key.js';
-import type { Commitment, OpenedRecord, OpenedRecords } from '../commitment/commitment.js';
+import {
+  type Commitment,
+  LEAF_SALT_LENGTH,
+  type OpenedRecord,
+  type OpenedRecords,
+} from '../commitment/commitment.js';
 import { recordListCodec } from './record-list.js';
 import type { ClaimedVersions } from './slice-header.js';
 
@@ -43,7 +48,10 @@ export const recordsIn = ({ records, vouched }: Payload): Uint8Array[] => [
   ...vouched,
 ];
 
-const placeCodec = struct<Omit<OpenedRecord, 'record'>>({ index: varint, salt: fixed(32, 'salt') });
+const placeCodec = struct<Omit<OpenedRecord, 'record'>>({
+  index: varint,
+  salt: fixed(LEAF_SALT_LENGTH, 'salt'),
+});
 
 /**
  * Returns the codec of a payload of at most `count` records. It rejects a Merkle proof that is

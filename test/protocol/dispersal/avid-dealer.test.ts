@@ -210,11 +210,15 @@ describe('a dealer', () => {
       }
       override openings(): RecordOpenings {
         const record = new Uint8Array(MAX_RECORD_BYTES);
-        const records = Array.from({ length: this.count }, (_, index) => ({ index, salt: KEY, record }));
+        const records = Array.from({ length: this.count }, (_, index) => ({
+          index,
+          salt: KEY.subarray(16),
+          record,
+        }));
         return { records, items: records.map(() => new Uint8Array(24)), proof: [], vouched: [] };
       }
     }
-    const most = Math.floor(MAX_PAYLOAD / (MAX_RECORD_BYTES + 40));
+    const most = Math.floor(MAX_PAYLOAD / (MAX_RECORD_BYTES + 24));
     const { manifest } = fixture;
     const place = { manifest, commitment: commitmentOf(fixture, 1), draft: DRAFT, slot: SLOT, key: KEY };
     const attempt = (count: number) =>

@@ -120,7 +120,7 @@ function structures(corpus: Corpus): Target[] {
     envelope.slice ? [encode(sliceCodec, envelope.slice)] : [],
   );
   const headers = slices.map(({ dispersal: dealing }) => encode(slicesHeaderPartCodec, dealing));
-  const record = { index: 3, salt: new Uint8Array(32).fill(1), record: new Uint8Array(30).fill(2) };
+  const record = { index: 3, salt: new Uint8Array(16).fill(1), record: new Uint8Array(30).fill(2) };
   const payload = {
     records: [record, { ...record, index: 9 }],
     proof: [new Uint8Array(32), new Uint8Array(32).fill(3)],

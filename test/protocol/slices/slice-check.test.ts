@@ -226,7 +226,7 @@ describe('slices of a Byzantine dealer', () => {
   it('of records that are not under the data root are not taken', async () => {
     const payloads: ((payload: Payload) => Payload)[] = [
       (payload) => changed(payload, { record }),
-      (payload) => changed(payload, { salt: zeros }),
+      (payload) => changed(payload, { salt: zeros.subarray(16) }),
       (payload) => changed(payload, { index: 23 }),
       (payload) => changed(payload, { index: 24 }),
       (payload) => changed(payload, { index: payload.records[1]!.index }),
@@ -251,7 +251,7 @@ describe('slices of a Byzantine dealer', () => {
       const lie: Lie = {
         commitment: (commitment) => ({ ...commitment, records: 1, dataRoot: leaf }),
         payload: () => ({
-          records: [{ index: 0, salt: zeros, record: bytes }],
+          records: [{ index: 0, salt: zeros.subarray(16), record: bytes }],
           proof: [],
           vouched: [],
         }),
@@ -379,7 +379,7 @@ describe('a payload', () => {
   });
 
   it('is read for no more records than were claimed', () => {
-    const record = { index: 0, salt: zeros, record: new Uint8Array(1) };
+    const record = { index: 0, salt: zeros.subarray(16), record: new Uint8Array(1) };
     const two = encode(payloadCodec(2), { records: [record, record], proof: [], vouched: [] });
     expect(() => decode(payloadCodec(1), two)).toThrow();
     const proof = Array.from({ length: 54 }, () => zeros);

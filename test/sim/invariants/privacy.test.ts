@@ -53,7 +53,7 @@ describe('the checker of what banks can know', () => {
 
   it('pools the key shares of the Byzantine banks, across epochs', () => {
     const [shape, context] = [{ n: 7, k: 3, f: 2 }, new Uint8Array(4)];
-    const records = [{ index: 0, salt: new Uint8Array(32), record }];
+    const records = [{ index: 0, salt: new Uint8Array(16), record }];
     const payload = encode(payloadCodec(1), { records, proof: [], vouched: [] });
     const { header, slices } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
     const { watch: subChecker, alarms } = checker();
