@@ -3,11 +3,12 @@ import { decodeFrame, encodeFrame } from '../../src/host/transport/channels.js';
 import { encodeSealedEpoch } from '../../src/protocol/sync/history-sync.js';
 import type { Output } from '../../src/protocol/wire/effects.js';
 import { Disk } from '../host/storage/disk.js';
-import { consortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
+import { dealingConsortium, Net, others, sampleDataset } from '../protocol/fixtures/network.js';
 import { CalledNode } from './called-node.js';
 
 it('a node begins no epoch that its host did not ask for', async () => {
-  const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
+  // A first draft has a bank's signature only if that bank deals.
+  const fixture = await dealingConsortium(4, 1);
   const { manifest, secrets, suite } = fixture;
   const net = new Net(fixture).start().run();
   const leader = net.leader(0);

@@ -81,7 +81,8 @@ export function abridgeTable(
 
 /** Returns the number of ids that come before `id`. */
 function countBelow(ids: SortedIds, id: Uint8Array): number {
-  let [low, high] = [0, ids.length];
+  let low = 0;
+  let high = ids.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (compareBytes(ids.at(middle)!, id) < 0) low = middle + 1;
@@ -123,7 +124,8 @@ function readIds(bits: BitReader, claimed: readonly boolean[], own: SortedIds): 
     writeUint32(bits.bits(32), id, 4);
     return id;
   });
-  const [nextRanked, nextOther] = [ranked.values(), others.values()];
+  const nextRanked = ranked.values();
+  const nextOther = others.values();
   return claimed.map((isRanked) => (isRanked ? nextRanked : nextOther).next().value!);
 }
 

@@ -139,7 +139,7 @@ const LIST_MARGIN = 128;
  */
 const shouldSendList = (further: number, records: number): boolean => further > records + LIST_MARGIN;
 
-/** What the symbols received so far say about the difference of two sets. */
+/** The difference of two sets, as far as the symbols received so far show it. */
 interface Observation {
   /** The estimated number of differing items. */
   readonly estimate: number;

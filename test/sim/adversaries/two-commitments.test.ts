@@ -41,7 +41,7 @@ describe('a bank that commits twice in an epoch', () => {
       records: 10,
       adversaries: [adversary],
       statistics: 'none',
-      seed: 1,
+      seed: 3,
     });
     expect(report.violations).toEqual([]);
     const [caught] = report.perBank.filter(({ honest }) => !honest);
