@@ -247,7 +247,7 @@ describe('slices of a Byzantine dealer', () => {
 
   it('of bytes under its data root that are no record are malformed', async () => {
     for (const bytes of [new Uint8Array(0), new Uint8Array(9).fill(255), Uint8Array.of(...record, 0)]) {
-      const leaf = leafHash(Uint8Array.of(...zeros, ...bytes));
+      const leaf = leafHash(Uint8Array.of(...zeros.subarray(16), ...bytes));
       const lie: Lie = {
         commitment: (commitment) => ({ ...commitment, records: 1, dataRoot: leaf }),
         payload: () => ({
