@@ -176,7 +176,7 @@ export const BOUNDS: readonly Bound[] = [
       'Eight messages, no more symbols than rows, and decompression in blocks up to the committed sizes.',
     code: {
       'src/matching/core/exchange/row-exchange.ts': ['MAX_EXCHANGE_MESSAGES', 'maxExchangeMessageBytes'],
-      'src/crypto/encoding/compression.ts': ['decompress'],
+      'src/crypto/encoding/decompression.ts': ['decompress'],
     },
   },
 ];

@@ -18,6 +18,7 @@ import { MAX_PAYLOAD } from '../../consortium/manifest/payload-size.js';
 import { inRun, runOf } from '../../consortium/signing/run.js';
 import type { Slot } from '../../consortium/signing/slot.js';
 import { equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
+import { compress } from '../../crypto/encoding/compression.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { deal } from '../../crypto/slices/slices.js';
@@ -134,7 +135,7 @@ export function dealSlices({
 
 function dealPayload(manifest: Manifest, own: OwnData, openings: RecordOpenings, context: Uint8Array) {
   const isPrivate = manifest.profile === 'private';
-  const codec = payloadCodec(openings.items.length, Number.MAX_SAFE_INTEGER);
+  const codec = payloadCodec(openings.items.length, Number.MAX_SAFE_INTEGER, compress);
   const plain = isPrivate
     ? encodePadded(openings, paddedRecordLength(manifest, own))
     : encode(codec, openings);

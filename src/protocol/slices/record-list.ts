@@ -1,6 +1,7 @@
 /** The encoding of the records in a payload and in a `records` message, the only bytes of an epoch that are compressed. */
 
-import { compress, decompress } from '../../crypto/encoding/compression.js';
+import { wrongType } from '../../crypto/encoding/argument.js';
+import { decompress } from '../../crypto/encoding/decompression.js';
 import { bool, bytes, type Codec, decode, encode, list } from '../../crypto/encoding/encoding.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 
@@ -12,12 +13,20 @@ export interface RecordList {
   readonly records: readonly Uint8Array[];
 }
 
+/** The type of `compress`. */
+export type Compressor = (plain: Uint8Array) => Uint8Array;
+
 /**
  * Returns the codec of at most `count` records. A compressed list has many encodings, so nobody may encode it again to
  * check a hash or a signature.
  * @param limit the most bytes of a compressed list, before and after it is inflated
+ * @param compress is needed only to write a compressed list. It is passed in, so that a verifier need not load it.
  */
-export function recordListCodec(count: number, limit: number): Codec<RecordList> {
+export function recordListCodec(
+  count: number,
+  limit: number,
+  compress: Compressor = () => wrongType('compress', 'a function'),
+): Codec<RecordList> {
   const plain = list(bytes(MAX_WIRE_RECORD_BYTES, 'record'), count, 'records');
   const deflated = bytes(limit, 'compressed records');
   return {

@@ -33,7 +33,7 @@ import {
   type OpenedRecord,
   type OpenedRecords,
 } from '../commitment/commitment.js';
-import { recordListCodec } from './record-list.js';
+import { type Compressor, recordListCodec } from './record-list.js';
 import type { ClaimedVersions } from './slice-header.js';
 
 /** The data that a dealer disperses: records, with the proof that its commitment covers them. */
@@ -57,12 +57,17 @@ const placeCodec = struct<Omit<OpenedRecord, 'record'>>({
  * Returns the codec of a payload of at most `count` records. It rejects a Merkle proof that is
  * longer than so many records can need.
  * @param limit the most bytes to which compressed records may inflate
+ * @param compress see {@link recordListCodec}
  */
-export function payloadCodec(count: number, limit: number = MAX_PAYLOAD): Codec<Payload> {
+export function payloadCodec(
+  count: number,
+  limit: number = MAX_PAYLOAD,
+  compress?: Compressor,
+): Codec<Payload> {
   const parts = struct({
     places: list(placeCodec, count, 'records'),
     proof: list(fixed(HASH_LENGTH, 'node'), MAX_DEPTH * count, 'proof'),
-    all: recordListCodec(count, limit),
+    all: recordListCodec(count, limit, compress),
   });
   return mapped(
     restricted(parts, 'records', ({ places, all }) => places.length <= all.records.length),

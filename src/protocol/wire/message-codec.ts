@@ -6,6 +6,7 @@ import {
 import { baseSummaryCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
 import { slotCodec } from '../../consortium/signing/slot.js';
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
+import { compress } from '../../crypto/encoding/compression.js';
 import {
   bool,
   bytes,
@@ -242,7 +243,7 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
       // The limit leaves room for the last record of a response, and for the lengths.
       struct({
         epoch: varint,
-        list: recordListCodec(MAX_FETCH, MAX_RESPONSE_BYTES + 2 * MAX_WIRE_RECORD_BYTES),
+        list: recordListCodec(MAX_FETCH, MAX_RESPONSE_BYTES + 2 * MAX_WIRE_RECORD_BYTES, compress),
       }),
       (message: RecordsMessage) => ({ epoch: message.epoch, list: message }),
       ({ epoch, list }) => ({ epoch, ...list }),

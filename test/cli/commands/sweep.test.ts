@@ -49,7 +49,7 @@ describe('concordat sweep', () => {
     const { code, stdout } = await concordat(folder.path, ...args, '--threads', '1');
     expect(code).toBe(0);
     expect(stdout).toContain(table!.code);
-    for (const range of ['15 and 20', '25 and 40', '200 and 300'])
+    for (const range of ['6 and 8', '10 and 15', '40 and 100'])
       expect(stdout).toContain(`between ${range} records`);
   });
 

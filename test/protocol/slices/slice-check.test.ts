@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MAX_PAYLOAD } from '../../../src/consortium/manifest/payload-size.js';
+import { compress } from '../../../src/crypto/encoding/compression.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { leafHash } from '../../../src/crypto/merkle/merkle.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
@@ -368,7 +369,7 @@ describe('a payload', () => {
     const openings = ownData(fixture, 1).openings(KEY, idsOf(fixture, 1, [5, 6]), 1);
     const claims = { key: KEY, items: openings.items, vouched: 1 };
     const compressed = (vouched: readonly Uint8Array[]) =>
-      encode(payloadCodec(2), { ...openings, vouched, isCompressed: true });
+      encode(payloadCodec(2, undefined, compress), { ...openings, vouched, isCompressed: true });
     const check = (bytes: Uint8Array) =>
       checkPayload(fixture.manifest, commitmentOf(fixture, 1), claims, bytes);
     expect(check(compressed(openings.vouched))).toEqual(check(encode(payloadCodec(2), openings)));

@@ -12,7 +12,8 @@
 
 import { bitmapCodec } from '../../../crypto/encoding/bitmap.js';
 import { equalBytes, joinBytes } from '../../../crypto/encoding/bytes.js';
-import { compress, decompress } from '../../../crypto/encoding/compression.js';
+import { compress } from '../../../crypto/encoding/compression.js';
+import { decompress } from '../../../crypto/encoding/decompression.js';
 import {
   bytes,
   type Decoded,
