@@ -125,21 +125,21 @@ export function isAboutCoreDraft(message: Message, view: number): boolean {
 }
 
 /**
- * Decodes each bank's differences from the first symbols of its sketch. A sketch that cannot be decoded
+ * Decodes each bank's differences from the symbols that it has sent. A sketch that cannot be decoded
  * yields none. Returns null if the draft is invalid, because another strategy has already tampered with it.
  */
 function decodeSeenVersions(
   draft: DraftProposal,
-  sketches: ReadonlyMap<number, SketchPart>,
+  sketches: ReadonlyMap<number, readonly SketchPart[]>,
   context: AttackContext,
 ): SeenVersions | null {
   const decoded = decodeDraft(context, draft);
   if (!decoded) return null;
   const { sketch } = ownData(context).keyed(decoded.newView.sketchKey);
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
-  for (const [bank, { symbols }] of sketches) {
+  for (const [bank, parts] of sketches) {
     const decoder = new SketchDecoder(sketch);
-    unlessRefused(() => decoder.add(symbols));
+    for (const { symbols } of parts) unlessRefused(() => decoder.add(symbols));
     const items = decoder.complete ? decoder.remoteOnly : [];
     seen.set(bank, new Map(items.map((item) => [toHex(item.subarray(0, 8)), item.subarray(8)])));
   }
@@ -178,8 +178,10 @@ function leadWithForgery(
 ): AdversarialSend[] {
   const { memory, received, input, index, manifest, suite, decode, encode } = context;
   trackCommitments(context);
-  const sketches = remember(context, 'sketches', () => new Map<number, SketchPart>());
-  if (received?.type === 'commitment' && input.type === 'message') sketches.set(input.from, received.sketch);
+  const sketches = remember(context, 'sketches', () => new Map<number, SketchPart[]>());
+  if (received?.type === 'commitment' && input.type === 'message')
+    sketches.set(input.from, [received.sketch]);
+  if (received?.type === 'sketch' && input.type === 'message') sketches.get(input.from)?.push(received);
   const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
   const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
   let forged = memory.get('forged') as ForgedBallot | undefined;
@@ -190,7 +192,7 @@ function leadWithForgery(
   const draft = drafted && seen && forge(drafted, seen, context);
   if (draft) {
     const { header } = draft;
-    const sketch = victim !== undefined && header.inputs.includes(victim) && sketches.get(victim);
+    const sketch = victim !== undefined && header.inputs.includes(victim) && sketches.get(victim)?.[0];
     memory.set('silent', sketch ? presentAsNonAttesting(victim, sketch, draft, seen, context) : undefined);
     forged = { view: header.slot.view, header, tally: new AttestationTally(manifest, suite, header) };
     memory.set('forged', forged);
