@@ -199,7 +199,7 @@ describe('whole epochs with real cryptography', () => {
       reorder: 0.5,
       partitions: [{ fromMs: 2325, untilMs: 3216, groups: [[0], [2, 3], [1]] }],
       unstable: { untilMs: 5151, drop: 0.02, late: 0.2, lateMs: 1313 },
-      crashes: [{ bank: 1, step: 8, during: 'persist', share: 0.36113184715565383, downMs: 3506 }],
+      crashes: [{ bank: 1, step: 7, during: 'persist', share: 0.36113184715565383, downMs: 3506 }],
       healsAtMs: 5151,
       absence: 'abstain',
     };

@@ -7,14 +7,12 @@ describeGuarantees(
 );
 
 // Four Byzantine banks among thirteen banks: all strategies in five runs, and all modes.
-const among = (statistics: TotalsRoute) => [{ banks: 13, seed: 1, statistics, leads: true }];
+const among = (statistics: TotalsRoute, seed = 1) => [{ banks: 13, seed, statistics, leads: true }];
 describeGuarantees(
-  [
-    'lying-leader,replay,garbage-sketch,corrupt-slices',
-    'silent,delay,double-vote,feigned-lack',
-    'copycat,collude,split-slices,false-attestation',
-  ],
+  ['lying-leader,replay,garbage-sketch,corrupt-slices', 'silent,delay,double-vote,feigned-lack'],
   among('none'),
 );
+// Only a bank that deals can split its slices, which depends on the seed.
+describeGuarantees(['copycat,collude,split-slices,false-attestation'], among('none', 2));
 describeGuarantees(['crash,falsify,equivocate,withhold-slices'], among('leader'));
 describeGuarantees(['censor,late-inclusion,bad-shares,forge-stats'], among('sharing'));

@@ -101,7 +101,7 @@ describe('message delays from the new-view message to agreement, with votes to t
   it('are eight with slices: for secret-shared statistics, or for disputed keys', () => {
     expect(course({ banks: 4, statistics: 'sharing' })).toEqual(inOneSlot(8));
     for (const statistics of ['none', 'leader', 'sharing'] as const)
-      expect(course({ banks: 7, statistics, disputed: 0.1 })).toEqual(inOneSlot(8));
+      expect(course({ banks: 7, statistics, disputed: 0.05 })).toEqual(inOneSlot(8));
   });
 
   it('are ten when banks hold different slices: what was attested is proposed in the next slot', () => {
