@@ -536,6 +536,15 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['private-plain-digests'],
     },
     {
+      rule: 'Under `private`, no record is compressed.',
+      attack: 'A leader has a record dealt, and reads the length of the slices.',
+      code: { 'src/protocol/dispersal/avid-dealer.ts': ['dealPayload'] },
+      tests: {
+        'test/sim/invariants/privacy.test.ts': ['rings if an honest bank compresses records under private'],
+      },
+      mutations: ['private-compresses'],
+    },
+    {
       rule: 'Under `private`, no statistics are opened by default.',
       attack: 'A member subtracts totals to isolate a bank or a value.',
       code: { 'src/consortium/manifest/parameters.ts': ['defaultStatistics'] },

@@ -171,6 +171,16 @@ export const confidentiality = [
     alarm: /^privacy: .*confirms guesses/,
   },
   {
+    name: 'private-compresses',
+    fault: 'compresses payloads under `private`, so that the length of slices depends on their records',
+    file: 'protocol/dispersal/avid-dealer.ts',
+    find: 'const compressed = isPrivate ? plain :',
+    replace: 'const compressed = false ? plain :',
+    campaign: 'epochs',
+    settings: { oprf: {}, records: 24, disputed: 0.5 },
+    alarm: /^privacy: .*records are compressed/,
+  },
+  {
     name: 'private-opens-totals',
     fault: 'opens totals by default under `private`',
     file: 'consortium/manifest/parameters.ts',

@@ -38,7 +38,7 @@ export const FACTS: CheckerFacts = {
   timely: true,
 };
 export const RIGHT = [entry(TRUTH, 1), entry(TRUTH, 2)];
-export const bytes = (n: number): Uint8Array => new Uint8Array(32).fill(n);
+const bytes = (n: number): Uint8Array => new Uint8Array(32).fill(n);
 
 export const view = (n: number): Output => ({ type: 'view', epoch: 0, view: n });
 export const agreed = (value = 1, epoch = 0): Output => ({
