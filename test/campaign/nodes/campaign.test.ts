@@ -1,12 +1,21 @@
 import { expect, it } from 'vitest';
 import { sweep } from '../../sweep.js';
 import { loadCryptography } from './cryptography.js';
+import { withFunction } from './reconcile-function.js';
 import { attack, REGRESSIONS, runSeed } from './regressions.js';
 import { runNodes } from './run.js';
 import { drawNodeScenario } from './scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
+});
+
+it('a mistaken key may stay unresolved if a bank is absent and no output of the function is certified', async () => {
+  const { violations, coverage } = await runNodes(
+    withFunction(drawNodeScenario(790154)),
+    await loadCryptography(),
+  );
+  expect([violations, coverage?.['a resolution without a certificate']]).toEqual([[], true]);
 });
 
 it('a node warns of a record that a power failure has torn', async () => {

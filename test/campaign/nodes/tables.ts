@@ -47,7 +47,15 @@ export class ResultChecker {
       if (row.v !== undefined || Number(row.k) !== DISPUTED_KEY) rows.push(lineOf(row));
     this.#tables.set(result.epoch, rows.sort());
     const truths = versions.map((version) => tableOf(version).map(lineOf));
-    const unanimous = truths[0]!.filter((line) => truths.every((truth) => truth.includes(line)));
+    // One bank's mistake makes a key disputed if another bank is absent. It then needs the function's certified output.
+    const uncertified = result.breaks.filter(
+      ({ reason }) => !mustResolve && reason?.includes('was certified'),
+    );
+    const isExcused = (line: string) =>
+      uncertified.some(({ key, sides }) => sides.length > 1 && line.startsWith(`${key?.k},`));
+    const unanimous = truths[0]!.filter(
+      (line) => truths.every((truth) => truth.includes(line)) && !isExcused(line),
+    );
     const resolved = lineOf({ k: DISPUTED_KEY, v: resolvedValueOf(result.epoch) });
     if (mustResolve) unanimous.push(resolved);
     const permitted = [...truths.flat(), resolved];
