@@ -519,18 +519,11 @@ export class SketchCollector {
     sketch: () => SketchPart,
   ): NonAttester {
     const { commitment, differences, sketch: received } = this.#sketches.get(bank)!;
-    const { records, symbols, signature } = received ?? sketch();
     const versions = [...rowsWithHiddenVersion(rows, place)].map(({ id }) => {
       const name = toHex(id);
       return differences!.get(name) ?? this.own.find(name)!.version;
     });
-    return {
-      commitment,
-      records: records!,
-      symbols: hashSymbols(symbols),
-      signature,
-      versions: joinBytes(versions),
-    };
+    return nonAttesterOf(commitment, received ?? sketch(), versions);
   }
 
   /**
@@ -552,6 +545,24 @@ export class SketchCollector {
     }
     return buildConflictTable(inputs.length, holdings, rule);
   }
+}
+
+/**
+ * Returns the stand-in for a bank's missing attestation, from its commitment and part 0 of its sketch.
+ * @param versions the bank's version digests that the conflict table hides, in row order
+ */
+export function nonAttesterOf(
+  commitment: SignedCommitment,
+  { records, symbols, signature }: SketchPart,
+  versions: readonly Uint8Array[],
+): NonAttester {
+  return {
+    commitment,
+    records: records!,
+    symbols: hashSymbols(symbols),
+    signature,
+    versions: joinBytes(versions),
+  };
 }
 
 /**

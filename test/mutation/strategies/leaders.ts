@@ -1,10 +1,9 @@
 import { decode as decodeWith } from '../../../src/crypto/encoding/encoding.js';
 import { buildConflictTable, conflictTableCodec } from '../../../src/data/conflict/conflict.js';
-import type { SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
 import { AttestationTally } from '../../../src/protocol/draft/attestations.js';
 import { classRule, draftSalt, symbolsDigest } from '../../../src/protocol/draft/draft.js';
+import { nonAttesterOf } from '../../../src/protocol/proposal/sketch-exchange.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
-import { hashSymbols } from '../../../src/protocol/wire/statements.js';
 import {
   type AdversarialSend,
   type AttackContext,
@@ -90,7 +89,7 @@ export function leaderStrategies() {
         if (!forged) return outgoing;
         if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
           const nonAttester = vouches
-            ? (bank: number) => signedFor(commitments.get(bank)!, sketches.get(bank)!)
+            ? (bank: number) => nonAttesterOf(commitments.get(bank)!, sketches.get(bank)!, [])
             : null;
           const answer = countForgedVote(forged, input.from, received, context, nonAttester);
           if (answer) added.push(answer);
@@ -157,20 +156,6 @@ export function leaderStrategies() {
         message.draft.header.includedByRequest.length > 0 ? misquoted(message, context) : null,
       (context) => !dropsAllOf(['commitment', 'sketch'], context),
     ),
-  };
-}
-
-/**
- * Builds the entry of a non-attesting bank from its signed sketch, without the versions that the conflict
- * table hides.
- */
-function signedFor(commitment: SignedCommitment, { records, symbols, signature }: SignedSketch) {
-  return {
-    commitment,
-    records: records!,
-    symbols: hashSymbols(symbols),
-    signature,
-    versions: new Uint8Array(0),
   };
 }
 

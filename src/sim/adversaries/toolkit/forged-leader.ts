@@ -5,7 +5,7 @@
 
 import { type Ballot, ballotStatement } from '../../../consortium/consensus/certificate.js';
 import { VoteCollector, type VoteTally } from '../../../consortium/consensus/voting.js';
-import { joinBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { toHex } from '../../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { buildConflictTable, type ConflictRow, checkColumn } from '../../../data/conflict/conflict.js';
 import { SketchDecoder } from '../../../data/sketch/sketch-decoder.js';
@@ -25,8 +25,8 @@ import {
   proposalStatement,
   tableRule,
 } from '../../../protocol/draft/draft.js';
+import { nonAttesterOf } from '../../../protocol/proposal/sketch-exchange.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
-import { hashSymbols } from '../../../protocol/wire/statements.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
 import { remember, toOthers } from './attack-steps.js';
 import {
@@ -149,7 +149,7 @@ function decodeSeenVersions(
 /** Presents a bank as not having attested a draft, using the signature that came with its sketch. */
 function presentAsNonAttesting(
   bank: number,
-  { records, symbols, signature }: SketchPart,
+  sketch: SketchPart,
   draft: DraftProposal,
   seen: SeenVersions,
   context: AttackContext,
@@ -159,14 +159,7 @@ function presentAsNonAttesting(
   const versions = [...rowsWithHiddenVersion(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
     ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
   );
-  const commitment = trackCommitments(context).get(bank)!;
-  return {
-    commitment,
-    records: records!,
-    symbols: hashSymbols(symbols),
-    signature,
-    versions: joinBytes(versions),
-  };
+  return nonAttesterOf(trackCommitments(context).get(bank)!, sketch, versions);
 }
 
 /** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
