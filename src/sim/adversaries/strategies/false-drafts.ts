@@ -2,8 +2,8 @@
  * Strategies of leaders that send a false or incomplete draft.
  */
 
-import { equalBytes, fromHex } from '../../../crypto/encoding/bytes.js';
-import { abridgeTable } from '../../../data/conflict/abridged.js';
+import { equalBytes } from '../../../crypto/encoding/bytes.js';
+import { abridgeTable, type SortedIds } from '../../../data/conflict/abridged.js';
 import type { ConflictTable } from '../../../data/conflict/conflict.js';
 import { isSignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { Random } from '../../../protocol/local/random.js';
@@ -34,7 +34,7 @@ export const lyingLeader = defineAdversary({
 });
 
 /** An abridged table's contents, and the leader's key ids from which its ranks are computed. */
-type Abridgement = readonly [table: ConflictTable, ids: readonly Uint8Array[]];
+type Abridgement = readonly [table: ConflictTable, ids: SortedIds];
 
 /**
  * Returns an attack on abridged conflict tables: the compact, unsigned form that omits what its receiver holds. One
@@ -51,8 +51,7 @@ const falsifyAbridgement =
       const { inputs } = read.draft.header;
       const abridge = ([table, ids]: Abridgement) =>
         abridgeTable(table, { position: inputs.indexOf(context.index), ids })(inputs.indexOf(to));
-      const { ids } = ownData(context).keyed(read.newView.sketchKey);
-      const truth = [read.table, ids.toSorted().map((id) => fromHex(id))] as const;
+      const truth = [read.table, ownData(context).keyed(read.newView.sketchKey).sortedIds] as const;
       const table = abridge(isDeceived ? truth : falsify(truth, context.random));
       isDeceived ||= !equalBytes(table, abridge(truth));
       return { ...message, draft: { ...message.draft, table } };
@@ -77,8 +76,9 @@ export const wrongRank = defineAdversary({
   description:
     'as leader, sends one input a table that names its records by wrong ranks, and true tables to the others',
   attack: falsifyAbridgement(([table, ids], random) => {
-    const invented = Array.from({ length: random.pick([1, ids.length + 1]) }, () => new Uint8Array(8));
-    return [table, [...invented, ...ids]];
+    const invented = random.pick([1, ids.length + 1]);
+    const at = (rank: number) => (rank < invented ? new Uint8Array(8) : ids.at(rank - invented));
+    return [table, { length: invented + ids.length, at }];
   }),
 });
 
