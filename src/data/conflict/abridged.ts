@@ -9,7 +9,7 @@ import { compareBytes, concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { readUint32, writeUint32 } from '../base/leaf.js';
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
-import { isBaseRowId } from './base-version.js';
+import { isBaseRowId, isClaimed } from './base-version.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
 import { type ConflictRow, type ConflictTable, largestGroup } from './conflict.js';
 import { type ClassRule, classify } from './key-class.js';
@@ -29,10 +29,6 @@ export interface SortedIds {
   /** Returns the id with this rank, from 0 to `length − 1`. */
   at(rank: number): Uint8Array | undefined;
 }
-
-/** Returns whether the input at `position` has a claim on a row: it holds something else than the base. */
-const isClaimed = (row: Pick<ConflictRow, 'column' | 'baseVersion'>, isInBase: boolean, position: number) =>
-  isInBase ? !row.baseVersion || row.column[position] !== row.baseVersion : row.column[position] !== 0;
 
 /**
  * Returns a function that abridges the table for one recipient, given by its index among the inputs. With ten
@@ -58,13 +54,13 @@ export function abridgeTable(
     for (const digest of row.digests) out.bits(digest ? 1 : 0, 1);
     out.gamma((row.prefixes?.bits ?? 0) + 1);
     const common = countBelow(sender.ids, row.id) - sendersRows;
-    if (isClaimed(row, isInBase, sender.position)) sendersRows++;
+    if (isClaimed(row.column[sender.position]!, isInBase, row.baseVersion)) sendersRows++;
     return common;
   });
   out.finish();
   return (position) => {
     const writer = new Writer();
-    const claimed = rows.map((row) => isClaimed(row, isBaseRowId(row.id), position));
+    const claimed = rows.map((row) => isClaimed(row.column[position]!, isBaseRowId(row.id), row.baseVersion));
     writeIds(
       new BitWriter(writer),
       commonBefore.filter((_, i) => claimed[i]),
@@ -198,7 +194,7 @@ export function restoreTable(
     const shown = Array.from({ length: versions }, () => bits.bits(1) === 1);
     return { column, isInBase, baseVersion, shown, first: bits.gamma(8 * VERSION_DIGEST_LENGTH + 1) - 1 };
   });
-  const claimed = bare.map((row) => isClaimed(row, row.isInBase, position));
+  const claimed = bare.map((row) => isClaimed(row.column[position]!, row.isInBase, row.baseVersion));
   const ids = readIds(new BitReader(reader), claimed, own);
   const rows = bare.map(({ column, baseVersion, shown, first }, i): ConflictRow => {
     const id = ids[i]!;

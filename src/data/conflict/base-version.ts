@@ -29,11 +29,15 @@ export function holdingOf(id: Uint8Array, claim: Uint8Array | null): Uint8Array 
   return isReserved(id, claim) ? null : claim;
 }
 
+/** Returns whether the inputs that have this version of a row (0 for absence) claim it, because the base differs. */
+export const isClaimed = (version: number, isInBase: boolean, baseVersion: number | undefined): boolean =>
+  version === 0 ? isInBase : version !== baseVersion;
+
 /**
  * Returns the claim of the inputs that have this version of a row (0 for absence): a version digest, null for no
  * claim, or `hidden` if the table withholds the digest.
  */
 export function claimIn(row: ConflictRow, version: number): Uint8Array | null | 'hidden' {
-  if (version === 0) return isBaseRowId(row.id) ? RESERVED_DIGEST : null;
-  return version === row.baseVersion ? null : (row.digests[version - 1] ?? 'hidden');
+  if (!isClaimed(version, isBaseRowId(row.id), row.baseVersion)) return null;
+  return version === 0 ? RESERVED_DIGEST : (row.digests[version - 1] ?? 'hidden');
 }
