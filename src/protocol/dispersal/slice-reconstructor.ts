@@ -128,8 +128,10 @@ export class SliceReconstructor {
     const whole = this.#releaseMessage();
     const empty = { ...whole, slices: [], share: null };
     for (let bank = 0; bank < manifest.size; bank++) {
-      const slices = whole.slices.filter(({ dealer }) => dealer !== bank || bank === self);
-      sender.send(bank, this.#distance(self, bank) < this.#threshold ? { ...whole, slices } : empty);
+      if (this.#distance(self, bank) < this.#threshold) {
+        const slices = whole.slices.filter(({ dealer }) => dealer !== bank || bank === self);
+        sender.send(bank, { ...whole, slices });
+      } else sender.send(bank, empty);
     }
     if (whole.slices.length > 0 || whole.share) this.#reportDisclosures();
     this.#armTimer();
