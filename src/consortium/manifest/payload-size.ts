@@ -18,7 +18,10 @@ export const MAX_DEPTH = 53;
 /** The most bytes that a payload has apart from its records: the lengths of its lists. */
 export const PAYLOAD_OVERHEAD = 32;
 
-/** The most bytes of a record's index, salt and length prefix. */
+/**
+ * An upper bound on the bytes of a record's index, salt and length prefix. It allows 32 bytes for the salt, which
+ * has 16. A tighter bound would change the default disclosure rate limit.
+ */
 const RECORD_OVERHEAD = 9 + 32 + 9;
 
 /** The most bytes that one record adds to a payload, with its Merkle proof but without OPRF elements. */
