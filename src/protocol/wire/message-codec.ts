@@ -240,7 +240,7 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
       signature: signature64,
     }),
     records: mapped(
-      // The limit leaves room for the last record of a response, and for the lengths.
+      // The limit allows for the last record of a response, and for the lengths.
       struct({
         epoch: varint,
         list: recordListCodec(MAX_FETCH, MAX_RESPONSE_BYTES + 2 * MAX_WIRE_RECORD_BYTES, compress),
