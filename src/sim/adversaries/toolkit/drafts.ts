@@ -72,17 +72,13 @@ export function ownData(context: AttackContext): OwnData {
 export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
   ownDataScope(manifest, index, bank.chain.epoch, bank.run);
 
-/** Signs the commitment that the bank's core makes in its current run. */
+/** Returns the commitment that the bank's core makes in its current run. It is signed once in each run. */
 export function ownCommitment(context: AttackContext): SignedCommitment {
-  const { manifest, bank, index, sign } = context;
-  const wal = { sign };
-  return makeCommitment({
-    manifest,
-    chain: bank.chain,
-    self: index,
-    own: ownData(context),
-    wal,
-  } as EpochContext);
+  const { manifest, bank, index: self, sign } = context;
+  const { chain, run } = bank;
+  return remember(context, `own-commitment/${chain.epoch}/${run}`, () =>
+    makeCommitment({ manifest, chain, self, own: ownData(context), wal: { sign } } as EpochContext),
+  );
 }
 
 /** Records a commitment received in this step, and returns the latest of each bank that has sent one. */
