@@ -31,7 +31,7 @@ const BATCH_FLAGS = [
 ];
 
 /** The total size of the files below which the input is small: hundreds of functions run, but none for long. */
-const SMALL_INPUT_BYTES = 2 ** 25;
+const SMALL_INPUT_BYTES = 2 ** 28;
 /** Further settings for a small input or a simulation, for which most optimisation and parallel collection cost more than they save. */
 const SMALL_INPUT_FLAGS = [
   '--max-inlined-bytecode-size=60',
