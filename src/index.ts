@@ -20,7 +20,7 @@ export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/definition/definition.js';
 export { defineSchema, parseSchema } from './data/definition/schema-json.js';
 export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
-export type { Totals, UnopenedVersions } from './data/outcome/outcome.js';
+export type { UnopenedVersions } from './data/outcome/outcome.js';
 export type {
   DisputedKey,
   KeyResolution,
@@ -34,6 +34,7 @@ export type {
   Explanation,
   ReconciledTable,
 } from './data/outcome/reconciled-table.js';
+export type { Totals } from './data/outcome/totals.js';
 export { Dataset, type DatasetError } from './data/records/dataset.js';
 export type { AsyncRowOptions, RowOptions } from './data/records/row-loader.js';
 export type { Field, FieldCommon, FieldKind, NormaliseStep, ResolveRule } from './data/schema/field.js';

@@ -11,7 +11,8 @@
  * @module concordat/verify
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { Totals, UnopenedVersions } from './data/outcome/outcome.js';
+export type { UnopenedVersions } from './data/outcome/outcome.js';
+export type { Totals } from './data/outcome/totals.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
 export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/claim.js';
 export type { VerifiedSeal } from './protocol/seal/seal.js';

@@ -63,3 +63,14 @@ export function choiceOption<T extends string>(option: string, value: T, choices
     optionError(option, `is ${JSON.stringify(value)}, not one of ${choices.join(', ')}`);
   return value;
 }
+
+/**
+ * Returns the index of the bank that an option names.
+ * @throws `OPTION_INVALID` if there is no such bank
+ */
+export function bankIndexOf(banks: readonly { id: string }[], id: string, option: string): number {
+  const index = banks.findIndex((bank) => bank.id === id);
+  if (index < 0)
+    optionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
+  return index;
+}

@@ -55,17 +55,21 @@ export {
 export type { ProtocolMessage, ProtocolMessageType } from './adversaries/protocol-message.js';
 export type { PaymentsSchema } from './datasets/generate.js';
 export { type NetworkPreset, networkPreset } from './network/presets.js';
-export { type GenerateDatasetsOptions, generateDatasets } from './simulate/generate-datasets.js';
-export type { DataOptions, GeneratedOptions } from './simulate/generated-plan.js';
+export {
+  type DataOptions,
+  type GenerateDatasetsOptions,
+  generateDatasets,
+} from './simulate/generate-datasets.js';
+export type { GeneratedOptions } from './simulate/generated-plan.js';
 export type { NetworkOptions } from './simulate/measured-consortium.js';
 export {
   type ConsortiumSettings,
   type SimulateDatasetsOptions,
   type SimulateOptions,
-  type SimulationResult,
   simulate,
 } from './simulate/simulate.js';
 export { Simulation, type SimulationOptions } from './simulate/simulation.js';
+export type { SimulationResult } from './simulate/simulation-result.js';
 export {
   createTestManifest,
   type TestManifest,

@@ -1,32 +1,36 @@
-// The time of `import 'concordat'` is tested by the modules that it loads, which does not depend on the machine's speed.
+// The time of an entry's import is tested by the modules that it loads, which does not depend on the machine's speed.
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, it } from 'vitest';
 
-const ENTRY = 'src/index.ts';
-
-/** The most source files that the import may load. Node.js spends about a millisecond on each, even on a small one. */
+/** The most source files that an import may load. Node.js spends about a millisecond on each, even on a small one. */
 const MAX_LOADED_FILES = 40;
+const MAX_LOADED_FILES_OF_SIM = 181;
 
-const { metafile } = await build({
-  absWorkingDir: join(import.meta.dirname, '../..'),
-  entryPoints: [ENTRY],
-  bundle: true,
-  packages: 'external',
-  format: 'esm',
-  platform: 'node',
-  metafile: true,
-  write: false,
-});
+/** Returns the source files that an entry can reach, and the files and packages that its import loads. */
+async function importsOf(entry: string) {
+  const { metafile } = await build({
+    absWorkingDir: join(import.meta.dirname, '../..'),
+    entryPoints: [entry],
+    bundle: true,
+    packages: 'external',
+    format: 'esm',
+    platform: 'node',
+    metafile: true,
+    write: false,
+  });
+  const files = new Set([entry]);
+  const packages = new Set<string>();
+  for (const file of files)
+    for (const { path, kind, external } of metafile.inputs[file]!.imports)
+      if (kind === 'import-statement') (external ? packages : files).add(path);
+  return { reachable: Object.keys(metafile.inputs), files, packages };
+}
 
-const files = new Set([ENTRY]);
-const packages = new Set<string>();
-for (const file of files)
-  for (const { path, kind, external } of metafile.inputs[file]!.imports)
-    if (kind === 'import-statement') (external ? packages : files).add(path);
+const { reachable, files, packages } = await importsOf('src/index.ts');
 
 it('the root entry reaches no simulator', () => {
-  expect(Object.keys(metafile.inputs).filter((file) => file.includes('/sim/'))).toEqual([]);
+  expect(reachable.filter((file) => file.includes('/sim/'))).toEqual([]);
 });
 
 it('the root entry loads only schemas and datasets, and the protocol when a function is called', () => {
@@ -48,6 +52,15 @@ it('the root entry loads only the packages that its synchronous functions need',
     '@noble/hashes/hmac.js',
     '@noble/hashes/sha2.js',
     '@noble/hashes/utils.js',
+    'valibot',
+  ]);
+});
+
+it('concordat/sim loads its strategies and test data, and the rest when a simulation starts', async () => {
+  const sim = await importsOf('src/sim/index.ts');
+  expect(sim.files.size).toBeLessThanOrEqual(MAX_LOADED_FILES_OF_SIM);
+  expect([...sim.packages].filter((name) => !name.startsWith('@noble/')).sort()).toEqual([
+    'fflate',
     'valibot',
   ]);
 });

@@ -7,7 +7,7 @@
  */
 
 import { compareBytes, equalOrAbsent, utf8 } from '../../crypto/encoding/bytes.js';
-import { type Codec, encode, struct, u53 } from '../../crypto/encoding/encoding.js';
+import { encode } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BaseRow } from '../base/base.js';
 import type { ConflictRow } from '../conflict/conflict.js';
@@ -24,40 +24,10 @@ import { BaseChanges, wholeRecord } from './next-base.js';
 import { banksWithVersion, type ContestedRequest, knownRecord, type ReconcileRequest } from './request.js';
 import type { OutcomeRow, Result, ResultList, UndecidedKey } from './result.js';
 import { resultRoot } from './result-tree.js';
+import { type Totals, totalsCodec } from './totals.js';
 
 export type { Break, ToleratedDifference } from './breaks.js';
 export type { OutcomeRow } from './result.js';
-
-/**
- * The number of keys in each class, over the union of all inputs.
- *
- * @category Seals
- * @stable
- */
-export interface Totals {
-  /** Keys of which all inputs hold the same version. */
-  readonly unanimous: number;
-  /** Keys on which one version, or absence, has enough support to settle them. */
-  readonly settled: number;
-  /**
-   * Keys that more than f banks hold and that are not settled, and keys closed by the holder threshold or the
-   * rate limit.
-   */
-  readonly disputed: number;
-  /** Keys that at most f banks hold. */
-  readonly unvouched: number;
-  /** Disputed keys of which at least one field remains unresolved. */
-  readonly unresolved: number;
-}
-
-/** The strict codec for totals, which are signed together with the result root. */
-export const totalsCodec: Codec<Totals> = struct<Totals>({
-  unanimous: u53,
-  settled: u53,
-  disputed: u53,
-  unvouched: u53,
-  unresolved: u53,
-});
 
 /** The explanation of how one field of one key got its value. */
 export interface ExplainedDecision extends FieldDecision {

@@ -15,7 +15,7 @@ import { expectTolerance, maxFaults } from '../../consortium/manifest/quorum.js'
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { choiceOption, integerOption, optionError } from '../../data/option-error.js';
+import { bankIndexOf, choiceOption, integerOption, optionError } from '../../data/option-error.js';
 import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { isRowObject, type RowInput } from '../../data/schema/row.js';
@@ -227,17 +227,6 @@ async function loadDataset(
 
 const describeSchema = ({ name, version, digest }: Schema): string =>
   `${name} version ${version} (${toHex(digest).slice(0, 8)})`;
-
-/**
- * Returns the index of the bank that an option names.
- * @throws `OPTION_INVALID` if there is no such bank
- */
-export function bankIndexOf(banks: readonly BankDataset[], id: string, option: string): number {
-  const index = banks.findIndex((bank) => bank.id === id);
-  if (index < 0)
-    optionError(option, `names "${id}", which is none of ${banks.map((bank) => bank.id).join(', ')}`);
-  return index;
-}
 
 /**
  * Validates the options that all dry runs share.

@@ -10,7 +10,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import type { Totals } from '../../data/outcome/outcome.js';
+import type { Totals } from '../../data/outcome/totals.js';
 import { formatTimestamp } from '../../data/schema/date.js';
 import { allPartitions } from '../../data/schema/partition.js';
 import { checkSeal } from './check-seal.js';

@@ -30,7 +30,8 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import { type Totals, totalsCodec, type UnopenedVersions } from '../../data/outcome/outcome.js';
+import type { UnopenedVersions } from '../../data/outcome/outcome.js';
+import { type Totals, totalsCodec } from '../../data/outcome/totals.js';
 import {
   type AgreedSlices,
   agreedCodec,

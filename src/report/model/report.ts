@@ -2,7 +2,7 @@
 // outcome's digests and values into names and texts. The renderers in the sibling folders read only these models.
 
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
-import type { Totals } from '../../data/outcome/outcome.js';
+import type { Totals } from '../../data/outcome/totals.js';
 import type { BarrierRecord } from '../../protocol/local/epoch-record.js';
 import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { OprfReport } from './oprf-report.js';

@@ -16,6 +16,7 @@ import type { Effects, Input } from '../../protocol/wire/effects.js';
 import { messageCodec } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { type ProtocolMessage, type ProtocolMessageType, resigned } from './protocol-message.js';
+import type * as protocolParts from './protocol-parts.js';
 
 /** The errors for an unknown or invalid adversary. */
 export type AdversaryError =
@@ -63,6 +64,8 @@ export interface AttackContext {
    * @internal
    */
   readonly suite: Suite;
+  /** @internal The parts of the protocol that are too slow to load for a strategy to import them. */
+  readonly protocol: typeof protocolParts;
   /** The indices of all Byzantine banks, including this one. They may collude. */
   readonly accomplices: readonly number[];
   /**

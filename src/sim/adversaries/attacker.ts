@@ -4,12 +4,23 @@ import type { Effects, Input } from '../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { type AdversarialSend, type Adversary, type AttackContext, checkedSends } from './adversary.js';
+import * as protocolParts from './protocol-parts.js';
 import { wholeDraft } from './toolkit/drafts.js';
 
 /** The part of an {@link AttackContext} that is the same for every input. */
 export type AttackTools = Omit<
   AttackContext,
-  'bank' | 'dataset' | 'input' | 'incoming' | 'received' | 'receivedType' | 'step' | 'now' | 'memory' | 'stop'
+  | 'protocol'
+  | 'bank'
+  | 'dataset'
+  | 'input'
+  | 'incoming'
+  | 'received'
+  | 'receivedType'
+  | 'step'
+  | 'now'
+  | 'memory'
+  | 'stop'
 >;
 
 /** Applies an adversary to the steps of one bank. */
@@ -32,6 +43,7 @@ export class Attacker {
     const read = this.#read;
     return {
       ...this.tools,
+      protocol: protocolParts,
       bank,
       get dataset() {
         return datasetInUse();

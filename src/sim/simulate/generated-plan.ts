@@ -9,6 +9,7 @@ import type { SimulationReport } from '../../report/model/report.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { generateEpochs, type TruthCache } from '../datasets/generate.js';
+import { checkDataOptions, type DataOptions, shareOption } from './generate-datasets.js';
 import {
   booleanOption,
   NETWORK_OPTIONS,
@@ -18,26 +19,6 @@ import {
   type SimulationPlan,
 } from './measured-consortium.js';
 import { naiveReport } from './naive-report.js';
-
-/**
- * The size of a generated table of payments, and the errors in the banks' copies of it.
- *
- * @category Test data
- * @stable
- */
-export interface DataOptions {
-  /** The number of records in the generated table; 1000 by default. */
-  readonly records?: number;
-  /** The share of keys on which one honest bank has an error; 0.01 by default. */
-  readonly divergence?: number;
-  /**
-   * The share of keys on which so many honest banks have different errors that no version settles; 0 by default.
-   * This and `divergence` add up to at most 1.
-   */
-  readonly disputed?: number;
-  /** The share of keys on which every honest bank's amount is off by up to five cents; 0 by default. */
-  readonly noise?: number;
-}
 
 /**
  * The options that only a simulation on generated data has.
@@ -169,30 +150,6 @@ export async function simulationReport({
   return protocol === 'naive' ? naiveReport(plan) : ((await runConsortium(plan)).report as SimulationReport);
 }
 
-/**
- * Returns the options of a generated table with their defaults.
- * @throws `OPTION_INVALID`
- */
-export function checkDataOptions(options: DataOptions, banks: number): Required<DataOptions> {
-  const records = integerOption('records', options.records ?? 1000, 1, 10_000_000);
-  const divergence = shareOption('divergence', options.divergence ?? 0.01);
-  const disputed = shareOption('disputed', options.disputed ?? 0);
-  const noise = shareOption('noise', options.noise ?? 0);
-  if (divergence + disputed > 1) optionError('disputed', 'and the divergence add up to more than 1');
-  if (disputed > 0 && banks === 1) optionError('disputed', 'needs two banks that can differ');
-  return { records, divergence, disputed, noise };
-}
-
 function bankName(index: number, banks: number): string {
   return `bank-${String(index + 1).padStart(String(banks).length, '0')}`;
-}
-
-/**
- * Returns the value of an option that is a share from 0 to 1.
- * @throws `OPTION_INVALID`
- */
-export function shareOption(option: string, value: number): number {
-  if (typeof value !== 'number' || !(value >= 0 && value <= 1))
-    optionError(option, `is ${value}, not a share from 0 to 1`);
-  return value;
 }

@@ -1,20 +1,15 @@
-import { type ManifestDocument, manifestDocument } from '../../consortium/manifest/documents.js';
 import { optionError } from '../../data/option-error.js';
 import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
-import { type ReconciledTable, reconciledTable } from '../../data/outcome/reconciled-table.js';
-import { resultRows } from '../../data/outcome/result.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { DatasetsByBank } from '../../protocol/local/options.js';
 import type { DryRunProver } from '../../protocol/local/proof-host.js';
-import { type SealDocument, sealDocument } from '../../protocol/seal/documents.js';
-import type { SimulationReport, Timeline } from '../../report/model/report.js';
-import { shownResult } from '../../report/model/revealed.js';
 import type { AdversaryName } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { PaymentsSchema } from '../datasets/generate.js';
-import { type DatasetsPlanOptions, planOnDatasets } from './datasets-plan.js';
-import { type GeneratedOptions, type GeneratedPlanOptions, planOnGeneratedData } from './generated-plan.js';
-import { type FinishedSimulation, type NetworkOptions, runConsortium } from './measured-consortium.js';
+import type { DatasetsPlanOptions } from './datasets-plan.js';
+import type { GeneratedOptions, GeneratedPlanOptions } from './generated-plan.js';
+import type { NetworkOptions } from './measured-consortium.js';
+import type { SimulationResult } from './simulation-result.js';
 
 /**
  * The settings of the simulated consortium and its network, which every simulation takes whatever its data.
@@ -84,23 +79,6 @@ export interface SimulateDatasetsOptions<S extends Schema = Schema> extends Cons
 }
 
 /**
- * The result of a simulation: the table of its last epoch, as `reconcile` returns it, and the measurements. It is
- * a plain object that `JSON.stringify` accepts.
- * @category Simulating
- * @stable
- */
-export interface SimulationResult<S extends Schema = Schema> extends ReconciledTable<S> {
-  /** The measurements, the state of each bank, and the violations of guarantees. */
-  readonly report: SimulationReport;
-  /** The manifest of the simulated consortium, as JSON. It is marked as a dry run. */
-  readonly manifest: ManifestDocument;
-  /** The seal of the last epoch as JSON. It is null, and the table is empty, if no honest bank has a result. */
-  readonly seal: SealDocument | null;
-  /** The messages of the last epoch over time. */
-  readonly timeline: Timeline;
-}
-
-/**
  * Simulates a consortium, on generated payments or on datasets of your own. The real protocol and cryptography run
  * on a simulated network, under the given adversaries. A checker watches the guarantees and lists what it finds in
  * `report.violations`. The report also has the bytes of naive broadcast on the same data, and a lower bound.
@@ -150,6 +128,11 @@ export async function simulate(
   options: object = {},
 ): Promise<SimulationResult | SimulationResult<PaymentsSchema>> {
   refuseInternalOptions(options);
+  // Loaded on demand, to keep the import of `concordat/sim` fast.
+  const { planOnDatasets } = await import('./datasets-plan.js');
+  const { planOnGeneratedData } = await import('./generated-plan.js');
+  const { runConsortium } = await import('./measured-consortium.js');
+  const { simulationResult } = await import('./simulation-result.js');
   const plan =
     'datasets' in options || 'schema' in options
       ? await planOnDatasets(options as DatasetsPlanOptions)
@@ -164,34 +147,4 @@ export async function simulate(
 export function refuseInternalOptions(options: object): void {
   if (typeof options !== 'object' || options === null) optionError('options', 'is not an object');
   if ('baseline' in options) optionError('baseline', 'is not an option');
-}
-
-/** Returns the result of a simulation in which the baseline was measured, as an honest bank holds it. */
-export function simulationResult<S extends Schema>(finished: FinishedSimulation): SimulationResult<S> {
-  const { manifest } = finished.consortium;
-  // The getter below keeps alive every variable that a closure of this function uses, so none may use `finished`.
-  const { adversaries } = finished;
-  const ids = manifest.banks.map(({ id }) => id);
-  const result = shownResult(
-    finished.last,
-    ids,
-    finished.setup.reportOf ?? null,
-    (bank) => !adversaries.has(bank),
-  );
-  let document: ManifestDocument | undefined;
-  return {
-    ...reconciledTable(
-      finished.setup.schema as S,
-      result?.shown ?? { breaks: [], explanations: [] },
-      result ? resultRows(result.outcome) : [],
-    ),
-    report: finished.report as SimulationReport,
-    // The document holds the banks' proofs of possession, which are slow to make and seldom needed.
-    get manifest() {
-      document ??= manifestDocument(manifest);
-      return document;
-    },
-    seal: result && sealDocument(manifest, result.seal),
-    timeline: finished.timeline,
-  };
 }

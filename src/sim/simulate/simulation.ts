@@ -1,18 +1,14 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
+import { bankIndexOf, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type BankDataset, bankIndexOf } from '../../protocol/local/options.js';
+import type { BankDataset } from '../../protocol/local/options.js';
 import type { Outage } from '../hosts/consortium-options.js';
-import { type DatasetsPlanOptions, planOnDatasets } from './datasets-plan.js';
-import { MeasuredConsortium, type SimulationPlan } from './measured-consortium.js';
-import {
-  refuseInternalOptions,
-  type SimulateDatasetsOptions,
-  type SimulationResult,
-  simulationResult,
-} from './simulate.js';
+import type { DatasetsPlanOptions } from './datasets-plan.js';
+import type { FinishedSimulation, MeasuredConsortium, SimulationPlan } from './measured-consortium.js';
+import { refuseInternalOptions, type SimulateDatasetsOptions } from './simulate.js';
+import type { SimulationResult } from './simulation-result.js';
 
 /**
  * The options of {@link Simulation.create}.
@@ -28,6 +24,8 @@ export interface SimulationOptions<S extends Schema = Schema>
    */
   readonly outages?: readonly { readonly bank: string; readonly from: number; readonly until: number }[];
 }
+
+type ResultOf<S extends Schema> = (finished: FinishedSimulation) => SimulationResult<S>;
 
 /**
  * A simulated consortium that you run one epoch at a time, and whose datasets you change in between. Each epoch is
@@ -49,14 +47,16 @@ export interface SimulationOptions<S extends Schema = Schema>
  */
 export class Simulation<S extends Schema = Schema> {
   readonly #measured: MeasuredConsortium;
+  readonly #resultOf: ResultOf<S>;
   readonly #schema: Schema;
   #banks: readonly BankDataset[];
 
-  private constructor(plan: SimulationPlan) {
+  private constructor(plan: SimulationPlan, measured: MeasuredConsortium, resultOf: ResultOf<S>) {
     // JavaScript has no private constructors.
     if (!Array.isArray(plan?.epochs))
       optionError('new Simulation', 'is not supported; await Simulation.create(options)');
-    this.#measured = new MeasuredConsortium(plan);
+    this.#measured = measured;
+    this.#resultOf = resultOf;
     this.#schema = plan.schema;
     this.#banks = plan.epochs[0]!;
   }
@@ -70,8 +70,13 @@ export class Simulation<S extends Schema = Schema> {
     if ('reconcileFunction' in options)
       optionError('reconcileFunction', 'needs simulate, because runEpoch cannot wait for it');
     const { outages = [], ...rest } = options;
+    // Loaded on demand, to keep the import of `concordat/sim` fast.
+    const { planOnDatasets } = await import('./datasets-plan.js');
+    const { MeasuredConsortium } = await import('./measured-consortium.js');
+    const { simulationResult } = await import('./simulation-result.js');
     const plan = await planOnDatasets(rest as unknown as DatasetsPlanOptions);
-    return new Simulation({ ...plan, outages: checkOutages(outages, plan) });
+    const measured = new MeasuredConsortium({ ...plan, outages: checkOutages(outages, plan) });
+    return new Simulation<S>(plan, measured, simulationResult);
   }
 
   /** The simulated time since the start, in milliseconds. */
@@ -107,7 +112,7 @@ export class Simulation<S extends Schema = Schema> {
     }
     this.#banks = banks;
     this.#measured.startEpoch(banks)();
-    return simulationResult(this.#measured.finish());
+    return this.#resultOf(this.#measured.finish());
   }
 }
 

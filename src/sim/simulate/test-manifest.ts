@@ -1,12 +1,9 @@
 import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
 import type { ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
-import { defaultSuite } from '../../consortium/signing/suite.js';
-import { loadBls } from '../../crypto/bls/load.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { createConsortium, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 
 /**
@@ -70,6 +67,10 @@ export async function createTestManifest(options: TestManifestOptions): Promise<
   expectBankNames(ids);
   if (seed !== undefined) integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   const faults = options.faults ?? maxFaults(ids.length);
+  // Loaded on demand, to keep the import of `concordat/sim` fast.
+  const { defaultSuite } = await import('../../consortium/signing/suite.js');
+  const { loadBls } = await import('../../crypto/bls/load.js');
+  const { createConsortium, freshBytes, freshKeys } = await import('../../protocol/local/consortium.js');
   const suite = defaultSuite(await loadBls());
   // The seeded generator is predictable, so keys without a seed must not come from it.
   const keys = seed === undefined ? ids.map(() => freshKeys(suite.bls)) : undefined;

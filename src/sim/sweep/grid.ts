@@ -13,7 +13,7 @@ import { choiceOption, expectKnownOptions, integerOption, optionError } from '..
 import type { SweepPoint } from '../../report/model/sweep.js';
 import { counted } from '../../report/text/numbers.js';
 import { type AdversaryName, resolveAdversary } from '../adversaries/adversaries.js';
-import { checkDataOptions, shareOption } from '../simulate/generated-plan.js';
+import { checkDataOptions, shareOption } from '../simulate/generate-datasets.js';
 import { booleanOption } from '../simulate/measured-consortium.js';
 
 /**

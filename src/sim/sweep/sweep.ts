@@ -1,7 +1,6 @@
 // A sweep runs the simulator at every point of a grid. `grid.ts` lists the points and `point-runner.ts` measures one.
 import { type SweepResult, type SweepRow, sweepResult } from '../../report/model/sweep.js';
-import { planGrid, type SweepOptions } from './grid.js';
-import { PointRunner } from './point-runner.js';
+import type { SweepOptions } from './grid.js';
 
 /**
  * Simulates one or more epochs for every combination of the given settings, and compares the bytes with naive broadcast,
@@ -26,6 +25,9 @@ import { PointRunner } from './point-runner.js';
  * @stable
  */
 export async function sweep(options: SweepOptions = {}): Promise<SweepResult> {
+  // Loaded on demand, to keep the import of `concordat/sim` fast.
+  const { planGrid } = await import('./grid.js');
+  const { PointRunner } = await import('./point-runner.js');
   const { points, ...settings } = planGrid(options);
   const runner = new PointRunner(settings);
   const rows: SweepRow[][] = [];

@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { reconcileOutcome, totalsCodec } from '../../../src/data/outcome/outcome.js';
+import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
+import { totalsCodec } from '../../../src/data/outcome/totals.js';
 import { ABSTAIN, account, rowsWith, VOTE } from './outcome-fixture.js';
 import { requestOf } from './reconcile-fixture.js';
 

@@ -11,6 +11,7 @@ import {
   type AttackContext,
   createAttackTools,
 } from '../../../src/sim/adversaries/adversary.js';
+import * as protocolParts from '../../../src/sim/adversaries/protocol-parts.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -69,6 +70,7 @@ export function contextOf(index: number, seed = 1, changes: Partial<AttackContex
     manifest,
     secrets: secrets[index]!,
     suite,
+    protocol: protocolParts,
     accomplices: [index],
     input: { type: 'timer', id: 'view' },
     received: null,

@@ -13,7 +13,7 @@ import { networkPreset } from '../../../src/sim/network/presets.js';
 import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js';
 import { planOnGeneratedData } from '../../../src/sim/simulate/generated-plan.js';
 import { runConsortium } from '../../../src/sim/simulate/measured-consortium.js';
-import { simulationResult } from '../../../src/sim/simulate/simulate.js';
+import { simulationResult } from '../../../src/sim/simulate/simulation-result.js';
 import { reconcile, Simulation, simulate } from '../remembered.js';
 
 const { schema, datasets, truth } = generateDatasets({

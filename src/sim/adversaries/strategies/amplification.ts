@@ -5,18 +5,15 @@
 
 import { compareSlots } from '../../../consortium/signing/slot.js';
 import { fromHex } from '../../../crypto/encoding/bytes.js';
-import { deal } from '../../../crypto/slices/slices.js';
 import { MAX_RECORD_BYTES } from '../../../data/schema/record.js';
 import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
 import { verifyViewProofs } from '../../../protocol/draft/new-view.js';
-import { dispersalShape } from '../../../protocol/slices/slice-check.js';
 import {
   claimsDigest,
   dispersalContext,
   maxFragment,
   slicesStatement,
 } from '../../../protocol/slices/slice-header.js';
-import { payloadLimit } from '../../../protocol/slices/slice-payload.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import {
@@ -111,7 +108,7 @@ export const heavyProof = defineAdversary({
   name: 'heavy-proof',
   description: 'makes up a large dispersal of junk, and sends the evidence against itself to one bank',
   attack: (outgoing, context) => {
-    const { bank, manifest, index, memory, encode, sign, decode } = context;
+    const { bank, manifest, index, memory, encode, sign, decode, protocol } = context;
     const { epoch } = bank.chain;
     const sends = outgoing.map(({ to, bytes }) => ({ to, message: decode(bytes) }));
     const first = sends.find(({ message }) => message.type === 'commitment');
@@ -124,9 +121,9 @@ export const heavyProof = defineAdversary({
     const claims = { key, items, vouched: 0 };
     const claimed = { ...place, claims: claimsDigest(claims) };
     const binding = dispersalContext(manifest, claimed, commitment.dataRoot);
-    const payload = new Uint8Array(Math.min(JUNK_BYTES, payloadLimit(manifest, JUNK_CLAIMS)));
-    const shape = dispersalShape(manifest);
-    const junk = deal({ ...shape, payload, context: binding, entropy: key });
+    const payload = new Uint8Array(Math.min(JUNK_BYTES, protocol.payloadLimit(manifest, JUNK_CLAIMS)));
+    const shape = protocol.dispersalShape(manifest);
+    const junk = protocol.deal({ ...shape, payload, context: binding, entropy: key });
     const header = { ...claimed, dispersal: junk.header, statistics: null };
     const slices = { header, signature: sign(slicesStatement(header)) };
     const opened = junk.slices.slice(0, shape.k);
@@ -268,17 +265,17 @@ export const evidenceBomb = defineAdversary({
   description:
     'deals the largest junk payload that its receivers accept, to make the evidence against it as large as possible',
   attack: replaceDealing((read, context) => {
-    const { manifest, index } = context;
+    const { manifest, index, protocol } = context;
     const own = ownData(context);
     const dealt = dealFrom(own, read, context);
     if (!dealt.header.dispersal)
       return (receiver) => ({ header: dealt.header, avidFragment: dealt.fragments[receiver]! });
     const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
     const payload = new Uint8Array(
-      Math.min(MAX_JUNK_BYTES, payloadLimit(manifest, dealt.claims.items.length)),
+      Math.min(MAX_JUNK_BYTES, protocol.payloadLimit(manifest, dealt.claims.items.length)),
     );
     const entropy = own.entropy('payload', place);
-    const junk = deal({ ...dispersalShape(manifest), payload, context: place, entropy });
+    const junk = protocol.deal({ ...protocol.dispersalShape(manifest), payload, context: place, entropy });
     return (receiver): DealtFragment => ({
       header: { ...dealt.header, dispersal: junk.header },
       avidFragment: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },

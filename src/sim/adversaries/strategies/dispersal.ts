@@ -2,14 +2,11 @@
  * Strategies of dealers that withhold slices or send bad ones.
  */
 
-import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { MerkleTree } from '../../../crypto/merkle/merkle.js';
-import { dispersalBinding, fragmentLeaf, type Slice } from '../../../crypto/slices/dispersal.js';
+import type { Slice } from '../../../crypto/slices/dispersal.js';
 import type { SignedCommitment } from '../../../protocol/commitment/commitment.js';
-import { OwnData } from '../../../protocol/commitment/own-data.js';
+import type { OwnData } from '../../../protocol/commitment/own-data.js';
 import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
-import { dispersalShape } from '../../../protocol/slices/slice-check.js';
 import { type AvidFragment, dispersalContext } from '../../../protocol/slices/slice-header.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
@@ -34,7 +31,7 @@ export const corruptSlices = defineAdversary({
   description: 'deals slices that every bank accepts, but that are inconsistent when they are reconstructed',
   attack: replaceDealing((read, context) => {
     const dealt = dealFrom(ownData(context), read, context);
-    const { header, fragments } = corruptFragment(dealt, context.manifest, commitmentIn(read, context.index));
+    const { header, fragments } = corruptFragment(dealt, context, commitmentIn(read, context.index));
     return (receiver) => ({ header, avidFragment: fragments[receiver]! });
   }),
 });
@@ -42,17 +39,19 @@ export const corruptSlices = defineAdversary({
 /** Corrupts one fragment and rebuilds the Merkle tree, so that every slice still has a valid proof. */
 function corruptFragment(
   dealt: DealtSlices,
-  manifest: Manifest,
+  { manifest, protocol }: AttackContext,
   { dataRoot }: SignedCommitment,
 ): Pick<DealtSlices, 'header' | 'fragments'> {
   const { dispersal: dealing } = dealt.header;
   if (!dealing) return dealt;
   const context = dispersalContext(manifest, dealt.header, dataRoot);
-  const binding = dispersalBinding(context, dispersalShape(manifest), dealing.length);
+  const binding = protocol.dispersalBinding(context, protocol.dispersalShape(manifest), dealing.length);
   const fragments = dealt.fragments.map(({ slice }, i) =>
     i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
   );
-  const tree = new MerkleTree(fragments.map((fragment, i) => fragmentLeaf(binding, i, fragment)));
+  const tree = new protocol.MerkleTree(
+    fragments.map((fragment, i) => protocol.fragmentLeaf(binding, i, fragment)),
+  );
   return {
     header: { ...dealt.header, dispersal: { ...dealing, fragmentRoot: tree.root } },
     fragments: dealt.fragments.map(({ slice, share }, i) => ({
@@ -62,19 +61,18 @@ function corruptFragment(
   };
 }
 
-/** The bank's data with different randomness, which yields a second valid dispersal of the same records. */
-class OtherEntropy extends OwnData {
-  override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
-    return flipBit(super.entropy(...place));
-  }
-}
-
 /** Makes two valid dispersals in one slot. No quorum may treat them as the same one. */
 export const splitSlices = defineAdversary({
   name: 'split-slices',
   description:
     'deals twice under one draft, and sends each half of the banks slices of a different dispersal',
   attack: replaceDealing((read, context) => {
+    /** The bank's data with different randomness, which yields a second valid dispersal of the same records. */
+    class OtherEntropy extends context.protocol.OwnData {
+      override entropy(...place: Parameters<OwnData['entropy']>): Uint8Array {
+        return flipBit(super.entropy(...place));
+      }
+    }
     const other = new OtherEntropy(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
     const halves = drawHonestHalf(context);

@@ -3,7 +3,6 @@
  */
 
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
-import { maxRequestSymbols, recordsIn } from '../../../protocol/proposal/inclusion.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
@@ -162,13 +161,13 @@ function ownInclusionRequest(
   const own = ownData(context);
   const { sketch } = own.keyed(read.newView.sketchKey);
   // The draft already covers all of the leader's records, so the minimum number of symbols is enough.
-  const symbols = sketch.symbols(0, maxRequestSymbols(0));
+  const symbols = sketch.symbols(0, context.protocol.maxRequestSymbols(0));
   const request = {
     epoch: bank.chain.epoch,
     slot,
     commitment: ownCommitment(context),
     opening: ownOpening({ manifest: context.manifest, own }),
-    ...recordsIn(own, read),
+    ...context.protocol.recordsIn(own, read),
     symbols,
   };
   return { type: 'inclusion-request', ...request, signature: sign(inclusionRequestStatement(request)) };

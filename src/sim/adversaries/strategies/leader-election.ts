@@ -21,7 +21,6 @@ import {
   tableRule,
 } from '../../../protocol/draft/draft.js';
 import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
-import { commonSketch } from '../../../protocol/proposal/inclusion.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
@@ -117,7 +116,7 @@ function draftWithoutLeader(draft: DraftProposal, context: AttackContext): Draft
   const inputs = draft.header.inputs.toSpliced(place, 1);
   const holdings = rows.map(({ row }) => [row.id, holdingsOf(row, random).toSpliced(place, 1)] as const);
   const commitments = withSignedCommitments(draft, context).commitments.toSpliced(place, 1);
-  const common = commonSketch({ own: ownData(context) } as EpochContext, read);
+  const common = context.protocol.commonSketch({ own: ownData(context) } as EpochContext, read);
   const symbols = isPartial(manifest, inputs) ? common.symbols(0, FIRST_SYMBOLS) : new Uint8Array(0);
   const opening = ownOpening({ manifest, own: ownData(context) });
   const openingSum = draft.openingSum.map((sum, i) => (sum + ORDER - opening[i]!) % ORDER);

@@ -15,9 +15,7 @@ import { commit } from '../../../crypto/sharing/pedersen.js';
 import { Dataset } from '../../../data/records/dataset.js';
 import { columnStatistics, statisticsFields } from '../../../data/records/statistics.js';
 import type { StatisticsOpening } from '../../../protocol/commitment/commitment.js';
-import { OwnData } from '../../../protocol/commitment/own-data.js';
 import type { DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
-import { proofMessage } from '../../../protocol/statistics/proof-exchange.js';
 import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
@@ -92,7 +90,7 @@ function forgeProofMessage(message: MessageOf<'proof'>, read: DecodedDraft, cont
   const blindings = new Array<bigint>(chunkCount(1, width)).fill(BigInt(each));
   const opening = [...figures, own.statistics('on').blinding, ...blindings];
   const link = proveEqualOpenings(contextOf(subject, proof.rows), 3 * width, opening, subject.binding);
-  return proofMessage(subject, read, { ...proof, commitments, link }, sign);
+  return context.protocol.proofMessage(subject, read, { ...proof, commitments, link }, sign);
 }
 
 /** Tries to falsify the totals with a proof that only the pairing check can reject. */
@@ -134,21 +132,21 @@ export const withholdProof = defineAdversary({
   attack: (outgoing) => outgoing.filter(({ bytes }) => messageTypeOf(bytes) !== 'proof'),
 });
 
-/** The bank's data with statistics that differ from the committed ones. */
-class OtherFigures extends OwnData {
-  override statistics(mode: StatisticsMode): StatisticsOpening {
-    const { values, blinding } = super.statistics(mode);
-    return { values: values.map(otherScalar), blinding };
-  }
-
-  /** Returns the commitment to the true figures, which the altered ones do not open. */
-  override statisticsCommitment(mode: StatisticsMode): Uint8Array {
-    const { values, blinding } = super.statistics(mode);
-    return pedersen.commit(values, blinding);
-  }
-}
-
 const dealOtherFigures = replaceDealing((read, context) => {
+  /** The bank's data with statistics that differ from the committed ones. */
+  class OtherFigures extends context.protocol.OwnData {
+    override statistics(mode: StatisticsMode): StatisticsOpening {
+      const { values, blinding } = super.statistics(mode);
+      return { values: values.map(otherScalar), blinding };
+    }
+
+    /** Returns the commitment to the true figures, which the altered ones do not open. */
+    override statisticsCommitment(mode: StatisticsMode): Uint8Array {
+      const { values, blinding } = super.statistics(mode);
+      return pedersen.commit(values, blinding);
+    }
+  }
+
   const { header, fragments } = dealFrom(
     new OtherFigures(ownData(context).claims, context.secrets.vault, ownDataPlace(context)),
     read,

@@ -5,7 +5,7 @@
 import { joinBytes } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { MIN_SYMBOL_LENGTH } from '../../../data/sketch/sketch-symbols.js';
-import { type SealedEpoch, sealedEpochCodec } from '../../../protocol/seal/sealed-epoch.js';
+import type { SealedEpoch } from '../../../protocol/seal/sealed-epoch.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { PAGE_EPOCHS } from '../../../protocol/wire/statements.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
@@ -26,8 +26,8 @@ const alterLastEpoch =
 
 /** Alters the content of the last seal and keeps its signatures. */
 const alterLastSeal = (change: (epoch: SealedEpoch) => SealedEpoch): HistoryLie =>
-  alterLastEpoch((bytes, { manifest }) => {
-    const codec = sealedEpochCodec(manifest.size);
+  alterLastEpoch((bytes, { manifest, protocol }) => {
+    const codec = protocol.sealedEpochCodec(manifest.size);
     return encode(codec, change(decode(codec, bytes)));
   });
 

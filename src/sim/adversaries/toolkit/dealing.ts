@@ -5,8 +5,7 @@
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
-import { type DealtSlices, dealSlices } from '../../../protocol/dispersal/avid-dealer.js';
-import { headerOf } from '../../../protocol/dispersal/slice-store.js';
+import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
 import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
@@ -36,7 +35,7 @@ function findDealtDraft(
     if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
     const read = decodeDraft(context, draft);
     if (!read) continue;
-    const statement = slicesStatement(headerOf(read, index, dispersal));
+    const statement = slicesStatement(context.protocol.headerOf(read, index, dispersal));
     if (verifySignedStatement(manifest, suite, index, { statement, signature: dispersal.signature }))
       return read;
   }
@@ -44,9 +43,10 @@ function findDealtDraft(
 }
 
 /** Deals slices under a draft as the core does, but from the given data. */
-export function dealFrom(own: OwnData, read: DecodedDraft, { manifest, index }: AttackContext): DealtSlices {
+export function dealFrom(own: OwnData, read: DecodedDraft, context: AttackContext): DealtSlices {
+  const { manifest, index, protocol } = context;
   const { items, vouched } = claimsOf(read, index);
-  return dealSlices({
+  return protocol.dealSlices({
     manifest,
     own,
     commitment: commitmentIn(read, index),

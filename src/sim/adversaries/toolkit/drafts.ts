@@ -22,7 +22,7 @@ import {
   type ListedCommitment,
   type SignedCommitment,
 } from '../../../protocol/commitment/commitment.js';
-import { OwnData, type OwnDataScope, ownDataScope } from '../../../protocol/commitment/own-data.js';
+import type { OwnData, OwnDataScope } from '../../../protocol/commitment/own-data.js';
 import type { EpochContext } from '../../../protocol/context.js';
 import {
   type DecodedDraft,
@@ -38,7 +38,6 @@ import {
   tableRule,
 } from '../../../protocol/draft/draft.js';
 import { verifyDraftProofs } from '../../../protocol/draft/new-view.js';
-import { makeCommitment } from '../../../protocol/epoch.js';
 import type { Random } from '../../../protocol/local/random.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
@@ -61,7 +60,7 @@ export function decodeDraft(
 
 /** Returns the bank's records in the form in which its core uses them in this epoch. */
 export function ownData(context: AttackContext): OwnData {
-  return new OwnData(
+  return new context.protocol.OwnData(
     claimsOf(context.bank.startedBase!, context.dataset),
     context.secrets.vault,
     ownDataPlace(context),
@@ -69,14 +68,14 @@ export function ownData(context: AttackContext): OwnData {
 }
 
 /** Returns the scope (bank, epoch and run) in which the core currently uses its records. */
-export const ownDataPlace = ({ manifest, index, bank }: AttackContext): OwnDataScope =>
-  ownDataScope(manifest, index, bank.chain.epoch, bank.run);
+export const ownDataPlace = ({ manifest, index, bank, protocol }: AttackContext): OwnDataScope =>
+  protocol.ownDataScope(manifest, index, bank.chain.epoch, bank.run);
 
 /** Signs the commitment that the bank's core makes in its current run. */
 export function ownCommitment(context: AttackContext): SignedCommitment {
   const { manifest, bank, index, sign } = context;
   const wal = { sign };
-  return makeCommitment({
+  return context.protocol.makeCommitment({
     manifest,
     chain: bank.chain,
     self: index,
