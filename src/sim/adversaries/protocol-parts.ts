@@ -12,6 +12,7 @@ export { dealSlices } from '../../protocol/dispersal/avid-dealer.js';
 export { headerOf } from '../../protocol/dispersal/slice-store.js';
 export { makeCommitment } from '../../protocol/epoch.js';
 export { commonSketch, maxRequestSymbols, recordsIn } from '../../protocol/proposal/inclusion.js';
+export { nonAttesterOf } from '../../protocol/proposal/sketch-exchange.js';
 export { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 export { dispersalShape } from '../../protocol/slices/slice-check.js';
 export { payloadLimit } from '../../protocol/slices/slice-payload.js';

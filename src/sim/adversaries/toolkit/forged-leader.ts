@@ -25,7 +25,6 @@ import {
   proposalStatement,
   tableRule,
 } from '../../../protocol/draft/draft.js';
-import { nonAttesterOf } from '../../../protocol/proposal/sketch-exchange.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
 import { remember, toOthers } from './attack-steps.js';
@@ -159,7 +158,7 @@ function presentAsNonAttesting(
   const versions = [...rowsWithHiddenVersion(table.rows, draft.header.inputs.indexOf(bank))].flatMap(
     ({ id }) => seen.get(bank)?.get(toHex(id)) ?? own.find(toHex(id))?.version ?? [],
   );
-  return nonAttesterOf(trackCommitments(context).get(bank)!, sketch, versions);
+  return context.protocol.nonAttesterOf(trackCommitments(context).get(bank)!, sketch, versions);
 }
 
 /** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
