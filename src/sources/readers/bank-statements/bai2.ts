@@ -1,3 +1,4 @@
+import { refusalOf } from '../../../crypto/encoding/error.js';
 import { decimalsOf } from '../../../data/schema/currency.js';
 import { nextTurn } from '../../../system/time.js';
 import { MAX_CELL_LENGTH } from '../../dialects/csv-parser.js';
@@ -20,11 +21,23 @@ import { balanceDateOf } from './mt940-dates.js';
 import { joinTexts } from './mt940-entry-line.js';
 
 const REMEDY = 'ask the bank for a corrected file';
+/** The advice for a file that follows the standard, but has something that cannot be read as entries. */
+const UNSUPPORTED = 'Concordat does not read this, so export these days as camt.053, MT940 or CSV';
+/** Matches a slash that ends a record without free text, and the space before the next record. */
+const RECORD_END = /\/\s*(?=\d\d,)/;
+/** Matches a slash in free text before one of the three records that can follow a transaction. */
+const TEXT_END = /\/\s*(?=88,|16,\d{3},|49,[+-]?\d*,\d+,?\s*(?:\/|$))/;
 const TEXTS = ['information'];
 /** The limit on the account records of a file, which stay in memory. */
 const MAX_ACCOUNTS = 250_000;
 
-/** A cursor over the fields of a BAI2 file, which follows continuation records. */
+/**
+ * A cursor over the fields of a BAI2 file, which follows continuation records.
+ *
+ * A slash ends a record, and another may follow on the same line. Free text is the exception: by the standard it
+ * runs to the end of its line, and a payer can write anything into it. Some files go on after it nevertheless. So a file
+ * is first read by the standard, and only if that fails with `endsTexts`. The record counts allow at most one reading.
+ */
 class Records {
   /** The number of records so far, including continuations. */
   count = 0;
@@ -32,30 +45,25 @@ class Records {
   #rest: string | null = null;
   #next = '';
   #nextLine = 0;
-  readonly #lines: Iterator<string>;
+  readonly #records: Iterator<[line: number, record: string]>;
 
   constructor(
     text: ChunkedText,
     readonly diagnostics: Diagnostics,
+    endsTexts: boolean,
   ) {
-    this.#lines = linesOf(text);
+    this.#records = recordsOf(text, endsTexts);
     this.#advance();
   }
 
   #advance(): void {
-    this.#next = '';
-    while (this.#next === '') {
-      const { done, value } = this.#lines.next();
-      if (done) return;
-      this.#next = value.trimEnd();
-      this.#nextLine++;
-    }
+    [this.#nextLine, this.#next] = this.#records.next().value ?? [this.#nextLine, ''];
   }
 
   /** Enters the next record if it has this code. */
   take(code: string): boolean {
     if (!this.#next.startsWith(`${code},`)) return false;
-    this.#rest = this.#next.slice(3).replace(/\/$/, '');
+    this.#rest = this.#next.slice(3);
     this.line = this.#nextLine;
     this.count++;
     this.#advance();
@@ -67,13 +75,16 @@ class Records {
   }
 
   expectEnd(): void {
-    // DOS ends a text file with this character.
-    if (this.#next === '\u001a') this.#advance();
     if (this.#next) this.refuse('text follows the file trailer');
   }
 
   hasField(): boolean {
     return this.#rest !== null || this.take('88');
+  }
+
+  /** Passes over a comma that ends a record. Call it only where no field can be empty and last. */
+  skipFinalComma(): void {
+    if (this.#rest === '') this.#rest = null;
   }
 
   field(): string {
@@ -88,12 +99,15 @@ class Records {
     for (let i = 0; i < count && this.hasField(); i++) this.field();
   }
 
-  /** Returns the remainder of the record and its continuations. */
+  /** Returns the remainder of the record and its continuations, which may be lines without a record code. */
   text(): string {
     let text = this.#rest ?? '';
-    while (this.take('88')) {
-      text = joinTexts(text, this.#rest!);
-      if (text.length > MAX_CELL_LENGTH) this.refuse(`a text is longer than ${MAX_CELL_LENGTH} characters`);
+    while (/^88,|^(?!\d\d,)./.test(this.#next)) {
+      const isRecord = this.take('88');
+      text = joinTexts(text, isRecord ? this.#rest! : this.#next);
+      if (!isRecord) this.#advance();
+      if (text.length > MAX_CELL_LENGTH)
+        this.refuse(`a text is longer than ${MAX_CELL_LENGTH} characters`, UNSUPPORTED);
     }
     this.#rest = null;
     return text;
@@ -112,8 +126,8 @@ class Records {
     return (/^\d{6}$/.test(text) ? balanceDateOf(text) : null) ?? this.refuse('a date is not YYMMDD');
   }
 
-  refuse(reason: string): never {
-    return this.diagnostics.refuse(this.line, `${reason}: ${REMEDY}`);
+  refuse(reason: string, remedy = REMEDY): never {
+    return this.diagnostics.refuse(this.line, `${reason}: ${remedy}`);
   }
 }
 
@@ -130,15 +144,19 @@ type Entries = Generator<{ readonly account: Account; readonly entry: Booking },
 export async function openBai2(path: string, dialect: Dialect | undefined): Promise<Source> {
   const file = new SourceFile(path);
   const decode = () => textOf(file, dialect?.encoding ?? null, decodeText);
-  function* rows(): Generator<SourceRow> {
+  function* rows(endsTexts: boolean): Generator<SourceRow> {
     const begun: Account[] = [];
-    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path)), begun))
+    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path), endsTexts), begun))
       yield entryRow(account, begun.length - 1, entry, TEXTS);
   }
-  try {
+  async function check(endsTexts: boolean) {
     const text = decode();
     const diagnostics = new Diagnostics(path);
-    const accounts = await sumAccounts(new Records(text, diagnostics));
+    const accounts = await sumAccounts(new Records(text, diagnostics, endsTexts));
+    return { text, diagnostics, accounts, endsTexts };
+  }
+  try {
+    const { text, diagnostics, accounts, endsTexts } = await check(false).catch(() => check(true));
     const { header } = bankStatementTable(accounts, TEXTS, diagnostics);
     return {
       name: path,
@@ -146,7 +164,7 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
       dialect,
       notices: [...text.notices.map(redactNotice), ...diagnostics.notices],
       statements: statementHeads(accounts),
-      batches: () => inBatches(rows()),
+      batches: () => inBatches(rows(endsTexts)),
       close: async () => file.close(),
     };
   } catch (error) {
@@ -183,14 +201,27 @@ async function sumAccounts(records: Records): Promise<Account[]> {
  */
 export function parseBai2(text: string, diagnostics: Diagnostics): BankStatement[] {
   const accounts: Account[] = [];
-  for (const { account, entry } of readFile(new Records({ text }, diagnostics), accounts))
+  const endsTexts = !!refusalOf(() => [...readFile(new Records({ text }, new Diagnostics(''), false), [])]);
+  for (const { account, entry } of readFile(new Records({ text }, diagnostics, endsTexts), accounts))
     account.entries.push(entry);
   return accounts;
 }
 
-function* linesOf({ text, more }: ChunkedText): Generator<string> {
+/** Yields the records without their final slashes. It leaves out blank lines and the character that ends a DOS file. */
+function* recordsOf({ text, more }: ChunkedText, endsTexts: boolean): Generator<[number, string]> {
+  let line = 0;
+  let hasText = false;
   for (let chunk: string | null = text; chunk !== null; chunk = more?.() ?? null)
-    for (const [whole, line] of chunk.matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) if (whole !== '') yield line!;
+    for (const [whole] of chunk.matchAll(/[^\r\n]*(?:\r\n?|\n)|[^\r\n]+/g)) {
+      line++;
+      for (let rest = whole.trimEnd(); rest !== '' && rest !== '\u001a'; ) {
+        if (/^(?!88)\d\d,/.test(rest)) hasText = rest.startsWith('16');
+        const end = hasText ? endsTexts && TEXT_END.exec(rest) : RECORD_END.exec(rest);
+        const record = end ? rest.slice(0, end.index) : rest.replace(/\/$/, '');
+        if (record !== '') yield [line, record];
+        rest = end ? rest.slice(end.index + end[0].length) : '';
+      }
+    }
 }
 
 /** Reads a file, and checks the control totals and counts of its accounts, its groups and itself. */
@@ -209,7 +240,7 @@ function* readGroup(records: Records, into: Account[]): Entries {
   const first = records.count;
   records.skip(2);
   if (records.field() !== '1')
-    records.refuse('the group is not an update, but may be a deletion, correction or test');
+    records.refuse('the group is not an update, but may be a deletion, correction or test', UNSUPPORTED);
   const day = records.day();
   records.skip(1);
   const currency = records.field() || 'USD';
@@ -225,6 +256,7 @@ function* readAccount(records: Records, day: bigint, groupCurrency: string, into
   const { count: first, line } = records;
   const name = records.field();
   const currency = records.field() || groupCurrency;
+  records.skipFinalComma();
   if (!/^[A-Z]{3}$/.test(currency)) records.refuse('the currency is not three capital letters');
   const unit = 10n ** BigInt(AMOUNT_SCALE - decimalsOf(currency));
   const opening = { line, currency, amount: null as bigint | null, isInterim: false };
@@ -235,6 +267,7 @@ function* readAccount(records: Records, day: bigint, groupCurrency: string, into
     const amount = records.number();
     records.skip(1);
     readFunds(records);
+    records.skipFinalComma();
     if (amount === null) continue;
     total += amount;
     if (code === '010') opening.amount = amount * unit;
@@ -260,7 +293,8 @@ function* readAccount(records: Records, day: bigint, groupCurrency: string, into
 function readEntry(records: Records, booked: bigint): Booking {
   const { line } = records;
   const code = records.field();
-  const amount = records.number() ?? (code === '890' ? 0n : records.refuse('the amount is missing'));
+  const amount =
+    records.number() ?? (code === '890' ? 0n : records.refuse('there is no amount', UNSUPPORTED));
   if (amount < 0n) records.refuse('the amount of a transaction is negative');
   return {
     line,
@@ -279,7 +313,7 @@ function signOf(records: Records, code: string): bigint {
   if (/^([1-3]\d|9[2-5])\d$/.test(code)) return 1n;
   return /^([4-6]\d|9[6-9])\d$/.test(code)
     ? -1n
-    : records.refuse('the type code is neither a credit nor a debit');
+    : records.refuse('the type code is neither a credit nor a debit', UNSUPPORTED);
 }
 
 /** Reads a funds type with its fields, and returns the value date if it has one. */
@@ -300,10 +334,11 @@ function checkTrailer(
   figures: Record<string, bigint | number>,
 ): void {
   const check = (name: string, stated: bigint | null, found: bigint | number): void => {
-    if (stated !== BigInt(found))
+    // An idle account may leave its total blank.
+    if ((stated ?? 0n) !== BigInt(found))
       records.diagnostics.refuse(
         records.line,
-        `the ${name} in record ${code} differs from the content: ${REMEDY}`,
+        `the ${name} in record ${code} differs from the content: fetch the file again, or ${REMEDY}`,
         'SOURCE_BANK_STATEMENT_UNBALANCED',
       );
   };
