@@ -9,13 +9,7 @@ import type { Schema } from '../data/schema/schema.js';
 import { inputError, usageError } from '../system/errors.js';
 import { existsSync } from '../system/files.js';
 import { readJson } from '../system/input.js';
-import {
-  type Dialect,
-  type DialectError,
-  defineDialect,
-  expectDialectFields,
-  PLAIN_DIALECT,
-} from './dialects/dialect.js';
+import { type Dialect, defineDialect, expectDialectFields, PLAIN_DIALECT } from './dialects/dialect.js';
 import { isUrl, type Location, locate, stemOf } from './locate.js';
 import type { SchemaFile } from './schema-file.js';
 import type { ColumnSummary } from './table/column-summary.js';
@@ -105,9 +99,7 @@ function parseDialect(schema: Schema, file: string, prefix: string, json: unknow
     return dialect;
   } catch (error) {
     if (!isConcordatError(error, 'DIALECT_INVALID')) throw error;
-    const { member, reason } = error.detail as DialectError;
-    const subject = member === '' ? 'the dialect' : `"${member}"`;
-    return inputError(file, `${prefix}${subject} ${reason}`, {}, { cause: error });
+    return inputError(file, prefix + error.message, {}, { cause: error });
   }
 }
 

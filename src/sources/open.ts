@@ -3,7 +3,7 @@ import { isUrl, locate, unpackedName } from './locate.js';
 import { expectSupportedOptions } from './options.js';
 import { BANK_STATEMENT_FORMATS } from './readers/bank-statements/archive.js';
 import { openBankStatementArchive, openBankStatements } from './readers/bank-statements/open.js';
-import { openCsv } from './readers/csv/open.js';
+import { csvSource } from './readers/csv/open.js';
 import { openDuckdb } from './readers/duckdb/open.js';
 import { openParquet } from './readers/parquet/open.js';
 import { openPostgres } from './readers/postgres/open.js';
@@ -91,13 +91,13 @@ async function openTable(path: string, format: 'csv' | 'json', options: SourceOp
     : new SourceFile(path);
   try {
     if (format === 'json') {
-      expectSupportedOptions(path, options, 'encoding');
+      expectSupportedOptions(path, options, 'encoding', 'json');
       if (dialect?.encoding && dialect.encoding !== 'utf-8')
         sourceError('SOURCE_INVALID', path, '"encoding" does not apply to JSON, which is UTF-8');
       const { jsonSource } = await import('./readers/json.js');
       return await jsonSource(file, options);
     }
-    if (!dialect?.fixedWidth) return await openCsv(path, options, file);
+    if (!dialect?.fixedWidth) return csvSource(file, options);
     expectSupportedOptions(path, options, 'fixedWidth', 'encoding', 'layout');
     const { fixedWidthSource } = await import('./readers/fixed-width.js');
     return fixedWidthSource(file, dialect, dialect.fixedWidth);

@@ -1,4 +1,4 @@
-import { expectApplicable, type SourceTrait } from './dialects/members.js';
+import { expectApplicable, type SourceTrait } from './dialects/dialect.js';
 import type { SourceOptions } from './source.js';
 import { sourceError } from './source-error.js';
 
@@ -26,10 +26,9 @@ export function expectSupportedOptions(
   options: SourceOptions,
   ...supported: ('sheet' | 'table' | 'query' | SourceTrait)[]
 ): void {
-  const refuse = (member: string) =>
-    sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   for (const member of ['sheet', 'table', 'query'] as const)
-    if (options[member] !== undefined && !supported.includes(member)) refuse(member);
+    if (options[member] !== undefined && !supported.includes(member))
+      sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   if (options.dialect) expectApplicable(name, options.dialect, supported);
 }
 

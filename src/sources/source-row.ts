@@ -36,6 +36,11 @@ export interface SourceRow {
    */
   readonly floats?: ReadonlyMap<number, FloatKind> | undefined;
   /**
+   * @internal The columns of fixed width before whose end the line ends. COBOL drops trailing spaces, so a text is
+   * complete, but a number or a date may have lost digits.
+   */
+  readonly cutShort?: ReadonlySet<number>;
+  /**
    * The reasons why cells have no exact value, by column, phrased to follow the field's name. The row is bad
    * if a field reads such a column.
    */

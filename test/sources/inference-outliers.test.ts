@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { inferSchema } from '../../src/sources/inference/infer.js';
 import { readSample } from '../../src/sources/inference/read-sample.js';
-import { csvSample } from '../../src/sources/inference/sample.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'outliers-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -13,8 +12,11 @@ const LIMIT = 5;
 /** Returns a table whose column `v` has the usual cell in 50 rows, and then the late ones. */
 const table = (usual: string, late: readonly string[]): string =>
   `k,v\n${[...Array(50).fill(usual), ...late].map((cell, i) => `${i},${cell}\n`).join('')}`;
-const sampleOf = (text: string, dialect = {}) =>
-  csvSample({ bank: 'a', file: 'a.csv' }, Buffer.from(text), dialect, LIMIT);
+function sampleOf(text: string, dialect = {}) {
+  writeFileSync(join(folder, 'a.csv'), text);
+  writeFileSync(join(folder, 'a.dialect.json'), JSON.stringify(dialect));
+  return readSample('a', join(folder, 'a.csv'), LIMIT);
+}
 
 describe('schema inference beyond the sampled rows', () => {
   it.each([
@@ -28,22 +30,22 @@ describe('schema inference beyond the sampled rows', () => {
     ['20250131', ['771', '00772'], { type: 'string' }],
     ['true', ['perhaps'], { type: 'string' }],
     ['771', ['0', '-5'], { type: 'integer' }],
-  ])('takes %j and later %j for %j', (usual, late, field) => {
-    expect(inferSchema('s', [sampleOf(table(usual, late))]).fields.v).toMatchObject(field);
+  ])('takes %j and later %j for %j', async (usual, late, field) => {
+    expect(inferSchema('s', [await sampleOf(table(usual, late))]).fields.v).toMatchObject(field);
   });
 
-  it('finds the order of day and month in a late row', () => {
-    const { dialects } = inferSchema('s', [sampleOf(table('01/02/2025', ['03/24/2025']))]);
+  it('finds the order of day and month in a late row', async () => {
+    const { dialects } = inferSchema('s', [await sampleOf(table('01/02/2025', ['03/24/2025']))]);
     expect(dialects.a).toEqual({ dateFormats: ['M/d/yyyy'] });
   });
 
-  it('keeps one row for each kind of outlier, and none of the footer', () => {
-    const { rows } = sampleOf(table('771', ['01', '02', '03', 'total']), { footerRows: 1 });
+  it('keeps one row for each kind of outlier, and none of the footer', async () => {
+    const { rows } = await sampleOf(table('771', ['01', '02', '03', 'total']), { footerRows: 1 });
     expect(rows.slice(LIMIT).map(({ cells }) => cells[1])).toEqual(['01']);
   });
 
   it('names the line in a source that is read in batches', async () => {
-    const file = join(folder, 'a.dat');
+    const file = join(folder, 'b.dat');
     writeFileSync(file, table('771', ['00772']));
     const { questions } = inferSchema('s', [await readSample('a', file, LIMIT)]);
     expect(JSON.stringify(questions)).toContain('Line 52 has a leading zero');

@@ -65,6 +65,7 @@ next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } }:
   "zone": "Europe/Berlin"   zone of times that state none (default: refuse them)
   "floats": "round"         accept a float that is all but exact at the scale
   "fixedWidth": {"positions": {"id": [1, 8]}}   columns at fixed bytes
+  "array": "data.items"     the member of a JSON object that holds the records
   "splitBatches": true      one record for each transaction of a camt batch
   "constants": { "note": "nostro" }         values of fields that have no column
   "dropMicroseconds": true  drop digits finer than a millisecond

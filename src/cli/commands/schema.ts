@@ -4,8 +4,7 @@ import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
 import { inferSchema } from '../../sources/inference/infer.js';
-import { readSample } from '../../sources/inference/read-sample.js';
-import type { TableSample } from '../../sources/inference/sample.js';
+import { readSample, type TableSample } from '../../sources/inference/read-sample.js';
 import {
   BANK_STATEMENT_SCHEMAS,
   bankStatementSchema,

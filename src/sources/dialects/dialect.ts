@@ -1,9 +1,9 @@
 /**
  * Dialects, which describe how one bank formats its tables: delimiters, encodings, number and date formats,
- * and row filters. To add a setting, extend {@link Dialect}, {@link PLAIN_DIALECT} and `CHECKS` here, and
- * apply it in `sources/table`.
+ * and row filters. To add a setting, extend {@link Dialect} and `MEMBERS` here, and apply it in `sources/table`.
  */
 
+import * as v from 'valibot';
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { compileDateFormat } from '../../data/schema/date-format.js';
 import {
@@ -18,6 +18,7 @@ import { normaliseText } from '../../data/schema/normalise.js';
 import { defineSteps, isPlainObject } from '../../data/schema/normalise-json.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { ENCODINGS, type Encoding, encodingNamed } from '../encodings/encodings.js';
+import { sourceError } from '../source-error.js';
 import { CONDITION_FORM, parseCondition } from './condition.js';
 import { MAX_CELLS } from './csv-parser.js';
 import { fixedWidthProblem } from './fixed-width.js';
@@ -82,11 +83,31 @@ export interface Dialect {
     readonly recordLength?: number;
     /** The columns whose last digit carries the sign: `12J` is -121. */
     readonly signed?: readonly string[];
+    /** The columns of packed decimals (COMP-3). They need `recordLength`. */
+    readonly packed?: readonly string[];
+    /** The columns of big-endian integers in two's complement (COMP). They need `recordLength`. */
+    readonly binary?: readonly string[];
     /** The record types to read and to skip. Any other type is refused. */
     readonly types?: Readonly<Record<'column', string> & Record<'read' | 'skip', readonly string[]>>;
+    /** The type of a header, and the columns that the records after it take from it. It needs `types`. */
+    readonly header?: { readonly type: string; readonly columns: readonly string[] };
+    /**
+     * The type of a trailer, which must follow the last record. It needs `types`. Its column `count` states the number
+     * of records since the previous trailer, of the types in `counted`, which by default are those that are read. Its
+     * column `total` states the sum of the column `of` in the records that are read.
+     */
+    readonly trailer?: Partial<Readonly<Record<'count' | 'total' | 'of', string>>> & {
+      readonly type: string;
+      readonly counted?: readonly string[];
+    };
     /** The EBCDIC code page, instead of `encoding`. */
     readonly ebcdic?: '037' | '273' | '500' | '1140';
   } | null;
+  /**
+   * The member that holds the records of a JSON file which is one object, such as `data.items`, or null. The
+   * rest of the object may have up to 1 MiB.
+   */
+  readonly array: string | null;
   /**
    * The way debits are marked, by field name: a separate column of debits (the field's own column then has
    * the credits), or an indicator column. An ordinary debit becomes a negative number.
@@ -197,53 +218,6 @@ export interface DebitMarks {
  */
 export type Debits = string | DebitMarks;
 
-/** Validates the JSON of a dialect's `debits`, and returns the problem or null. */
-function debitsProblem(value: unknown): string | null {
-  const isName = (name: unknown): boolean => typeof name === 'string' && name.trim() !== '';
-  const areWords = (words: unknown): boolean =>
-    Array.isArray(words) && words.length > 0 && words.every(isName);
-  const areMarks = (marks: unknown): boolean =>
-    isPlainObject(marks) &&
-    Object.keys(marks).sort().join() === 'column,credit,debit' &&
-    isName(marks.column) &&
-    areWords(marks.debit) &&
-    areWords(marks.credit);
-  return isPlainObject(value) && Object.values(value).every((each) => isName(each) || areMarks(each))
-    ? null
-    : 'is not an object that maps field names to a column name or to { column, debit: marks, credit: marks }';
-}
-
-/** The default dialect: RFC 4180 in UTF-8, with a decimal point and no thousands separator. */
-export const PLAIN_DIALECT: Dialect = {
-  delimiter: ',',
-  quote: '"',
-  escape: null,
-  decimal: '.',
-  thousands: null,
-  negative: [],
-  encoding: null,
-  skipLines: 0,
-  columns: null,
-  fixedWidth: null,
-  debits: {},
-  minus: null,
-  negate: [],
-  impliedDecimals: {},
-  floats: 'refuse',
-  constants: {},
-  splitBatches: false,
-  footerRows: 0,
-  nulls: [],
-  normalise: {},
-  dateFormats: [],
-  dateFromMidnight: false,
-  dateFromTime: false,
-  serialDates: false,
-  zone: null,
-  dropMicroseconds: false,
-  where: [],
-};
-
 /** The supported cell delimiters. The last is U+0001, which Hive and FIX use. */
 export const DELIMITERS: readonly string[] = [',', ';', '\t', '|', '~', '^', '\u0001'];
 
@@ -253,48 +227,126 @@ const MAX_NULLS = 32;
 const NEGATIVE_NOTATIONS = ['parentheses', 'trailing', 'DR', 'CR'];
 const MAX_COLUMN_LENGTH = 256;
 
-/** The validator of each member, which returns a description of the problem or null. */
-const CHECKS: { readonly [M in keyof Dialect]: (value: unknown) => string | null } = {
-  delimiter: oneOf(DELIMITERS),
-  quote: oneOf(['"', "'", null]),
-  escape: oneOf(['\\', null]),
-  decimal: oneOf(['.', ',']),
-  thousands: oneOf(['.', ',', "'", ' ', null]),
-  negative: listOf((value) => NEGATIVE_NOTATIONS.includes(value as string), 3, NEGATIVE_NOTATIONS.join(', ')),
-  encoding: (value) =>
-    oneOf([...ENCODINGS, null])(typeof value === 'string' ? (encodingNamed(value) ?? value) : value),
-  skipLines: countProblem,
-  columns: columnsProblem,
-  fixedWidth: fixedWidthProblem,
-  debits: debitsProblem,
-  minus: oneOf(['reversal', 'debit', 'credit', 'ignored', null]),
-  negate: listOf((value) => typeof value === 'string', MAX_FIELDS, 'field names'),
-  impliedDecimals: (value) =>
-    isPlainObject(value) &&
-    Object.values(value).every(
-      (digits) => Number.isInteger(digits) && Number(digits) >= 1 && Number(digits) <= MAX_SCALE,
-    )
-      ? null
-      : `is not an object of numbers from 1 to ${MAX_SCALE} by field`,
-  floats: oneOf(['refuse', 'round']),
-  constants: constantsProblem,
-  splitBatches: flagProblem,
-  footerRows: countProblem,
-  nulls: nullsProblem,
-  normalise: normaliseProblem,
-  dateFormats: formatsProblem,
-  dateFromMidnight: flagProblem,
-  dateFromTime: flagProblem,
-  serialDates: flagProblem,
-  zone: zoneProblem,
-  dropMicroseconds: flagProblem,
-  where: listOf((value) => parseCondition(value) !== null, MAX_FIELDS, `conditions: ${CONDITION_FORM}`),
+/** Validates a member's JSON, and returns a description of the problem or null. */
+type Check = (value: unknown) => string | null;
+
+const rule =
+  (schema: v.GenericSchema, problem: string): Check =>
+  (value) =>
+    v.is(schema, value) ? null : problem;
+const byField = (schema: v.GenericSchema) =>
+  v.custom((value) => isPlainObject(value) && Object.values(value).every((each) => v.is(schema, each)));
+const wholeNumber = (min: number, max: number) =>
+  v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
+const NAME = v.pipe(v.string(), v.regex(/\S/));
+const MARKS = v.pipe(v.array(NAME), v.nonEmpty());
+const COLUMN = v.pipe(v.string(), v.maxLength(MAX_COLUMN_LENGTH));
+/** A text without space around it. */
+const WORD = v.pipe(v.string(), v.regex(/^\S(.*\S)?$/s));
+const CONDITION = v.custom((text) => parseCondition(text) !== null);
+
+const flagProblem = rule(v.boolean(), 'is not true or false');
+const countProblem = rule(
+  wholeNumber(0, MAX_SKIPPED_ROWS),
+  `is not a whole number from 0 to ${MAX_SKIPPED_ROWS}`,
+);
+const columnsProblem = rule(
+  v.nullable(v.pipe(v.array(COLUMN), v.nonEmpty(), v.maxLength(MAX_CELLS))),
+  'is not a list of names of columns',
+);
+const debitsProblem = rule(
+  byField(v.union([NAME, v.strictObject({ column: NAME, debit: MARKS, credit: MARKS })])),
+  'is not an object that maps field names to a column name or to { column, debit: marks, credit: marks }',
+);
+const impliedDecimalsProblem = rule(
+  byField(wholeNumber(1, MAX_SCALE)),
+  `is not an object of numbers from 1 to ${MAX_SCALE} by field`,
+);
+const constantsProblem = rule(
+  byField(v.union([v.string(), v.boolean(), v.pipe(v.number(), v.safeInteger())])),
+  'is not an object of texts, whole numbers, true or false by field; write a decimal in quotes',
+);
+
+/** A property of a kind of source, which some members of a dialect describe. */
+export type SourceTrait = 'delimiters' | 'encoding' | 'layout' | 'fixedWidth' | 'json' | 'batches';
+
+interface Member<T> {
+  /** The default value. */
+  readonly plain: T;
+  readonly check: Check;
+  /** The trait of the sources that apply the member. Without one, it applies to the cells of every source. */
+  readonly needs?: SourceTrait;
+}
+
+const MEMBERS: { readonly [M in keyof Dialect]: Member<Dialect[M]> } = {
+  delimiter: { plain: ',', check: oneOf(DELIMITERS), needs: 'delimiters' },
+  quote: { plain: '"', check: oneOf(['"', "'", null]), needs: 'delimiters' },
+  escape: { plain: null, check: oneOf(['\\', null]), needs: 'delimiters' },
+  decimal: { plain: '.', check: oneOf(['.', ',']) },
+  thousands: { plain: null, check: oneOf(['.', ',', "'", ' ', null]) },
+  negative: { plain: [], check: listOf(v.picklist(NEGATIVE_NOTATIONS), 3, NEGATIVE_NOTATIONS.join(', ')) },
+  encoding: { plain: null, check: encodingProblem, needs: 'encoding' },
+  skipLines: { plain: 0, check: countProblem, needs: 'layout' },
+  columns: { plain: null, check: columnsProblem, needs: 'layout' },
+  fixedWidth: { plain: null, check: fixedWidthProblem, needs: 'fixedWidth' },
+  array: { plain: null, check: rule(v.nullable(NAME), 'is not a name'), needs: 'json' },
+  debits: { plain: {}, check: debitsProblem },
+  minus: { plain: null, check: oneOf(['reversal', 'debit', 'credit', 'ignored', null]) },
+  negate: { plain: [], check: listOf(NAME, MAX_FIELDS, 'field names') },
+  impliedDecimals: { plain: {}, check: impliedDecimalsProblem },
+  floats: { plain: 'refuse', check: oneOf(['refuse', 'round']) },
+  constants: { plain: {}, check: constantsProblem },
+  splitBatches: { plain: false, check: flagProblem, needs: 'batches' },
+  footerRows: { plain: 0, check: countProblem, needs: 'layout' },
+  nulls: { plain: [], check: nullsProblem },
+  normalise: { plain: {}, check: normaliseProblem },
+  dateFormats: { plain: [], check: formatsProblem },
+  dateFromMidnight: { plain: false, check: flagProblem },
+  dateFromTime: { plain: false, check: flagProblem },
+  serialDates: { plain: false, check: flagProblem },
+  zone: { plain: null, check: zoneProblem },
+  dropMicroseconds: { plain: false, check: flagProblem },
+  where: { plain: [], check: listOf(CONDITION, MAX_FIELDS, `conditions: ${CONDITION_FORM}`) },
 };
+const NAMES = Object.keys(MEMBERS) as (keyof Dialect)[];
+
+/** The default dialect: RFC 4180 in UTF-8, with a decimal point and no thousands separator. */
+export const PLAIN_DIALECT = Object.fromEntries(
+  NAMES.map((name) => [name, MEMBERS[name].plain]),
+) as unknown as Dialect;
+
+/** Returns the members that differ from their defaults. */
+const declaredMembers = (dialect: Dialect): (keyof Dialect)[] =>
+  NAMES.filter((name) => JSON.stringify(dialect[name]) !== JSON.stringify(MEMBERS[name].plain));
+
+/** Returns whether a cell in plain form, such as `-12.5` or `2017-12-15`, means the same in this dialect as without one. */
+export const hasPlainCells = (dialect: Dialect): boolean =>
+  declaredMembers(dialect).every(
+    (name) => MEMBERS[name].needs || ['where', 'dateFormats', 'zone', 'dropMicroseconds'].includes(name),
+  );
+
+/** Returns whether a dialect declares nothing but `where`. */
+export const onlyFilters = (dialect: Dialect): boolean => declaredMembers(dialect).join() === 'where';
+
+/**
+ * Refuses a declared member that a source with these traits would ignore.
+ * @throws `SOURCE_INVALID`
+ */
+export function expectApplicable(source: string, dialect: Dialect, traits: readonly string[]): void {
+  for (const name of declaredMembers(dialect)) {
+    const { needs } = MEMBERS[name];
+    if (needs && !traits.includes(needs))
+      sourceError('SOURCE_INVALID', source, `"${name}" does not apply to this kind of source`);
+  }
+}
+
+function encodingProblem(value: unknown): string | null {
+  return oneOf([...ENCODINGS, null])(typeof value === 'string' ? (encodingNamed(value) ?? value) : value);
+}
 
 function nullsProblem(value: unknown): string | null {
-  const isWord = (word: unknown): boolean => typeof word === 'string' && word.trim() === word && word !== '';
   const lists = isPlainObject(value) ? Object.values(value) : [value];
-  return lists.map(listOf(isWord, MAX_NULLS, 'words')).find((problem) => problem !== null) ?? null;
+  return lists.map(listOf(WORD, MAX_NULLS, 'words')).find((problem) => problem !== null) ?? null;
 }
 
 const isList = (nulls: Dialect['nulls']): nulls is readonly string[] => Array.isArray(nulls);
@@ -315,28 +367,6 @@ export const meansNull = (
   cell: string,
   isText = false,
 ): boolean => (!isText && nullWords(dialect).includes(cell)) || nullWords(dialect, name).includes(cell);
-
-function flagProblem(value: unknown): string | null {
-  return typeof value === 'boolean' ? null : 'is not true or false';
-}
-
-function constantsProblem(value: unknown): string | null {
-  const isExact = (each: unknown): boolean =>
-    typeof each === 'string' || typeof each === 'boolean' || Number.isSafeInteger(each);
-  return isPlainObject(value) && Object.values(value).every(isExact)
-    ? null
-    : 'is not an object of texts, whole numbers, true or false by field; write a decimal in quotes';
-}
-
-function columnsProblem(value: unknown): string | null {
-  if (value === null) return null;
-  return Array.isArray(value) &&
-    value.length > 0 &&
-    value.length <= MAX_CELLS &&
-    value.every((name) => typeof name === 'string' && name.length <= MAX_COLUMN_LENGTH)
-    ? null
-    : 'is not a list of names of columns';
-}
 
 function normaliseProblem(value: unknown): string | null {
   if (!isPlainObject(value)) return 'is not an object of steps by field';
@@ -362,26 +392,15 @@ function formatsProblem(value: unknown): string | null {
   return null;
 }
 
-function oneOf(allowed: readonly (string | null)[]): (value: unknown) => string | null {
+function oneOf(allowed: readonly (string | null)[]): Check {
   const known = allowed.map((each) => JSON.stringify(each)).join(', ');
   return (value) => (allowed.includes(value as string | null) ? null : `is none of ${known}`);
 }
 
-function listOf(
-  fits: (value: unknown) => boolean,
-  most: number,
-  what: string,
-): (value: unknown) => string | null {
-  return (value) =>
-    Array.isArray(value) && value.length <= most && value.every(fits) && new Set(value).size === value.length
-      ? null
-      : `is not a list of at most ${most} different ${what}`;
-}
-
-function countProblem(value: unknown): string | null {
-  return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_SKIPPED_ROWS
-    ? null
-    : `is not a whole number from 0 to ${MAX_SKIPPED_ROWS}`;
+function listOf(item: v.GenericSchema, most: number, what: string): Check {
+  const areDifferent = v.check((list: unknown[]) => new Set(list).size === list.length);
+  const list = v.pipe(v.array(item), v.maxLength(most), areDifferent);
+  return rule(list, `is not a list of at most ${most} different ${what}`);
 }
 
 /**
@@ -403,8 +422,8 @@ function countProblem(value: unknown): string | null {
 export function defineDialect(json: unknown): Dialect {
   if (!isPlainObject(json)) return refuse('', 'is not an object');
   for (const [member, value] of Object.entries(json)) {
-    if (!Object.hasOwn(CHECKS, member)) refuse(member, 'is unknown');
-    const problem = CHECKS[member as keyof Dialect](value);
+    if (!Object.hasOwn(MEMBERS, member)) refuse(member, 'is unknown');
+    const problem = MEMBERS[member as keyof Dialect].check(value);
     if (problem !== null) refuse(member, problem);
   }
   const steps = Object.entries((json.normalise ?? {}) as object).map(
@@ -434,24 +453,18 @@ export function defineDialect(json: unknown): Dialect {
  */
 export function expectDialectFields(dialect: Dialect, fields: readonly Field[]): void {
   constantsOf(dialect, fields);
-  const allowed = {
-    normalise: fields,
-    debits: fields.filter(({ type }) => type === 'integer' || type === 'decimal'),
-    impliedDecimals: fields.filter(({ type }) => type === 'decimal'),
+  const expectFields = (member: keyof Dialect, names: readonly string[], ...types: Field['type'][]): void => {
+    const suitable = fields.filter(({ type }) => types.length === 0 || types.includes(type));
+    const what = types.length === 0 ? 'a field' : 'a field of a suitable numeric type';
+    for (const name of names)
+      if (!suitable.some((field) => field.name === name))
+        refuse(member, `names "${name}", which is not ${what}`);
   };
-  for (const name of isList(dialect.nulls) ? [] : Object.keys(dialect.nulls))
-    if (name !== '*' && !fields.some((field) => field.name === name))
-      refuse('nulls', `names "${name}", which is not a field`);
-  for (const name of dialect.negate)
-    if (!allowed.debits.some((field) => field.name === name))
-      refuse('negate', `names "${name}", which is not a field of a suitable numeric type`);
-  for (const member of ['normalise', 'debits', 'impliedDecimals'] as const)
-    for (const name of Object.keys(dialect[member]))
-      if (!allowed[member].some((field) => field.name === name))
-        refuse(
-          member,
-          `names "${name}", which is not a field${member === 'normalise' ? '' : ' of a suitable numeric type'}`,
-        );
+  expectFields('nulls', isList(dialect.nulls) ? [] : Object.keys(dialect.nulls).filter((key) => key !== '*'));
+  expectFields('negate', dialect.negate, 'integer', 'decimal');
+  expectFields('normalise', Object.keys(dialect.normalise));
+  expectFields('debits', Object.keys(dialect.debits), 'integer', 'decimal');
+  expectFields('impliedDecimals', Object.keys(dialect.impliedDecimals), 'decimal');
 }
 
 /**

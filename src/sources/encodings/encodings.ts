@@ -1,10 +1,11 @@
 import { CODE_PAGES, type CodePage } from './code-pages.js';
 
-/**
- * The supported encodings other than UTF-8 and UTF-16: some of the WHATWG Encoding Standard, by its names, and
- * the DOS code pages.
- */
-const LEGACY = [
+/** The text encodings that a dialect may declare: some of the WHATWG Encoding Standard, and the DOS code pages. */
+export const ENCODINGS: readonly Encoding[] = [
+  'utf-8',
+  'utf-16',
+  'utf-16le',
+  'utf-16be',
   'windows-1252',
   'iso-8859-1',
   'iso-8859-2',
@@ -20,16 +21,8 @@ const LEGACY = [
   'big5',
   'gb18030',
   ...(Object.keys(CODE_PAGES) as CodePage[]),
-] as const;
+];
 
-/** The text encodings that a dialect may declare. */
-export const ENCODINGS = [
-  'utf-8',
-  'utf-16',
-  'utf-16le',
-  'utf-16be',
-  ...LEGACY,
-] as const satisfies readonly Encoding[];
 /**
  * A text encoding that a dialect may declare. `utf-16` requires a byte-order mark. `iso-8859-1` is read as
  * windows-1252, which has printable characters in place of the C1 controls.
@@ -38,40 +31,19 @@ export const ENCODINGS = [
  * @experimental
  */
 export type Encoding =
-  | 'utf-8'
-  | 'utf-16'
-  | 'utf-16le'
-  | 'utf-16be'
-  | 'windows-1252'
-  | 'iso-8859-1'
-  | 'iso-8859-2'
-  | 'iso-8859-15'
-  | 'windows-1250'
-  | 'windows-1251'
-  | 'windows-1253'
-  | 'windows-1254'
-  | 'windows-1257'
+  | `utf-${'8' | '16' | '16le' | '16be'}`
+  | `windows-${1250 | 1251 | 1252 | 1253 | 1254 | 1257}`
+  | `iso-8859-${1 | 2 | 15}`
+  | `ibm${437 | 737 | 775 | 850 | 852 | 855 | 857 | 858 | 860 | 861 | 863 | 865 | 866}`
   | 'shift_jis'
   | 'euc-jp'
   | 'euc-kr'
   | 'big5'
-  | 'gb18030'
-  | 'ibm437'
-  | 'ibm737'
-  | 'ibm775'
-  | 'ibm850'
-  | 'ibm852'
-  | 'ibm855'
-  | 'ibm857'
-  | 'ibm858'
-  | 'ibm860'
-  | 'ibm861'
-  | 'ibm863'
-  | 'ibm865'
-  | 'ibm866';
+  | 'gb18030';
 
-/** An encoding other than UTF-8 and UTF-16, which has no byte-order mark. */
-export type LegacyEncoding = (typeof LEGACY)[number];
+/** Returns whether an encoding is UTF-16, the only one that uses the bytes of line ends within characters. */
+export const isUtf16 = (encoding: Encoding | null): encoding is `utf-16${'' | 'le' | 'be'}` =>
+  encoding?.startsWith('utf-16') ?? false;
 
 /**
  * Returns the encoding that a name stands for, in upper or lower case, or null if there is none. A code page
@@ -108,27 +80,24 @@ export function decodeStrictly(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uin
 }
 
 /**
- * Returns whether the bytes are the start of a valid text in this encoding. They may end within a character.
+ * Returns the offset of the first character that is invalid in an encoding. It advances in steps that it halves when they
+ * fail. No encoding has a state or a character of more than four bytes, so one of four lengths ends between two.
  */
-export function isValidPrefix(encoding: LegacyEncoding, bytes: Uint8Array): boolean {
-  if (isCodePage(encoding)) return decodeStrictly(encoding, bytes) !== null;
-  try {
-    new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true });
-    return true;
-  } catch {
-    return false;
+export function faultOffset(encoding: Exclude<Encoding, 'utf-16'>, bytes: Uint8Array): number {
+  let offset = 0;
+  const isValid = (length: number): boolean =>
+    offset + length <= bytes.length &&
+    decodeStrictly(encoding, bytes.subarray(offset, offset + length)) !== null;
+  for (let step = 2 ** 16; step >= 1; ) {
+    const length = [step, step + 1, step + 2, step + 3].find(isValid);
+    if (length === undefined) step /= 2;
+    else offset += length;
   }
+  return offset;
 }
 
-/**
- * The code points of windows-1252 bytes 0x80 to 0x9f (WHATWG Encoding Standard). Every other byte equals its
- * code point.
- */
-const C1 = [
-  0x20ac, 0x81, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160, 0x2039, 0x0152, 0x8d,
-  0x017d, 0x8f, 0x90, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a,
-  0x0153, 0x9d, 0x017e, 0x0178,
-];
+/** The characters of the bytes 0x80 to 0x9f in windows-1252. Every other byte equals its code point. */
+const C1 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 /**
  * The number of units passed to one `String.fromCharCode` call, because runtimes limit the number of
  * arguments.
@@ -141,7 +110,7 @@ const CHUNK = 8192;
  * differently.
  */
 export function decodeWindows1252(bytes: Uint8Array): string {
-  return decodeSingleBytes(String.fromCharCode(...C1), bytes);
+  return decodeSingleBytes(C1, bytes);
 }
 
 /**

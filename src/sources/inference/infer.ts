@@ -1,5 +1,5 @@
 /**
- * Schema inference, which proposes a schema and dialects from samples of the banks' tables. `sample.ts` takes
+ * Schema inference, which proposes a schema and dialects from samples of the banks' tables. `read-sample.ts` takes
  * the samples and `column.ts` infers the type of each column. Every assumption becomes a question that a
  * person must answer before the schema can be used.
  */
@@ -12,7 +12,7 @@ import { columnKey } from '../../data/schema/normalise.js';
 import { defineDialect } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
 import { type ColumnGuess, cellAt, guessColumns } from './column.js';
-import type { TableSample } from './sample.js';
+import type { TableSample } from './read-sample.js';
 
 /** A question that a person must answer about a proposed schema. */
 export interface Question {

@@ -1,14 +1,27 @@
 import { existsSync } from 'node:fs';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { inputError } from '../../system/errors.js';
-import { readInput, readJson, sizeOfInput } from '../../system/input.js';
+import { readJson } from '../../system/input.js';
 import { dialectBeside } from '../bank-tables.js';
-import { defineDialect } from '../dialects/dialect.js';
-import { openSource } from '../open.js';
-import { MAX_TABLE_BYTES } from '../readers/csv/read-csv.js';
+import { DELIMITERS, defineDialect } from '../dialects/dialect.js';
+import { csvPathOf, openSource } from '../open.js';
+import { firstRows } from '../readers/csv/header-hint.js';
+import { textOf } from '../readers/csv/open.js';
 import type { SourceError } from '../source-error.js';
-import { csvSample, type TableSample } from './sample.js';
+import { SourceFile } from '../source-file.js';
+import type { SampledRows } from './column.js';
 import { Sampler } from './sampler.js';
+
+/** The first rows of a bank's table, and the outliers among the others (see {@link Sampler}). */
+export interface TableSample extends SampledRows {
+  readonly bank: string;
+  /** The columns that were not read, because their types (such as floating point) have no exact values. */
+  readonly inexact?: readonly string[];
+  /** Whether the sample is the whole table. */
+  readonly isComplete: boolean;
+  /** Questions about the assumptions in `dialect`. */
+  readonly questions: readonly string[];
+}
 
 /**
  * Reads a bank's source for schema inference, under the dialect file next to it if there is one. It keeps the
@@ -20,22 +33,51 @@ export async function readSample(bank: string, file: string, limit: number): Pro
   const isDeclared = existsSync(beside);
   const declared = (isDeclared ? readJson(beside) : {}) as TableSample['dialect'];
   try {
-    const sample =
-      /\.(csv|tsv|txt)$/i.test(file) &&
-      !defineDialect(declared).fixedWidth &&
-      sizeOfInput(file) <= MAX_TABLE_BYTES
-        ? csvSample({ bank, file }, readInput(file), declared, limit)
-        : await sourceSample(bank, file, declared, limit);
+    const { dialect, questions } = guessSyntax(file, declared);
+    const sample = await sourceSample(bank, file, dialect, limit);
     const question = `${beside} takes precedence over the dialect that is proposed here. Does it declare all of it?`;
-    return isDeclared ? { ...sample, questions: [...sample.questions, question] } : sample;
+    return { ...sample, questions: [...questions, ...sample.questions, ...(isDeclared ? [question] : [])] };
   } catch (cause) {
     if (!isConcordatError(cause) || 'file' in cause.detail || 'source' in cause.detail) throw cause;
     return inputError(cause.code === 'DIALECT_INVALID' ? beside : file, cause.message, {}, { cause });
   }
 }
 
+/** Adds the encoding and the delimiter of a CSV file to the declared dialect, each with a question, if it lacks them. */
+function guessSyntax(
+  name: string,
+  declared: TableSample['dialect'],
+): Pick<TableSample, 'dialect' | 'questions'> {
+  const given = defineDialect(declared);
+  const dialect = { ...declared };
+  const questions: string[] = [];
+  const path = csvPathOf(name, given);
+  if (path === null) return { dialect, questions };
+  const file = new SourceFile(path);
+  try {
+    const { text, notices } = textOf(file, given.encoding);
+    if (notices.length > 0) {
+      dialect.encoding = 'windows-1252';
+      questions.push('The file is not UTF-8. Is its "encoding" windows-1252, as proposed?');
+    }
+    const fitting = DELIMITERS.filter((delimiter) => {
+      const widths = firstRows(text, delimiter, given, given.skipLines).map(({ cells }) => cells.length);
+      return widths[0]! > 1 && 2 * widths.filter((width) => width === widths[0]).length > widths.length;
+    });
+    if (!('delimiter' in declared) && fitting.some((delimiter) => delimiter !== ',')) {
+      dialect.delimiter = fitting[0];
+      questions.push(
+        `Rows have as many cells as the header with ${fitting.map((each) => JSON.stringify(each)).join(' and with ')}. Is the "delimiter" ${JSON.stringify(fitting[0])}, as proposed?`,
+      );
+    }
+    return { dialect, questions };
+  } finally {
+    file.close();
+  }
+}
+
 /**
- * Samples a source other than a small CSV file. If the source refuses a column because its type has no exact
+ * Samples a source. If the source refuses a column because its type has no exact
  * values (floating point, say), it is read again without that column. An error names only one column, so this
  * may repeat.
  * @param inexact the columns that were refused so far
@@ -56,20 +98,11 @@ async function sourceSample(
   } catch (error) {
     if (!isConcordatError(error, 'SOURCE_COLUMN_TYPE')) throw error;
     await source.close();
-    return await sourceSample(bank, name, dialect, limit, [
-      ...inexact,
-      (error.detail as SourceError).column!,
-    ]);
+    const { column } = error.detail as SourceError;
+    return await sourceSample(bank, name, dialect, limit, [...inexact, column!]);
   } finally {
     await source.close();
   }
   const questions = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
-  return {
-    bank,
-    columns: source.header.cells,
-    inexact,
-    ...sampler.end(),
-    dialect,
-    questions,
-  };
+  return { bank, columns: source.header.cells, inexact, ...sampler.end(), dialect, questions };
 }

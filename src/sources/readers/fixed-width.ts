@@ -1,9 +1,12 @@
 import { isAscii } from 'node:buffer';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { MAX_SCALE } from '../../data/schema/field.js';
+import { parseDecimal } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
 import { MAX_RECORD_BYTES } from '../dialects/fixed-width.js';
+import { plainNumber } from '../dialects/plain-number.js';
 import { EBCDIC } from '../encodings/ebcdic.js';
-import { decodeStrictly, isSingleByte } from '../encodings/encodings.js';
+import { decodeStrictly, type Encoding, isSingleByte, isUtf16 } from '../encodings/encodings.js';
 import { inBatches, type Source } from '../source.js';
 import { sourceError } from '../source-error.js';
 import { type SourceBytes, textStart } from '../source-file.js';
@@ -21,36 +24,32 @@ const DOS_END = 0x1a;
 interface FixedRecord {
   readonly line: number;
   readonly bytes: Buffer;
+  readonly hasLineEnd: boolean;
 }
 
 /** Streams a file whose columns are at fixed byte positions. */
 export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: Layout): Source {
-  const rowOf = recordParser(file, dialect, layout);
+  const reader = new RecordReader(file, dialect, layout);
   const notices: string[] = [];
   const footer: SourceRow[] = [];
   function* rows(): Generator<SourceRow> {
-    const records = recordsOf(file, layout, dialect.skipLines);
     const last: FixedRecord[] = [];
-    let skipped = 0;
-    for (const record of withoutFooter(records, dialect.footerRows, false, last)) {
-      const row = rowOf(record);
+    for (const record of withoutFooter(
+      recordsOf(file, layout, dialect.skipLines),
+      dialect.footerRows,
+      false,
+      last,
+    )) {
+      const row = reader.read(record);
       if (row) yield row;
-      else skipped++;
     }
-    if (skipped > 0) notices.push(`records left out because of their type: ${skipped}`);
-    for (const record of last) {
-      try {
-        const row = rowOf(record);
-        if (row) footer.push(row);
-      } catch (error) {
-        // A footer has a layout of its own. It is parsed only to notice a record in its place.
-        if (!isConcordatError(error, 'SOURCE_UNREADABLE')) throw error;
-      }
-    }
+    notices.push(...reader.end());
+    // A footer has a layout of its own. It is parsed only to notice a record in its place.
+    footer.push(...last.flatMap((record) => unlessRefused(() => reader.read(record)) ?? []));
   }
   return {
     name: file.name,
-    header: { line: 1, cells: Object.keys(layout.positions) },
+    header: { line: 1, cells: reader.names },
     dialect,
     notices,
     footer,
@@ -59,58 +58,157 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   };
 }
 
-/** Returns a function that cuts a record into cells, or returns null if its type is skipped. */
-function recordParser(
-  file: SourceBytes,
-  dialect: Dialect,
-  layout: Layout,
-): (record: FixedRecord) => SourceRow | null {
-  const { positions, types, signed, ebcdic, recordLength } = layout;
-  const encoding = dialect.encoding ?? 'utf-8';
-  if (encoding === 'utf-16' || encoding === 'utf-16le' || encoding === 'utf-16be')
-    sourceError('SOURCE_INVALID', file.name, '"fixedWidth" does not apply to UTF-16: convert the file');
-  const names = Object.keys(positions);
-  const width = Math.max(...Object.values(positions).map(([, last]) => last));
-  const space = ebcdic ? 0x40 : 0x20;
-  const cellOf = ({ line, bytes }: FixedRecord, name: string): string => {
+/** Cuts the records of one file into cells, carries the columns of headers, and checks trailers. */
+class RecordReader {
+  /** The columns of a row, which are all but those of the trailer. */
+  readonly names: readonly string[];
+  readonly #encoding: Exclude<Encoding, 'utf-16'>;
+  readonly #width: number;
+  /** The latest header. A trailer ends its scope, so that a lost header is noticed. */
+  #header: FixedRecord | null = null;
+  /** Whether a trailer is still to come. */
+  #isOpen = true;
+  #count = 0;
+  /** The sum of the amounts since the last trailer, times 10^`MAX_SCALE`. */
+  #total = 0n;
+  #skipped = 0;
+
+  constructor(
+    private readonly file: SourceBytes,
+    private readonly dialect: Dialect,
+    private readonly layout: Layout,
+  ) {
+    const { positions, trailer } = layout;
+    if (isUtf16(dialect.encoding))
+      sourceError('SOURCE_INVALID', file.name, '"fixedWidth" does not apply to UTF-16: convert the file');
+    this.#encoding = dialect.encoding ?? 'utf-8';
+    const ofTrailer = [trailer?.count, trailer?.total];
+    this.names = Object.keys(positions).filter((name) => name === trailer?.of || !ofTrailer.includes(name));
+    this.#width = Math.max(...Object.values(positions).map(([, last]) => last));
+  }
+
+  /** Returns the row of the next record, or null if its type is not read. */
+  read(record: FixedRecord): SourceRow | null {
+    const { types, header, trailer } = this.layout;
+    this.#expectOneRecord(record);
+    if (!types) return this.#rowOf(record);
+    const type = this.#cell(record, types.column);
+    if ((trailer?.counted ?? types.read).includes(type)) this.#count++;
+    if (types.read.includes(type)) {
+      if (trailer?.of) this.#total += this.#number(record, trailer.of);
+      this.#isOpen = true;
+      return this.#rowOf(record);
+    }
+    if (type === header?.type) {
+      this.#header = record;
+      this.#isOpen = true;
+    } else if (type === trailer?.type) this.#checkTrailer(record, trailer);
+    else if (types.skip.includes(type)) this.#skipped++;
+    else refuse(this.file, record.line, 'its type is unknown: add it to "read" or "skip" under "types"');
+    return null;
+  }
+
+  /** Checks that the file is complete, and returns the notices. */
+  end(): string[] {
+    const { types, trailer } = this.layout;
+    if (trailer && this.#isOpen)
+      sourceError('SOURCE_UNREADABLE', this.file.name, 'it ends without its trailer: fetch the file again');
+    const notices = this.#skipped > 0 ? [`records left out because of their type: ${this.#skipped}`] : [];
+    if (types && !trailer) notices.push('no count or total is checked: if there is a "trailer", declare it');
+    return notices;
+  }
+
+  #checkTrailer(record: FixedRecord, { count, total }: NonNullable<Layout['trailer']>): void {
+    const remedy = 'fetch the file again or, if it is complete, correct "trailer"';
+    if (count && this.#number(record, count) !== parseDecimal(String(this.#count), MAX_SCALE))
+      refuse(this.file, record.line, `the trailer's count is not the ${this.#count} found: ${remedy}`);
+    if (total && this.#number(record, total) !== this.#total)
+      refuse(this.file, record.line, `the trailer's total is not the sum of the records: ${remedy}`);
+    this.#header = null;
+    this.#isOpen = false;
+    this.#count = 0;
+    this.#total = 0n;
+  }
+
+  /** Refuses signs of a wrong layout, which would hide records or move digits into other columns. */
+  #expectOneRecord({ line, bytes }: FixedRecord): void {
+    const { recordLength, ebcdic, packed, binary } = this.layout;
+    if (!recordLength && bytes.subarray(this.#width).some((byte) => byte !== (ebcdic ? 0x40 : 0x20)))
+      refuse(
+        this.file,
+        line,
+        `it goes on after byte ${this.#width}: add the last column, or declare "recordLength"`,
+      );
+    if (recordLength && !(ebcdic || packed || binary) && /\n[ -~]/.test(bytes.toString('latin1')))
+      refuse(
+        this.file,
+        line,
+        'it has a line end within it: remove "recordLength", or count the line end in it',
+      );
+  }
+
+  #rowOf(record: FixedRecord): SourceRow {
+    const { positions, header, recordLength, ebcdic } = this.layout;
+    const { line, bytes } = record;
+    // A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off.
+    const mayShift =
+      !recordLength && !ebcdic && !isSingleByte(this.#encoding) && bytes.length !== this.#width;
+    const isShifted = ([first]: readonly number[]) =>
+      first! <= bytes.length && !isAscii(bytes.subarray(0, first! - 1));
+    if (mayShift && !isAscii(bytes) && Object.values(positions).some(isShifted))
+      refuse(
+        this.file,
+        line,
+        `it is not ASCII and not ${this.#width} bytes long, so its columns may be shifted: convert the file to an "encoding" of single bytes, or pad it by bytes and add any filler as a column`,
+      );
+    const cutShort = new Set<number>();
+    const cells = this.names.map((name, column) => {
+      const from = header?.columns.includes(name) ? this.#header : record;
+      if (!from) refuse(this.file, line, 'it follows no header: fetch the file again, or correct "header"');
+      if (positions[name]![1] > from.bytes.length) cutShort.add(column);
+      return this.#cell(from, name);
+    });
+    if (cutShort.size > 0 && !record.hasLineEnd)
+      refuse(this.file, line, 'it is cut short: fetch the file again');
+    return cutShort.size > 0 ? { line, cells, cutShort } : { line, cells };
+  }
+
+  /** Returns a number as it is written, without implied decimals, times 10^`MAX_SCALE`. A blank is zero. */
+  #number(record: FixedRecord, name: string): bigint {
+    return (
+      parseDecimal(plainNumber(this.dialect, this.#cell(record, name) || '0') ?? '', MAX_SCALE) ??
+      refuse(this.file, record.line, `"${name}" is not a number: check its "positions", and "signed"`)
+    );
+  }
+
+  #cell({ line, bytes }: FixedRecord, name: string): string {
+    const { positions, signed, packed, binary, ebcdic } = this.layout;
     const [first, last] = positions[name]!;
-    // A number that is cut short would otherwise be read as a smaller one.
-    if (last > bytes.length)
-      refuse(file, line, `it ends before byte ${last}: check "positions", or export with padding`);
     const cell = bytes.subarray(first - 1, last);
+    if (binary?.includes(name))
+      return String(BigInt.asIntN(8 * cell.length, BigInt(`0x${cell.toString('hex')}`)));
+    if (packed?.includes(name))
+      return unpacked(cell) ?? refuse(this.file, line, `"${name}" is not packed: check its "positions"`);
     const isSigned = signed?.includes(name);
     // The bytes of signed digits are the same in all code pages, but their characters are not.
     const page = ebcdic && EBCDIC[isSigned ? '037' : ebcdic];
-    const text = page ? Array.from(cell, (byte) => page[byte]).join('') : decodeStrictly(encoding, cell);
+    const text = page
+      ? Array.from(cell, (byte) => page[byte]).join('')
+      : decodeStrictly(this.#encoding, cell);
     if (text === null || /\p{Cc}/u.test(text))
       refuse(
-        file,
+        this.file,
         line,
-        `bytes ${first} to ${last} are not text: check "encoding", "ebcdic" and "recordLength"`,
+        `"${name}" is not text: check "encoding", "ebcdic", "packed" and "recordLength"`,
       );
     return isSigned ? withLeadingSign(text.trim()) : text.trim();
-  };
-  return (record) => {
-    const { line, bytes } = record;
-    // A lost line end would otherwise hide the records after it.
-    if (!recordLength && bytes.subarray(width).some((byte) => byte !== space))
-      refuse(file, line, `it goes on after byte ${width}: add the last column, or declare "recordLength"`);
-    if (recordLength && !ebcdic && /\n[ -~]/.test(bytes.toString('latin1')))
-      refuse(file, line, 'it has a line end within it: remove "recordLength", or count the line end in it');
-    if (types && !types.read.includes(cellOf(record, types.column))) {
-      if (types.skip.includes(cellOf(record, types.column))) return null;
-      refuse(file, line, 'its type is unknown: add it to "read" or "skip" under "types"');
-    }
-    const cells = names.map((name) => cellOf(record, name));
-    // A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off.
-    if (!recordLength && !ebcdic && !isSingleByte(encoding) && bytes.length > width && !isAscii(bytes))
-      refuse(
-        file,
-        line,
-        `it is not ASCII and exceeds ${width} bytes, so its columns may be shifted: convert the file to an "encoding" of single bytes or, if it is padded by bytes, add its filler as a column`,
-      );
-    return { line, cells };
-  };
+  }
+}
+
+/** Reads a packed decimal: a digit in each half byte, and the sign in the last, of which B and D are a minus. */
+function unpacked(bytes: Buffer): string | null {
+  const [, digits, sign] = /^(\d+)([a-f])$/.exec(bytes.toString('hex')) ?? [];
+  return digits === undefined ? null : String(BigInt(digits) * (sign === 'b' || sign === 'd' ? -1n : 1n));
 }
 
 function withLeadingSign(text: string): string {
@@ -139,7 +237,8 @@ function* recordsOf(
       refuse(file, line, 'it is cut short: check "recordLength", or fetch the file again');
     if (length < 0) length = rest.length;
     if (length > MAX_RECORD_BYTES) refuse(file, line, 'it is too long: declare "recordLength"');
-    if (line > skipLines && length > 0) yield { line, bytes: rest.subarray(0, length) };
+    if (line > skipLines && length > 0)
+      yield { line, bytes: rest.subarray(0, length), hasLineEnd: length < rest.length };
     if (!recordLength) length += rest[length] === 0x0d && isLineEnd(rest[length + 1] ?? 0) ? 2 : 1;
     rest = rest.subarray(length);
   }

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { type Node, type ParseError, parseTree } from 'jsonc-parser';
+import { type JSONPath, type Node, type ParseError, parseTree, visit } from 'jsonc-parser';
 import { columnKey } from '../../data/schema/normalise.js';
 import { nextTurn } from '../../system/time.js';
 import { MAX_CELLS } from '../dialects/csv-parser.js';
@@ -14,6 +14,7 @@ const MAX_OBJECT_BYTES = 2 ** 20;
 const MAX_DEPTH = 32;
 const MAX_NAME_LENGTH = 256;
 const REMEDY = 'export an array of objects, or one object on each line';
+const WRAPPED = 'if one object wraps the records, name their "array" in a dialect';
 
 /** The grammar between the objects: for each state, the state that each allowed character leads to. */
 const STATES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -38,8 +39,9 @@ export async function jsonSource(file: SourceBytes, { dialect, schema }: SourceO
   const columns = new Set<string>();
   const parents = new Set<string>();
   const leaves = new Set<string>();
+  const array = dialect?.array ?? null;
   let count = 0;
-  for (const object of objectsOf(file)) {
+  for (const object of objectsOf(file, array)) {
     for (const [name, { type }] of membersOf(file, object)) {
       columns.add(name);
       if (type === 'object') parents.add(name);
@@ -60,14 +62,14 @@ export async function jsonSource(file: SourceBytes, { dialect, schema }: SourceO
     header: { line: 1, cells: names },
     dialect,
     notices: [],
-    hint: () => (count === 1 ? `if the file's only object wraps the records, ${REMEDY}` : null),
-    batches: () => inBatches(rowsOf(file, names)),
+    hint: () => (count === 1 && array === null ? WRAPPED : null),
+    batches: () => inBatches(rowsOf(file, array, names)),
     close: async () => file.close(),
   };
 }
 
-function* rowsOf(file: SourceBytes, names: readonly string[]): Generator<SourceRow> {
-  for (const object of objectsOf(file)) {
+function* rowsOf(file: SourceBytes, array: string | null, names: readonly string[]): Generator<SourceRow> {
+  for (const object of objectsOf(file, array)) {
     const members = membersOf(file, object);
     const values = names.map((name) => members.get(name));
     const cellErrors = new Map<number, string>();
@@ -108,15 +110,59 @@ function membersOf(file: SourceBytes, { line, bytes }: JsonObject): Map<string, 
   return members;
 }
 
-/** Finds the objects, and bounds their size and depth before they are parsed. */
-function* objectsOf(file: SourceBytes): Generator<JsonObject> {
+/** Returns the offsets in a text of the arrays with a dotted name, and whether the text is well-formed. */
+function findArrays(file: SourceBytes, text: string, name: string): { offsets: number[]; isValid: boolean } {
+  const offsets: number[] = [];
+  let errors = 0;
+  const onBegin = (offset: number, _length: number, line: number, _column: number, path: () => JSONPath) => {
+    // The parser is recursive.
+    if (path().length > 2 * MAX_DEPTH) refuse(file, line + 1, 'it is nested too deeply');
+    if (text[offset] === '[' && path().join('.') === name) offsets.push(offset);
+  };
+  const onError = () => errors++;
+  visit(text, { onObjectBegin: onBegin, onArrayBegin: onBegin, onError }, { disallowComments: true });
+  return { offsets, isValid: errors === 0 };
+}
+
+/** Finds the objects of the whole file, or of the array that the dialect names. */
+function* objectsOf(file: SourceBytes, array: string | null): Generator<JsonObject> {
+  const start = textStart(file);
+  if (array === null) return void (yield* scanObjects(file, start, 1, false));
+  const textAt = (offset: number) =>
+    file.read(offset, Math.min(file.size, offset + MAX_OBJECT_BYTES)).toString();
+  const head = textAt(start);
+  const [offset] = findArrays(file, head, array).offsets;
+  if (offset === undefined) refuse(file, 1, `no array "${array}" begins in the first MiB: correct "array"`);
+  const before = head.slice(0, offset);
+  const end = yield* scanObjects(file, start + Buffer.byteLength(before), before.split('\n').length, true);
+  // A second page or a second such array would otherwise be lost.
+  const { offsets, isValid } = findArrays(file, `${before}[]${textAt(end)}`, array);
+  if (!isValid || offsets.length > 1 || file.size - end > MAX_OBJECT_BYTES)
+    refuse(
+      file,
+      1,
+      `the rest is not one complete object of up to 1 MiB with one "${array}": export it again`,
+    );
+}
+
+/**
+ * Finds objects from an offset on, and bounds their size and depth before they are parsed.
+ * @param isWrapped whether to stop at the end of the array
+ * @returns the offset at which it stopped
+ */
+function* scanObjects(
+  file: SourceBytes,
+  from: number,
+  firstLine: number,
+  isWrapped: boolean,
+): Generator<JsonObject, number> {
   const closers: string[] = [];
   let state = 'start';
-  let line = 1;
+  let line = firstLine;
   let start = { line, offset: 0 };
   let isQuoted = false;
   let isEscaped = false;
-  for (let offset = textStart(file); offset < file.size; offset += CHUNK_BYTES) {
+  for (let offset = from; offset < file.size; offset += CHUNK_BYTES) {
     const chunk = file.read(offset, Math.min(file.size, offset + CHUNK_BYTES));
     for (let at = 0; at < chunk.length; at++) {
       const char = String.fromCharCode(chunk[at]!);
@@ -125,11 +171,12 @@ function* objectsOf(file: SourceBytes): Generator<JsonObject> {
         if (' \t\r\n'.includes(char)) continue;
         state =
           STATES[state]![char] ?? refuse(file, line, `byte ${offset + at + 1} is unexpected: ${REMEDY}`);
+        if (isWrapped && state === 'end') return offset + at + 1;
         start = { line, offset: offset + at };
         if (char !== '{') continue;
       }
       if (offset + at - start.offset >= MAX_OBJECT_BYTES || closers.length > MAX_DEPTH)
-        refuse(file, start.line, `the object exceeds 1 MiB or ${MAX_DEPTH} levels: ${REMEDY}`);
+        refuse(file, start.line, `the object exceeds 1 MiB or ${MAX_DEPTH} levels: ${WRAPPED}`);
       if (isQuoted ? char < ' ' : char === '/')
         refuse(file, start.line, `the object is malformed: ${REMEDY}`);
       if (isEscaped) isEscaped = false;
@@ -147,6 +194,7 @@ function* objectsOf(file: SourceBytes): Generator<JsonObject> {
   }
   if (closers.length > 0 || (state !== 'lines' && state !== 'end'))
     refuse(file, start.line, 'the file is cut short: fetch it again');
+  return file.size;
 }
 
 function refuse(file: SourceBytes, line: number, reason: string): never {

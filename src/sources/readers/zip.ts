@@ -26,14 +26,12 @@ export interface ZipMember {
 }
 
 /**
- * Lists the members of a ZIP archive, given as an open file or its path. A path stays open until the process
- * exits, so only a decoder process may pass one.
+ * Lists the members of a ZIP archive.
  * @throws `LimitExceeded`, or a plain `Error` for damage
  */
-export async function listZip(archive: string | SourceBytes): Promise<ZipMember[]> {
-  const zip = await (typeof archive === 'string'
-    ? yauzl.openPromise(archive, { autoClose: false })
-    : yauzl.fromRandomAccessReaderPromise(new RangeReader(archive), archive.size, { autoClose: false }));
+export async function listZip(archive: SourceBytes): Promise<ZipMember[]> {
+  const reader = new RangeReader(archive);
+  const zip = await yauzl.fromRandomAccessReaderPromise(reader, archive.size, { autoClose: false });
   expectAtMost(zip.entryCount, MAX_MEMBERS, 'parts');
   const members: ZipMember[] = [];
   for await (const entry of zip.eachEntry())

@@ -1,4 +1,4 @@
-import { formatDay, parseDay, type TimeParts, timeParts } from '../../data/schema/date.js';
+import { formatDay, parseDay, timeParts } from '../../data/schema/date.js';
 import { compileDateFormat } from '../../data/schema/date-format.js';
 import { DEFAULT_PIVOT, type Field, scaleOf } from '../../data/schema/field.js';
 import { formatValue, parseDecimal } from '../../data/schema/value.js';
@@ -147,13 +147,12 @@ function formatHints(text: string, what: string): string[] {
 
 function timeHint(text: string, dialect: Dialect): string | null {
   const parts = timeParts(text);
-  const hints = parts === null ? [] : [...timePartHints(parts, dialect)];
-  return hints.length === 0 ? null : `in a dialect, ${hints.join(', ')}`;
-}
-
-function* timePartHints({ day, zone, fraction }: TimeParts, dialect: Dialect): Generator<string> {
-  if (parseDay(day) === null && dialect.dateFormats.length === 0) yield* formatHints(day, 'its day');
-  if (zone === null && dialect.zone === null) yield '"zone" names the time zone, such as "Europe/Berlin"';
+  if (parts === null) return null;
+  const { day, zone, fraction } = parts;
+  const hints = parseDay(day) === null && dialect.dateFormats.length === 0 ? formatHints(day, 'its day') : [];
+  if (zone === null && dialect.zone === null)
+    hints.push('"zone" names the time zone, such as "Europe/Berlin"');
   if (fraction.length > 3 && !dialect.dropMicroseconds)
-    yield '"dropMicroseconds": true drops what is finer than a millisecond';
+    hints.push('"dropMicroseconds": true drops what is finer than a millisecond');
+  return hints.length === 0 ? null : `in a dialect, ${hints.join(', ')}`;
 }

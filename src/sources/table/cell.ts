@@ -7,7 +7,7 @@ import {
   parseTimestamp,
   timeParts,
 } from '../../data/schema/date.js';
-import { DEFAULT_PIVOT, type Field } from '../../data/schema/field.js';
+import { DEFAULT_PIVOT, type Field, isOrdered } from '../../data/schema/field.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import {
   checkValue,
@@ -89,6 +89,8 @@ const withoutSeparators = new WeakMap<Dialect, Dialect>([[PLAIN_DIALECT, PLAIN_D
 export function readCellAt(field: Field, row: SourceRow, column: number, dialect: Dialect): Value {
   const fault = row.cellErrors?.get(column);
   if (fault !== undefined) valueError(field.name, fault);
+  if (row.cutShort?.has(column) && isOrdered(field.type) && row.cells[column] !== '')
+    valueError(field.name, 'is cut short by the end of its line: check "positions", or export with padding');
   if (!row.typed?.[column]) return readCell(field, row.cells[column]!, dialect, row.quoted?.[column]);
   const text = typedText(field, row, column, dialect);
   if (dialect.dateFromTime && dialect.zone === null && field.type === 'date') expectWrittenDay(field, text);

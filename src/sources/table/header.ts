@@ -1,8 +1,8 @@
 import { columnKey } from '../../data/schema/normalise.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import type { CsvRow } from '../dialects/csv-parser.js';
-import { constantsOf, type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { constantsOf, type Dialect } from '../dialects/dialect.js';
+import type { TableInfo } from '../source-row.js';
 import { tableError } from '../table-error.js';
 
 /** The mapping from a schema's fields to the columns of a table. */
@@ -25,17 +25,11 @@ export interface ColumnMapping {
  * Maps the schema's fields to the columns of a header. Names are compared by `columnKey`, which ignores case
  * and extra space.
  *
- * @param hint returns advice to include if a column is missing
  * @throws {@link TableError} `CSV_COLUMN_MISSING` if a required field or a debit column is missing;
  * `CSV_COLUMN_AMBIGUOUS` if two columns, or a column and a constant, match one field
  */
-export function matchHeader(
-  schema: Schema,
-  file: string,
-  row: CsvRow,
-  dialect: Dialect = PLAIN_DIALECT,
-  hint: () => string | null = () => null,
-): ColumnMapping {
+export function matchHeader(schema: Schema, info: TableInfo, dialect: Dialect): ColumnMapping {
+  const { name: file, header: row, hint } = info;
   const { debits } = dialect;
   const constants = constantsOf(dialect, schema.fields);
   const fieldOf = fieldsByColumn(schema);
@@ -63,24 +57,16 @@ export function matchHeader(
   }
   const isMissing = (i: number): boolean => columnOf[i]! < 0 && constants[i] === undefined;
   const numbered = schema.fields.findIndex(({ occurrence }, i) => occurrence && isMissing(i));
+  const refuseMissing = (field: string, columns: readonly string[]): never =>
+    tableError({ code: 'CSV_COLUMN_MISSING', file, line: row.line, field, columns, hint: hint?.() ?? null });
   for (const [i, { name, columns, optional }] of schema.fields.entries())
-    if (isMissing(i) && !optional && i !== numbered)
-      tableError({ code: 'CSV_COLUMN_MISSING', file, line: row.line, field: name, columns, hint: hint() });
+    if (isMissing(i) && !optional && i !== numbered) refuseMissing(name, columns);
   const debitOf = schema.fields.map(({ name }) => {
     if (!Object.hasOwn(debits, name)) return -1;
     const declared = debits[name]!;
     const column = typeof declared === 'string' ? declared : declared.column;
     const place = row.cells.findIndex((cell) => columnKey(cell) === columnKey(column));
-    if (place < 0)
-      tableError({
-        code: 'CSV_COLUMN_MISSING',
-        file,
-        line: row.line,
-        field: name,
-        columns: [column],
-        hint: null,
-      });
-    return place;
+    return place < 0 ? refuseMissing(name, [column]) : place;
   });
   const taken = new Set(debitOf.map((place) => row.cells[place]));
   return {

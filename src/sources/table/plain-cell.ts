@@ -2,8 +2,7 @@ import type { Field } from '../../data/schema/field.js';
 import { scaleOf } from '../../data/schema/field.js';
 import { plainDecimal } from '../../data/schema/plain-forms.js';
 import type { Value } from '../../data/schema/value.js';
-import type { Dialect } from '../dialects/dialect.js';
-import { hasPlainCells } from './plain-row-encoder.js';
+import { type Dialect, hasPlainCells } from '../dialects/dialect.js';
 
 /** Returns the value that `readCell` gives for a text, or null to leave the text to that function. */
 export type PlainCellReader = (text: string) => Value;

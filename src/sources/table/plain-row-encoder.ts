@@ -6,37 +6,13 @@ import { composed, normaliseText } from '../../data/schema/normalise.js';
 import { isNullWord, plainDay, plainTime, plainUnits } from '../../data/schema/plain-forms.js';
 import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
-import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Dialect, hasPlainCells } from '../dialects/dialect.js';
 
 /**
  * Writes the canonical bytes of a non-empty cell. Returns their end offset, or −1 if the cell is not in plain
  * form (the default notation, such as `-12.5`, `2017-12-15` or `true`).
  */
 type CellWriter = (text: string, bytes: Uint8Array, at: number) => number;
-
-/** The dialect settings that do not affect the meaning of a cell in plain form. */
-const IRRELEVANT_SETTINGS: readonly string[] = [
-  'where',
-  'delimiter',
-  'quote',
-  'escape',
-  'encoding',
-  'skipLines',
-  'columns',
-  'footerRows',
-  'splitBatches',
-  'dateFormats',
-  'zone',
-  'dropMicroseconds',
-];
-
-/** Returns whether a cell in plain form means the same in this dialect as without one. */
-export const hasPlainCells = (dialect: Dialect): boolean =>
-  Object.entries(dialect).every(
-    ([name, value]) =>
-      IRRELEVANT_SETTINGS.includes(name) ||
-      JSON.stringify(value) === JSON.stringify(PLAIN_DIALECT[name as keyof Dialect]),
-  );
 
 /** The longest text that the fast path handles, so that its byte length fits in a two-byte varint. */
 const MAX_TEXT = 4096;

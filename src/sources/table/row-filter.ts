@@ -5,21 +5,11 @@ import type { Schema } from '../../data/schema/schema.js';
 import { nearestName } from '../../data/schema/spelling.js';
 import { parseValue, type Value } from '../../data/schema/value.js';
 import { CONDITION_FORM, type Condition, parseCondition } from '../dialects/condition.js';
-import { type Dialect, meansNull, nullWords, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { type Dialect, meansNull, nullWords } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { tableError } from '../table-error.js';
 import { type ColumnMapping, fieldsByColumn } from './header.js';
 import { withoutScale } from './stored-number.js';
-
-/**
- * Returns the dialect with which to parse cells. For a dialect that only filters rows, it returns the
- * {@link PLAIN_DIALECT} object itself, because `readCell` has a fast path for that object.
- */
-export function cellDialect(dialect: Dialect): Dialect {
-  const isPlain =
-    dialect.where.length > 0 && JSON.stringify({ ...dialect, where: [] }) === JSON.stringify(PLAIN_DIALECT);
-  return isPlain ? PLAIN_DIALECT : dialect;
-}
 
 /** Returns one notice for each condition, with the number of rows that it excluded. */
 export const exclusionNotices = (where: readonly string[], excluded: readonly number[]): string[] =>

@@ -29,6 +29,9 @@ const MAX_CELL_SHOWN = 200;
  * The maximum number of bad rows at the end of a table for which the error suggests the `footerRows` setting.
  */
 const MAX_FOOTER = 5;
+/** The hint for programs that end every row, but not the header, with a delimiter. */
+const TRAILING_DELIMITER =
+  '; if all rows have as many, declare their "columns", and skip the header with "skipLines"';
 /** The maximum number of bad rows. Each takes memory, and a file with more is probably the wrong file. */
 export const MAX_BAD_ROWS = 100_000;
 
@@ -55,11 +58,6 @@ export class RowLoader {
    */
   readonly #unreadable: { readonly values: readonly Value[]; readonly line: number }[] = [];
   #lastKeyed = 0;
-  /**
-   * The first two distinct numbers of cells seen in rows, which is enough to tell whether all rows are
-   * equally wide.
-   */
-  readonly #widths = new Set<number>();
   readonly #repeated = new RowCounter();
   /** The line of the first copy of each repeated row, by key. */
   readonly #repeats = new Map<string, number>();
@@ -157,9 +155,9 @@ export class RowLoader {
       this.#skipped.add(row.line);
       return;
     }
-    if (this.#widths.size < 2) this.#widths.add(row.cells.length);
     if (row.cells.length !== names.length) {
-      this.#refuse(row.line, `the row has ${cells(row.cells.length)}, the header has ${names.length}`);
+      const hint = row.cells.length > names.length && row.cells.at(-1) === '' ? TRAILING_DELIMITER : '';
+      this.#refuse(row.line, `the row has ${cells(row.cells.length)}, the header has ${names.length}${hint}`);
       return;
     }
     if (this.#unparsedTarget?.tryAddUnparsed(row)) this.#count(row);
@@ -262,8 +260,13 @@ export class RowLoader {
     } catch (error) {
       if (!(error instanceof ConcordatError)) throw error;
       const detail = error.detail as ValueError | DatasetError | { readonly code: 'ENCODING_TOO_LARGE' };
-      if (detail.code === 'DATASET_DUPLICATE_KEY') this.#onDuplicate(row.line, values, detail);
-      else this.#refuse(row.line, detail.code === 'VALUE_INVALID' ? detail.reason : error.message);
+      if (detail.code !== 'DATASET_DUPLICATE_KEY')
+        this.#refuse(row.line, detail.code === 'VALUE_INVALID' ? detail.reason : error.message);
+      else if (detail.identical) this.#onRepeat(row.line, values);
+      else {
+        const wasIn = (this.target as DatasetBuilder).drop(detail.earlier);
+        this.#refuseConflict(row.line, this.#lines[detail.earlier]!, detail.key, wasIn);
+      }
     }
   }
 
@@ -271,7 +274,6 @@ export class RowLoader {
   checkTable(): void {
     for (const amount of this.#signed) amount?.expectClearSigns(this.file);
     this.#hintAtFooter();
-    this.#hintAtWidth();
   }
 
   /** Finishes the dataset after {@link checkTable}. It drops records whose key also has a bad row. */
@@ -297,7 +299,7 @@ export class RowLoader {
 
   /**
    * Reports the repeated or conflicting rows of one key in a dataset on disk, and returns whether its record
-   * is kept. The results are the same as `#onDuplicate` and `end` give in memory.
+   * is kept. The results are the same as `#addRecord` and `endDataset` give in memory.
    */
   #resolveDuplicates([first, ...later]: readonly KeyedRow[], unreadable: UnreadableRow | undefined): boolean {
     const { schema } = this;
@@ -324,20 +326,6 @@ export class RowLoader {
     this.#bad[after] = {
       ...first,
       reason: `${first.reason}; if it is not a record, "footerRows": ${count} in a dialect passes ${count === 1 ? 'it' : 'them'} over`,
-    };
-  }
-
-  /**
-   * Adds a hint if all rows have one width and the header another. Some programs end every row, but not the
-   * header, with a comma.
-   */
-  #hintAtWidth(): void {
-    const [first] = this.#bad;
-    if (!first || this.#widths.size !== 1 || this.#widths.has(this.header.names.length)) return;
-    const [width] = this.#widths;
-    this.#bad[0] = {
-      ...first,
-      reason: `${first.reason}; all rows have ${width}: in a dialect, "columns" can name as many, and "skipLines" pass the header over`,
     };
   }
 
@@ -370,8 +358,8 @@ export class RowLoader {
 
   /** Like `#valueOf`, but uses the column's cache if the value depends on the cell's text alone. */
   #cachedValueOf(field: number, row: SourceRow, at: { place: number }): Value {
-    const cache =
-      row.typed?.[at.place] || row.quoted?.[at.place] || row.cellErrors ? null : this.#caches[field];
+    const isSpecial = row.typed?.[at.place] || row.quoted?.[at.place] || row.cellErrors || row.cutShort;
+    const cache = isSpecial ? null : this.#caches[field];
     const text = row.cells[at.place]!;
     const known = cache?.get(text);
     if (known !== undefined) return known;
@@ -424,19 +412,6 @@ export class RowLoader {
     if (this.#repeats.has(key)) return;
     if (this.#repeats.size < MAX_BAD_ROWS) this.#repeats.set(key, line);
     else this.#refuse(line, `the row repeats an earlier one, as more than ${MAX_BAD_ROWS} rows do`);
-  }
-
-  #onDuplicate(
-    line: number,
-    values: readonly Value[],
-    { earlier, key, identical }: Extract<DatasetError, { code: 'DATASET_DUPLICATE_KEY' }>,
-  ): void {
-    const other = this.#lines[earlier]!;
-    if (identical) {
-      this.#onRepeat(line, values);
-      return;
-    }
-    this.#refuseConflict(line, other, key, (this.target as DatasetBuilder).drop(earlier));
   }
 
   #refuseConflict(line: number, other: number, key: string, wasIn: boolean): void {
@@ -494,12 +469,8 @@ export class RowCounter {
   }
 
   notice(one: string, many: string, what: string): string[] {
-    return this.#count === 0
-      ? []
-      : [
-          this.#count === 1
-            ? `1 ${one} ${what}, in line ${this.#first}`
-            : `${this.#count} ${many} ${what}, the first in line ${this.#first}`,
-        ];
+    if (this.#count === 0) return [];
+    if (this.#count === 1) return [`1 ${one} ${what}, in line ${this.#first}`];
+    return [`${this.#count} ${many} ${what}, the first in line ${this.#first}`];
   }
 }

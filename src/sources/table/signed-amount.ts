@@ -1,4 +1,4 @@
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Field } from '../../data/schema/field.js';
 import { abs } from '../../data/schema/integer.js';
 import { checkValue, quoteText, type Value, valueError } from '../../data/schema/value.js';
@@ -63,11 +63,7 @@ export class SignedAmount {
     if (this.#debits === null || this.dialect.minus !== null || this.#firstLines.plainDebit !== undefined)
       return;
     const ofSelection = { ...this.#firstLines };
-    try {
-      this.#amount(row, at);
-    } catch (error) {
-      if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
-    }
+    unlessRefused(() => this.#amount(row, at));
     if (this.#firstLines.plainDebit === undefined) this.#firstLines = ofSelection;
   }
 

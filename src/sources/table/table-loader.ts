@@ -4,20 +4,20 @@
  * and duplicate rows. Nothing here uses Node.js.
  */
 
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import type { RecordSorter } from '../../data/paged/record-sorter.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { nearestName } from '../../data/schema/spelling.js';
 import type { Value } from '../../data/schema/value.js';
-import { type Dialect, expectDialectFields } from '../dialects/dialect.js';
+import { type Dialect, expectDialectFields, onlyFilters, PLAIN_DIALECT } from '../dialects/dialect.js';
 import type { SourceRow, TableInfo } from '../source-row.js';
 import { type BadRow, tableError } from '../table-error.js';
 import { BookBuilder } from './book-builder.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
 import { LayoutWatch } from './layout-watch.js';
-import { cellDialect, RowFilter } from './row-filter.js';
+import { RowFilter } from './row-filter.js';
 import { isFillerRow, RowLoader } from './row-loader.js';
 import { SorterInput } from './sorter-input.js';
 
@@ -79,13 +79,15 @@ export class TableLoader<S extends Schema = Schema> {
     destination?: RecordSorter | BookBuilder,
   ) {
     expectDialectFields(dialect, schema.fields);
-    this.#header = matchHeader(schema, info.name, info.header, dialect, info.hint);
+    this.#header = matchHeader(schema, info, dialect);
     this.#layout = new LayoutWatch(info, dialect.delimiter);
     const target =
       destination === undefined || destination instanceof BookBuilder
         ? (destination ?? Dataset.builder(schema))
         : new SorterInput(schema, this.#header, dialect, destination);
-    this.#rows = new RowLoader(schema, this.#header, info.name, cellDialect(dialect), target);
+    // `readCell` has a fast path for the object `PLAIN_DIALECT`.
+    const ofCells = onlyFilters(dialect) ? PLAIN_DIALECT : dialect;
+    this.#rows = new RowLoader(schema, this.#header, info.name, ofCells, target);
     this.#filter = new RowFilter(schema, this.#header, info.name, dialect, (f, row) =>
       this.#rows.peek(f, row),
     );
@@ -181,13 +183,7 @@ export class TableLoader<S extends Schema = Schema> {
   #readsAsRecord(row: SourceRow): boolean {
     const { names, columnOf } = this.#header;
     if (row.cells.length !== names.length) return false;
-    try {
-      for (const [f, column] of columnOf.entries()) if (column >= 0) this.#rows.peek(f, row);
-      return true;
-    } catch (error) {
-      if (!isConcordatError(error, 'VALUE_INVALID')) throw error;
-      return false;
-    }
+    return columnOf.every((column, f) => column < 0 || !refusalOf(() => this.#rows.peek(f, row)));
   }
 }
 

@@ -136,7 +136,7 @@ it('surplus zeros are noted with an example, and are thousands where that is dec
 
 it('one byte that is no UTF-8 does not turn the letters of the whole file, and its place is named', async () =>
   expect(refusal(await reconcile(enter('stray-byte')), 2)).toBe(
-    'bank-d.csv:4: byte 0xe9 at offset 44 is not UTF-8, while 3 other letters are: fix it, or declare the "encoding" in a dialect',
+    'bank-d.csv:4: byte 0xe9 at offset 44 is not UTF-8: fix it, or declare the "encoding" in a dialect',
   ));
 
 it('what cannot be seen is written out where it makes a break, and a step takes it out', async () => {

@@ -160,9 +160,7 @@ describe('a header', () => {
       }).badRows.map(({ reason }) => {
         throw new Error(reason);
       }),
-    ).toThrow(
-      /all rows have 3: in a dialect, "columns" can name as many, and "skipLines" pass the header over/,
-    ));
+    ).toThrow(/if all rows have as many, declare their "columns", and skip the header with "skipLines"/));
 
   it('in one pair of quotes is told apart from columns of fixed width', () => {
     expect(() => read('"id,amount"\n"1,2.00"\n')).toThrow(/its first line is one cell in quotes/);

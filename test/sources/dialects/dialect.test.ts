@@ -321,10 +321,7 @@ describe('a table in a dialect', () => {
       'Report\nid;amount\n',
       /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1 in a dialect/,
     ],
-    [
-      'sep=;\nid;amount\n',
-      /the first line is a spreadsheet's "sep=": declare "skipLines": 1 and "delimiter": ";"/,
-    ],
+    ['sep=;\nid;amount\n', /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1/],
   ])('that was not declared is named: %j', (text, hint) => expect(() => read(text)).toThrow(hint));
 
   it('has no hint where nothing looks like the header', () =>

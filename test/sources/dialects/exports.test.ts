@@ -50,7 +50,7 @@ describe('exports of the same two payments by sixteen systems', () => {
     'data-vendor': /looks like the header: declare "skipLines": 3/,
     'db2-export': /looks like a record: where a file has no header, declare its "columns"/,
     'direct-bank-de': /line 5 looks like the header: declare "delimiter": ";" and "skipLines": 4/,
-    'excel-sep': /"sep=": declare "skipLines": 1 and "delimiter": ";"/,
+    'excel-sep': /declare "delimiter": ";" and "skipLines": 1/,
     'excel-unicode-text': /declare "encoding": "utf-16"/,
     'mysql-outfile': /"escape": "\\\\" in a dialect/,
     'oracle-sqlplus': /"dateFormats": \["d-MMM-yy"\] makes it 2024-12-30/,
@@ -60,7 +60,7 @@ describe('exports of the same two payments by sixteen systems', () => {
     'savings-bank-de': /line 1 looks like the header: declare "delimiter": ";"/,
     'statement-ch': /line 7 looks like the header: declare "delimiter": ";" and "skipLines": 6/,
     'statement-fr': /line 6 looks like the header: declare "delimiter": ";" and "skipLines": 5/,
-    'statement-jp': /are not UTF-8: declare the "encoding"/,
+    'statement-jp': /is not UTF-8: fix it, or declare the "encoding"/,
     'statement-pl': /line 5 looks like the header: declare "delimiter": ";" and "skipLines": 4/,
     'statement-uk': /"dateFormats": \["d\/M\/yyyy"\] makes it 2024-12-30/,
   };

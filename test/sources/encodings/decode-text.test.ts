@@ -30,16 +30,12 @@ describe('the text of a file without a declared encoding', () => {
       utf8('\r\n4,x'),
     );
     expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 4, offset: 33, byte: 0xe9 }));
-    expect(() => text(bytes)).toThrow(
-      /^b\.csv:4: byte 0xe9 at offset 33 is not UTF-8, while 2 other letters are/,
-    );
+    expect(() => text(bytes)).toThrow(/^b\.csv:4: byte 0xe9 at offset 33 is not UTF-8: fix it, or declare/);
   });
 
   it('is refused where most bytes outside ASCII are of another encoding, even if some pass for letters', () => {
     const bytes = Uint8Array.of(0xc3, 0xa9, 0x0a, 0x8b, 0xe0, 0x8a, 0x7a);
-    expect(() => text(bytes)).toThrow(
-      /^b\.csv:2: byte 0x8b at offset 3 and most others outside ASCII are not UTF-8: declare/,
-    );
+    expect(() => text(bytes)).toThrow(/^b\.csv:2: byte 0x8b at offset 3 is not UTF-8: fix it, or declare/);
   });
 
   it('is windows-1252, with a notice, where no letter is one of UTF-8', () => {
@@ -61,6 +57,13 @@ describe('the text of a file without a declared encoding', () => {
   ])('names the place of bytes that are %s', (_, bad) => {
     const bytes = concatBytes(utf8('é\n\n'), Uint8Array.from(bad));
     expect(() => text(bytes)).toThrow(refused({ code: 'CSV_ENCODING', line: 3, offset: 4, byte: bad[0] }));
+  });
+
+  it('names a byte that lies far into a file of letters of every length', () => {
+    const good = utf8('aé☃😀\n'.repeat(20_000));
+    expect(() => text(concatBytes(good, Uint8Array.of(0xf0, 0x9f), good))).toThrow(
+      refused({ code: 'CSV_ENCODING', line: 20_001, offset: good.length, byte: 0xf0 }),
+    );
   });
 
   it('refuses UTF-16, and says what to declare', () => {

@@ -60,6 +60,8 @@ async function expectRoundTrips(cents: bigint[]) {
     [...text].map((digit, at) => Number(digit) + (at === 23 && cents[i]! < 0n ? 0xd0 : 0xf0)),
   );
   expect(await read('a.json', `[${objects.join()}]`)).toEqual(amounts);
+  const wrapped = `\ufeff{"é":"]","items":[1],"data":{"items":[${objects.join()}],"next":[]}}`;
+  expect(await read('a.json', wrapped, { array: 'data.items' })).toEqual(amounts);
   expect(await read('a.jsonl', objects.join('\n'))).toEqual(amounts);
   expect(await read('a.csv.gz', gzipSync(csv))).toEqual(amounts);
   expect(await read('a.csv.zip', zipSync({ 'a.csv': csv }))).toEqual(amounts);
@@ -93,10 +95,19 @@ test.each([
   ['a.json', '{}\n{"a":1,"a":2}', /line 2: .*twice/, {}],
   ['a.json', '{}', /fixedWidth/, fixed()],
   ['a.dat', '1\n7\n', /record 2: .*unknown/, fixed()],
-  ['a.dat', '60000112\n', /ends before byte 24/, fixed()],
+  ['a.dat', '60000112', /record 1: it is cut short/, fixed()],
+  ['a.dat', '60000112\n', /cut short by the end of its line/, fixed()],
   ['a.dat', '6'.repeat(48), /goes on after byte 24/, fixed()],
   ['a.dat', `${RECORD}\n${RECORD}\n`, /record 1: .*line end within/, fixed({ recordLength: 50 })],
   ['a.dat', RECORD, /digit with a sign/, fixed({ signed: [] })],
+  ['a.json', '{"data":{}}', /no array "data"/, { array: 'data' }],
+  ['a.json', '{"data":[{"reference":1,"amount":1}', /cut short/, { array: 'data' }],
+  ['a.json', '{"data":[],"next":', /not one complete object/, { array: 'data' }],
+  ['a.json', '{"data":[]}\n{"data":[]}', /not one complete object/, { array: 'data' }],
+  ['a.json', '{"data":[],"data":[]}', /not one complete object/, { array: 'data' }],
+  ['a.json', `{"data":[],"x":${'['.repeat(50_000)}`, /nested too deeply/, { array: 'data' }],
+  ['a.json', '{\n"data":[\n{"reference":1,"amount":"x"}]}', /a.json:3: /, { array: 'data' }],
+  ['a.csv', 'reference,amount', /"array" does not apply/, { array: 'data' }],
   ['a.json', '{"data":[{"reference":1}]}', /wraps the records/, {}],
   ['a.json', '{"reference":1,"amount":1}{"reference":2,"amount":{}}', /is a JSON object/, {}],
   ['a.bai.gz', gzipSync(bai2([5n])), /unpack the file/, {}],
@@ -109,6 +120,7 @@ test('a record that is padded by characters does not lose a digit', async () => 
   const fixedWidth = { positions: { reference: [1, 1], name: [2, 4], amount: [5, 8], filler: [9, 10] } };
   await expect(read('a.dat', '1Léa  45  ', { fixedWidth })).rejects.toThrow('may be shifted');
   expect(await read('a.dat', '1Zé  45  ', { fixedWidth })).toEqual(['45.00']);
+  await expect(read('a.dat', '1Léa  45\n', { fixedWidth })).rejects.toThrow('may be shifted');
 });
 
 test.each(['END', '1', 'TOTAL'.repeat(9)])(

@@ -2,7 +2,6 @@
 
 import { isAscii, isUtf8 } from 'node:buffer';
 import { type Encoding, encodingNamed } from '../../encodings/encodings.js';
-import { hasUtf8Bom } from '../../encodings/error-position.js';
 import type { Diagnostics } from './bank-statement.js';
 
 const DECLARATION = /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([^"']*)["']/;
@@ -51,7 +50,7 @@ function shownEncoding(bytes: Buffer): Encoding | null {
   const start = bytes.toString('hex', 0, 2);
   if (start === 'fffe' || start === '3c00') return 'utf-16le';
   if (start === 'feff' || start === '003c') return 'utf-16be';
-  return hasUtf8Bom(bytes) ? 'utf-8' : null;
+  return bytes.toString('hex', 0, 3) === 'efbbbf' ? 'utf-8' : null;
 }
 
 /** Returns the supported encoding with this name or WHATWG alias, such as `latin1`. */

@@ -15,44 +15,30 @@ const SCANNED_LENGTH = 65_536;
  */
 export function missingHint(schema: Schema, text: string, dialect: Dialect): string | null {
   const start = text.slice(0, SCANNED_LENGTH);
-  const separator = /^sep=(.)\r?\n/i.exec(start)?.[1];
-  if (separator !== undefined && dialect.skipLines === 0)
-    return `the first line is a spreadsheet's "sep=": declare "skipLines": 1 and "delimiter": ${JSON.stringify(separator)}`;
   const header = likelyHeader(schema, start, dialect);
-  return header === null ? noHeaderHint(schema, start, dialect) : headerHint(header, dialect);
-}
-
-interface LikelyHeader {
-  /** The number of cells that match column names of the schema. */
-  readonly matched: number;
-  readonly delimiter: string;
-  readonly line: number;
+  return header === null ? noHeaderHint(schema, start, dialect) : header.hint;
 }
 
 /**
  * Finds the line and delimiter that match the most column names of the schema, or returns null if none
- * matches.
+ * matches. The hint is null if the dialect already declares them.
  */
-function likelyHeader(schema: Schema, start: string, dialect: Dialect): LikelyHeader | null {
+function likelyHeader(schema: Schema, start: string, dialect: Dialect): { hint: string | null } | null {
   const fieldOf = fieldsByColumn(schema);
-  const matches = (row: CsvRow): number => row.cells.filter((cell) => fieldOf.has(columnKey(cell))).length;
-  let best: LikelyHeader | null = null;
+  let best = { matched: 0, delimiter: '', line: 0 };
   for (const delimiter of [dialect.delimiter, ...DELIMITERS])
-    for (const row of firstRows(start, delimiter, dialect)) {
-      const matched = matches(row);
-      if (matched > (best?.matched ?? 0)) best = { matched, delimiter, line: row.line };
+    for (const { cells, line } of firstRows(start, delimiter, dialect)) {
+      const matched = cells.filter((cell) => fieldOf.has(columnKey(cell))).length;
+      if (matched > best.matched) best = { matched, delimiter, line };
     }
-  return best;
-}
-
-function headerHint({ delimiter, line }: LikelyHeader, dialect: Dialect): string | null {
+  if (best.matched === 0) return null;
   const declare = [
-    ...(delimiter === dialect.delimiter ? [] : [`"delimiter": ${JSON.stringify(delimiter)}`]),
-    ...(line === dialect.skipLines + 1 ? [] : [`"skipLines": ${line - 1}`]),
-  ];
-  return declare.length === 0
-    ? null
-    : `line ${line} looks like the header: declare ${declare.join(' and ')} in a dialect`;
+    ...(best.delimiter === dialect.delimiter ? [] : [`"delimiter": ${JSON.stringify(best.delimiter)}`]),
+    ...(best.line === dialect.skipLines + 1 ? [] : [`"skipLines": ${best.line - 1}`]),
+  ].join(' and ');
+  return {
+    hint: declare ? `line ${best.line} looks like the header: declare ${declare} in a dialect` : null,
+  };
 }
 
 /**
@@ -78,9 +64,8 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
 /** Suggests dialect settings for a text with a quoting error, or returns null. */
 export function malformedHint(schema: Schema, text: string, dialect: Dialect): string | null {
   const start = text.slice(0, SCANNED_LENGTH);
-  const header = likelyHeader(schema, start, dialect);
-  const hint = header && headerHint(header, dialect);
-  if (hint !== null) return hint;
+  const hint = likelyHeader(schema, start, dialect)?.hint;
+  if (hint) return hint;
   const mark = /^[^\n]*"([;\t|~^])"/.exec(start)?.[1];
   if (mark !== undefined && mark !== dialect.delimiter)
     return `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`;
@@ -90,13 +75,12 @@ export function malformedHint(schema: Schema, text: string, dialect: Dialect): s
     : null;
 }
 
-function firstRows(text: string, delimiter: string, dialect: Dialect): CsvRow[] {
+/** Returns the leading rows of a text under a delimiter, as far as they are valid CSV. */
+export function firstRows(text: string, delimiter: string, dialect: Dialect, skip = 0): CsvRow[] {
   const rows: CsvRow[] = [];
   try {
-    for (const row of parseCsv(text, { ...dialect, delimiter })) {
-      if (rows.length === SCANNED_LINES) break;
-      rows.push(row);
-    }
+    for (const row of parseCsv(text, { ...dialect, delimiter }, skip))
+      if (rows.push(row) === SCANNED_LINES) break;
   } catch {
     // The text is truncated within a cell, or is not CSV with this delimiter. Use the rows read so far.
   }

@@ -1,10 +1,9 @@
 import { isAscii, isUtf8, transcode } from 'node:buffer';
 import { PLAIN_DIALECT } from '../../dialects/dialect.js';
-import { decodeTable, type TableText } from '../../encodings/decode-text.js';
-import { decodeStrictly, type Encoding, type LegacyEncoding } from '../../encodings/encodings.js';
-import { legacyFault, utf8Fault } from '../../encodings/error-position.js';
+import { decodeTable, notEncodedIn, type TableText } from '../../encodings/decode-text.js';
+import { decodeStrictly, type Encoding, faultOffset, isUtf16 } from '../../encodings/encodings.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
-import { type SourceBytes, SourceFile } from '../../source-file.js';
+import type { SourceBytes } from '../../source-file.js';
 import { tableError } from '../../table-error.js';
 import { csvTable, MAX_TABLE_BYTES } from './read-csv.js';
 
@@ -16,19 +15,9 @@ const MAX_LINE_BYTES = 2 ** 24;
  * in UTF-16 or in an undeclared encoding other than UTF-8. Such a file is read whole, up to 256 MiB.
  * @throws `SourceError`, `TableError`
  */
-export async function openCsv(
-  path: string,
-  options: SourceOptions = {},
-  file: SourceBytes = new SourceFile(path),
-): Promise<Source> {
-  const { dialect = PLAIN_DIALECT, schema } = options;
-  try {
-    const { rows, ...head } = csvTable(path, textOf(file, dialect.encoding), dialect, schema);
-    return { ...head, dialect, batches: () => inBatches(rows), close: async () => file.close() };
-  } catch (error) {
-    file.close();
-    throw error;
-  }
+export function csvSource(file: SourceBytes, { dialect = PLAIN_DIALECT, schema }: SourceOptions): Source {
+  const { rows, ...head } = csvTable(file.name, textOf(file, dialect.encoding), dialect, schema);
+  return { ...head, dialect, batches: () => inBatches(rows), close: async () => file.close() };
 }
 
 /** Decodes a file in chunks of whole lines. */
@@ -36,17 +25,10 @@ export function textOf(file: SourceBytes, declared: Encoding | null, decode = de
   const whole = () => decode(file.name, file.read(0, file.size), declared);
   const fits = file.size <= MAX_TABLE_BYTES;
   const encoding = declared ?? 'utf-8';
-  if (encoding === 'utf-16' || encoding === 'utf-16le' || encoding === 'utf-16be')
-    return fits
-      ? whole()
-      : tableError({
-          code: 'CSV_TOO_LARGE',
-          file: file.name,
-          line: null,
-          what: 'file',
-          limit: MAX_TABLE_BYTES,
-        });
-  if (file.size <= CHUNK_BYTES || (fits && encoding === 'utf-8' && !isAllUtf8(file))) return whole();
+  if (isUtf16(encoding) && !fits)
+    tableError({ code: 'CSV_TOO_LARGE', file: file.name, line: null, what: 'file', limit: MAX_TABLE_BYTES });
+  if (isUtf16(encoding) || file.size <= CHUNK_BYTES) return whole();
+  if (fits && encoding === 'utf-8' && !isAllUtf8(file)) return whole();
   const pieces = chunksOf(file);
   const { bytes } = pieces.next().value as Chunk;
   const first = decode(file.name, bytes, isUtf8(bytes) ? declared : encoding);
@@ -54,7 +36,7 @@ export function textOf(file: SourceBytes, declared: Encoding | null, decode = de
     const piece = pieces.next();
     return piece.done ? null : decodeChunk(file.name, piece.value, encoding);
   };
-  return { ...first, more: () => first.more?.() ?? next() };
+  return { ...first, more: next };
 }
 
 interface Chunk {
@@ -94,17 +76,11 @@ function decodeUtf8(bytes: Buffer): string {
   return transcode(bytes, 'utf8', 'utf16le').toString('utf16le');
 }
 
-function decodeChunk(file: string, { bytes, offset }: Chunk, encoding: LegacyEncoding | 'utf-8'): string {
+function decodeChunk(file: string, chunk: Chunk, encoding: Exclude<Encoding, 'utf-16'>): string {
+  const { bytes } = chunk;
   const text = encoding === 'utf-8' && isUtf8(bytes) ? decodeUtf8(bytes) : decodeStrictly(encoding, bytes);
   if (text !== null) return text;
-  const at = (encoding === 'utf-8' ? utf8Fault(bytes) : legacyFault(bytes, encoding)).offset;
-  const reason = `is not ${encoding}: fix it, or declare the "encoding" in a dialect`;
-  return tableError({
-    code: 'CSV_ENCODING',
-    file,
-    line: null,
-    offset: offset + at,
-    byte: bytes[at] ?? null,
-    reason,
-  });
+  const at = faultOffset(encoding, bytes);
+  const fault = { offset: chunk.offset + at, byte: bytes[at] ?? null, reason: notEncodedIn(encoding) };
+  return tableError({ code: 'CSV_ENCODING', file, line: null, ...fault });
 }

@@ -3,13 +3,12 @@ import { columnKey } from '../../../data/schema/normalise.js';
 import { hasSensitive } from '../../../data/schema/redaction.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
-import { type Dialect, nullWords, PLAIN_DIALECT } from '../../dialects/dialect.js';
-import { expectApplicable } from '../../dialects/members.js';
+import { type Dialect, expectApplicable, nullWords, PLAIN_DIALECT } from '../../dialects/dialect.js';
 import { type ChunkedText, decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
 import type { TableInfo } from '../../source-row.js';
 import { type ReadTable, TableLoader } from '../../table/table-loader.js';
 import { tableError } from '../../table-error.js';
-import { malformedHint, missingHint } from './header-hint.js';
+import { firstRows, malformedHint, missingHint } from './header-hint.js';
 
 /** The maximum size in bytes of a table file that is read whole. */
 export const MAX_TABLE_BYTES = 268_435_456;
@@ -124,14 +123,9 @@ function skippedHeader(text: string, dialect: Dialect): readonly string[] | unde
   const declared = dialect.columns.map(columnKey).join();
   let header: readonly string[] | undefined;
   for (const line of text.split(/\r\n?|\n/, dialect.skipLines)) {
-    try {
-      const [row] = parseCsv(line, dialect);
-      if (row?.cells.map(columnKey).join() === declared) return dialect.columns;
-      if (row?.cells.length === dialect.columns.length && /\p{L}/u.test(line)) header = row.cells;
-    } catch (error) {
-      // Skipped lines need not be CSV.
-      if (!(error instanceof ConcordatError)) throw error;
-    }
+    const [row] = firstRows(line, dialect.delimiter, dialect);
+    if (row?.cells.map(columnKey).join() === declared) return dialect.columns;
+    if (row?.cells.length === dialect.columns.length && /\p{L}/u.test(line)) header = row.cells;
   }
   return header;
 }

@@ -1,5 +1,6 @@
 import { SaxesParser } from 'saxes';
 import { expectAtMost } from '../../sandbox/decoder.js';
+import type { SourceBytes } from '../../source-file.js';
 import { listZip, type ZipMember } from '../zip.js';
 
 const MAX_DEPTH = 64;
@@ -24,9 +25,9 @@ export interface Visitor {
 export class Archive {
   private constructor(private readonly parts: ReadonlyMap<string, ZipMember>) {}
 
-  static async open(path: string): Promise<Archive> {
+  static async open(file: SourceBytes): Promise<Archive> {
     const parts = new Map<string, ZipMember>();
-    for (const member of await listZip(path)) {
+    for (const member of await listZip(file)) {
       const name = `/${member.name.toLowerCase()}`;
       if (parts.has(name)) throw new Error(`it has two parts ${name}`);
       parts.set(name, member);

@@ -20,7 +20,7 @@ const MAX_SHEET_LENGTH = 2 ** 30;
 export async function decode(file: SourceFile, task: DecoderTask): Promise<Decoder> {
   if (file.read(0, 2).toString() !== 'PK')
     throw new Error('it is not an .xlsx workbook, or is protected by a password');
-  const archive = await Archive.open(task.path);
+  const archive = await Archive.open(file);
   const workbook = await readWorkbook(archive, task);
   const sheet = new Sheet(workbook, task.skipLines, task.acceptsFloats);
   const steps = archive.steps(workbook.sheet, sheet);

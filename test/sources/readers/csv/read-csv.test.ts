@@ -102,7 +102,11 @@ describe('readCsv', () => {
 
   it.each<[string, string, object]>([
     ['too few cells', '1,Ann', { column: null, reason: 'the row has 2 cells, the header has 3' }],
-    ['too many cells', '1,Ann,,', { column: null, reason: 'the row has 4 cells, the header has 3' }],
+    [
+      'too many cells',
+      '1,Ann,,',
+      { column: null, reason: expect.stringMatching(/^the row has 4 cells, the header has 3/) },
+    ],
     ['a bad number', 'x,Ann,', { column: 'ID', reason: '"x" is not an integer' }],
     ['no key', ',Ann,', { column: 'ID', reason: 'is empty' }],
     ['an empty required cell', '1, ,', { column: 'owner', reason: 'is empty' }],
