@@ -172,10 +172,9 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'A row exchange',
-    bound:
-      'Eight messages, no more symbols than rows, and decompression in blocks up to the committed sizes.',
+    bound: 'Three messages, and decompression in blocks up to the committed sizes.',
     code: {
-      'src/matching/core/exchange/row-exchange.ts': ['MAX_EXCHANGE_MESSAGES', 'maxExchangeMessageBytes'],
+      'src/matching/core/exchange/row-exchange.ts': ['maxExchangeMessageBytes'],
       'src/crypto/encoding/decompression.ts': ['decompress'],
     },
   },

@@ -252,7 +252,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'In matching, a bank accepts only rows that open the commitment.',
       attack: 'A counterparty changes its rows after it has seen the seed.',
-      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#checked'] },
+      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#finish'] },
       tests: {},
       mutations: ['matching-rows-unchecked'],
     },

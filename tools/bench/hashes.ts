@@ -3,7 +3,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import siphash24 from 'siphash24';
 import { equalBytes } from '../../src/crypto/encoding/bytes.js';
 import { hash } from '../../src/crypto/hashes/hash.js';
-import { littleEndian32, sipHash128, sipHashKey, sipHashLanes } from '../../src/crypto/hashes/siphash.js';
+import { littleEndian32, sipHashKey, sipHashLanes } from '../../src/crypto/hashes/siphash.js';
 import { randomBytes } from './random-bytes.js';
 import { type Table, timedRows } from './table.js';
 
@@ -43,7 +43,6 @@ export async function measureHashes(): Promise<Table[]> {
         by: 'SipHash-2-4-128, ours, in lanes as sketches use it',
         run: () => sipHashLanes(lanesKey, lanes, 0, 8, out),
       },
-      { by: 'SipHash-2-4-128, ours, from bytes to bytes', run: () => sipHash128(key, field) },
       { by: 'SipHash-2-4-64, siphash24 in WebAssembly', run: () => siphash24(field, key, peerOut, true) },
       { by: 'SHA-256, noble, without a key', run: () => sha256(field) },
     ])),

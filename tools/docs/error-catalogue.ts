@@ -472,10 +472,6 @@ const PAIRS: Area = {
     PAIR_COUNTERPARTY_BEHIND: RESTART_PAIR,
     PAIR_BEHIND_COUNTERPARTY: RESTART_PAIR,
     PAIR_RESTART_NEEDED: RESTART_PAIR,
-    EXCHANGE_FAILED: {
-      cause: 'The exchange of rows failed. The pair reports this as `PAIR_ROWS_CHANGED` or `PAIR_MALFORMED`.',
-      remedy: SUSPECT_COUNTERPARTY,
-    },
   },
 };
 

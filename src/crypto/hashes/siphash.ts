@@ -14,8 +14,6 @@
 
 /** The length of a SipHash key, in bytes. */
 export const SIPHASH_KEY_LENGTH = 16;
-/** The length of the output, in bytes. */
-const SIPHASH_LENGTH = 16;
 
 /** Reads a signed little-endian 32-bit word. Bytes past the end read as zero. */
 export function littleEndian32(bytes: Uint8Array, offset: number): number {
@@ -47,24 +45,11 @@ export function sipHashLanes(
   sipHash(key, message, from, length, 0, length << 26, out);
 }
 
-/**
- * SipHash-2-4-128 of a message of any length.
- * @param key 16 bytes
- * @returns 16 bytes
- */
-export function sipHash128(key: Uint8Array, message: Uint8Array): Uint8Array {
-  const out = new Uint32Array(4);
-  sipHashBytes(sipHashKey(key), message, out);
-  const bytes = new Uint8Array(SIPHASH_LENGTH);
-  for (let i = 0; i < SIPHASH_LENGTH; i++) bytes[i] = out[i >> 2]! >>> (8 * (i & 3));
-  return bytes;
-}
-
 /** Holds the whole words of a short message while {@link sipHashBytes} runs. */
 const scratch = new Uint32Array(256);
 
 /**
- * Computes {@link sipHash128} into four lanes of `out`, and allocates nothing for a message of up to 1 KiB.
+ * Computes SipHash-2-4-128 of a message of any length into four lanes of `out`, and allocates nothing for a message of up to 1 KiB.
  * @param key from {@link sipHashKey}
  */
 export function sipHashBytes(key: Uint32Array, message: Uint8Array, out: Uint32Array): void {

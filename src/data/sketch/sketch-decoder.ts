@@ -1,9 +1,16 @@
 import type { Sketch } from './sketch.js';
 import { estimateDifferences } from './sketch-estimate.js';
 import { ItemTable, SketchItems } from './sketch-items.js';
-import { HASH_LANES, type ItemHasher, lanesToBytes, type SketchError, sketchError } from './sketch-key.js';
+import {
+  HASH_LANES,
+  ITEM_LANES,
+  lanesToBytes,
+  SKETCH_ITEM_LENGTH,
+  type SketchError,
+  sketchError,
+} from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
-import { decodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
+import { decodeSymbols, MAX_SKETCH_SYMBOLS, SYMBOL_LANES, Symbols } from './sketch-symbols.js';
 
 /**
  * Finds the differences between the local items and a remote sketch under the same sketch key, by peeling. It
@@ -15,10 +22,10 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js'
  * symbols. A sender who knows the sketch key can still claim any set; the protocol's commitments check that.
  */
 export class SketchDecoder {
-  readonly #local: Sketch<ItemHasher>;
+  readonly #local: Sketch;
   readonly #limit: number;
   /** The remote symbols minus the local symbols, minus the items found so far. */
-  readonly #residual: Symbols;
+  readonly #residual = new Symbols();
   /**
    * The item count of each symbol in the difference of the two sketches, before peeling and without the items
    * given to {@link assume}. {@link estimate} is based on these counts.
@@ -44,9 +51,8 @@ export class SketchDecoder {
    * @param local the sketch of the local items, which many decoders may share
    * @param limit the maximum total number of symbols to accept
    */
-  constructor(local: Sketch<ItemHasher>, limit: number = MAX_SKETCH_SYMBOLS) {
+  constructor(local: Sketch, limit: number = MAX_SKETCH_SYMBOLS) {
     this.#local = local;
-    this.#residual = new Symbols(local.items.key.width);
     this.#found = new ItemTable(0, local.items.key);
     this.#limit = Math.min(limit, MAX_SKETCH_SYMBOLS);
   }
@@ -117,8 +123,8 @@ export class SketchDecoder {
   assume(items: readonly Uint8Array[]): void {
     const { table, key } = SketchItems.fromItems(this.#local.items.key, items);
     for (let i = 0; i < table.size; i++) {
-      key.hashItem(table.lanes, i * table.width, this.#hash);
-      this.#remember(table.lanes, i * table.width, 1);
+      key.hashItem(table.lanes, i * ITEM_LANES, this.#hash);
+      this.#remember(table.lanes, i * ITEM_LANES, 1);
     }
     this.#assumed = this.#found.size;
   }
@@ -135,7 +141,7 @@ export class SketchDecoder {
     if (this.#failure) sketchError(this.#failure);
     const from = this.received;
     const items = from === 0 ? null : this.#remoteCount;
-    const remote = decodeSymbols(symbols, this.#limit - from, items, this.#found.width);
+    const remote = decodeSymbols(symbols, this.#limit - from, items);
     if (remote.length === 0) return;
     if (from === 0) this.#remoteCount = remote.counts[0]!;
     this.#append(remote);
@@ -149,13 +155,12 @@ export class SketchDecoder {
     const to = from + remote.length;
     const local = this.#local.first(to);
     const rest = this.#residual;
-    const { stride } = rest;
     rest.extend(to);
     for (let symbol = from; symbol < to; symbol++) {
       rest.counts[symbol] = remote.counts[symbol - from]! - local.counts[symbol]!;
-      for (let lane = 0; lane < stride; lane++)
-        rest.lanes[symbol * stride + lane] =
-          remote.lanes[(symbol - from) * stride + lane]! ^ local.lanes[symbol * stride + lane]!;
+      for (let lane = 0; lane < SYMBOL_LANES; lane++)
+        rest.lanes[symbol * SYMBOL_LANES + lane] =
+          remote.lanes[(symbol - from) * SYMBOL_LANES + lane]! ^ local.lanes[symbol * SYMBOL_LANES + lane]!;
     }
     for (let i = 0; i < this.#assumed; i++) this.#subtract(i, null);
     for (let symbol = from; symbol < to; symbol++) this.#counts.push(rest.counts[symbol]!);
@@ -168,11 +173,11 @@ export class SketchDecoder {
    */
   #subtract(found: number, changed: number[] | null): void {
     const cursors = this.#cursors;
-    const { lanes, width } = this.#found;
+    const { lanes } = this.#found;
     const sign = this.#sides[found] === 1 ? -1 : 1;
     for (; cursors.next[found]! < this.#residual.length; cursors.advance(found)) {
       const symbol = cursors.next[found]!;
-      this.#residual.mix(symbol, lanes, found * width, this.#checksums[found]!, sign);
+      this.#residual.mix(symbol, lanes, found * ITEM_LANES, this.#checksums[found]!, sign);
       const count = this.#residual.counts[symbol];
       if (count === 1 || count === -1) changed?.push(symbol);
     }
@@ -194,11 +199,11 @@ export class SketchDecoder {
    * to this symbol.
    */
   #isPure(symbol: number): boolean {
-    const { counts, lanes, stride } = this.#residual;
+    const { counts, lanes } = this.#residual;
     if (counts[symbol] !== 1 && counts[symbol] !== -1) return false;
-    const at = symbol * stride;
+    const at = symbol * SYMBOL_LANES;
     this.#local.items.key.hashItem(lanes, at, this.#hash);
-    if (this.#hash[0] !== lanes[at + stride - 1]) return false;
+    if (this.#hash[0] !== lanes[at + SYMBOL_LANES - 1]) return false;
     const cursors = this.#cursors;
     const found = this.#found.size;
     cursors.start(found, this.#hash);
@@ -208,8 +213,8 @@ export class SketchDecoder {
 
   /** Records the item of a pure symbol, or fails if that contradicts what is already known. */
   #accept(symbol: number, side: 1 | -1): void {
-    const { lanes, stride } = this.#residual;
-    const at = symbol * stride;
+    const { lanes } = this.#residual;
+    const at = symbol * SYMBOL_LANES;
     const held = this.#local.items.table.has(lanes, at, this.#hash);
     // An item that both sides hold cancels before peeling. An item that neither holds was forged or
     // subtracted too often.
@@ -219,7 +224,7 @@ export class SketchDecoder {
     // symbols could add and remove one item forever.
     if (this.#found.size - this.#assumed === this.received) this.#fail('more-items-than-symbols');
     if (!this.#remember(lanes, at, side)) this.#fail('twice');
-    (side === 1 ? this.#remoteOnly : this.#localOnly).push(lanesToBytes(lanes, at, 4 * this.#found.width));
+    (side === 1 ? this.#remoteOnly : this.#localOnly).push(lanesToBytes(lanes, at, SKETCH_ITEM_LENGTH));
   }
 
   /**

@@ -4,7 +4,7 @@ import { copyInto, DIGEST, type DigestBlock } from '../records/record-store.js';
 import type { NumberedClaims } from './numbered-claims.js';
 import {
   HASH_LANES,
-  type ItemHasher,
+  ITEM_LANES,
   lanesToBytes,
   SKETCH_ITEM_LENGTH,
   type SketchKey,
@@ -22,8 +22,6 @@ import {
 export class ItemTable {
   /** The number of items. */
   size = 0;
-  /** The length of an item in lanes. */
-  readonly width: number;
   /** The items, one after the other. */
   lanes: Uint32Array;
   /** The hash table: each slot holds an item's position + 1, or 0 if it is empty. It is at most half full. */
@@ -34,12 +32,10 @@ export class ItemTable {
   /** @param capacity the initial capacity in items */
   constructor(
     capacity: number,
-    private readonly key: ItemHasher,
+    private readonly key: SketchKey,
   ) {
-    const { width } = key;
-    this.width = width;
     const allocated = Math.max(8, capacity);
-    this.lanes = new Uint32Array(allocated * width);
+    this.lanes = new Uint32Array(allocated * ITEM_LANES);
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(2 * allocated)));
   }
 
@@ -62,21 +58,20 @@ export class ItemTable {
 
   /** Adds an item within the capacity, without a lookup. Only a bank that decodes sketches then builds the index. */
   append(lanes: Uint32Array, from: number): void {
-    const { width } = this;
     const position = this.size++;
-    for (let i = 0; i < width; i++) this.lanes[position * width + i] = lanes[from + i]!;
+    for (let i = 0; i < ITEM_LANES; i++) this.lanes[position * ITEM_LANES + i] = lanes[from + i]!;
   }
 
   /** Returns the bytes of the item at `position`. */
   bytes(position: number): Uint8Array {
-    return lanesToBytes(this.lanes, position * this.width, 4 * this.width);
+    return lanesToBytes(this.lanes, position * ITEM_LANES, SKETCH_ITEM_LENGTH);
   }
 
   /** Writes the bytes of the item at `position` into `memory` at offset `to`. */
   write(position: number, memory: Uint8Array, to: number): void {
-    const { lanes, width } = this;
-    for (let i = 0, at = to; i < width; i++, at += 4) {
-      const lane = lanes[position * width + i]!;
+    const { lanes } = this;
+    for (let i = 0, at = to; i < ITEM_LANES; i++, at += 4) {
+      const lane = lanes[position * ITEM_LANES + i]!;
       memory[at] = lane;
       memory[at + 1] = lane >>> 8;
       memory[at + 2] = lane >>> 16;
@@ -86,16 +81,15 @@ export class ItemTable {
 
   /** Returns the slot that holds the item, or the empty slot where it would go. */
   #slot(lanes: Uint32Array, from: number, itemHash: Uint32Array): number {
-    const { width } = this;
     const mask = this.#slots.length - 1;
     const step = itemHash[1]! | 1;
     for (let slot = itemHash[2]! & mask; ; slot = (slot + step) & mask) {
       const position = this.#slots[slot]! - 1;
       if (position < 0) return slot;
-      const held = position * width;
+      const held = position * ITEM_LANES;
       let lane = 0;
-      while (lane < width && this.lanes[held + lane] === lanes[from + lane]) lane++;
-      if (lane === width) return slot;
+      while (lane < ITEM_LANES && this.lanes[held + lane] === lanes[from + lane]) lane++;
+      if (lane === ITEM_LANES) return slot;
     }
   }
 
@@ -106,12 +100,12 @@ export class ItemTable {
   }
 
   #index(): void {
-    const { lanes, size, width, key } = this;
+    const { lanes, size, key } = this;
     const itemHash = new Uint32Array(HASH_LANES);
     while (this.#indexed < size) {
       const position = this.#indexed++;
-      key.hashItem(lanes, position * width, itemHash);
-      this.#slots[this.#slot(lanes, position * width, itemHash)] = position + 1;
+      key.hashItem(lanes, position * ITEM_LANES, itemHash);
+      this.#slots[this.#slot(lanes, position * ITEM_LANES, itemHash)] = position + 1;
     }
   }
 }
@@ -127,15 +121,14 @@ export interface DigestPair {
 /**
  * The items of one dataset under one sketch key. An item is the 24 bytes that stand for a record in a sketch:
  * its key id and its version digest. The items are computed once and shared by the sketch and its decoders.
- * Bilateral matching brings its own items, of 8 bytes.
  */
-export class SketchItems<Key extends ItemHasher = SketchKey> {
+export class SketchItems {
   /** The sketch key under which the items were computed. */
-  readonly key: Key;
+  readonly key: SketchKey;
   /** @internal The items, in insertion order. */
   readonly table: ItemTable;
 
-  private constructor(key: Key, table: ItemTable) {
+  private constructor(key: SketchKey, table: ItemTable) {
     this.key = key;
     this.table = table;
   }
@@ -166,7 +159,7 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
     { records: { store, rows }, replaced, removed }: NumberedClaims,
   ): SketchItems {
     const table = new ItemTable(rows.length + removed.length, key);
-    const lanes = new Uint32Array(key.width);
+    const lanes = new Uint32Array(ITEM_LANES);
     let last: DigestBlock | undefined;
     let keys!: DataView;
     let records!: DataView;
@@ -189,21 +182,13 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
   }
 
   /**
-   * Builds a set from items of the key's width.
+   * Builds a set from items of 24 bytes.
    * @throws `SKETCH_DUPLICATE_ITEM`, `BYTES_WRONG_LENGTH`
    */
-  static fromItems<Key extends ItemHasher>(key: Key, items: readonly Uint8Array[]): SketchItems<Key> {
+  static fromItems(key: SketchKey, items: readonly Uint8Array[]): SketchItems {
     return SketchItems.#build(key, items.length, (i, lanes) => {
-      const item = expectBytes(items[i]!, 4 * key.width, 'sketch item');
-      for (let lane = 0; lane < key.width; lane++) lanes[lane] = littleEndian32(item, 4 * lane);
-    });
-  }
-
-  /** @internal Like {@link fromItems}, for concatenated items. */
-  static fromJoined<Key extends ItemHasher>(key: Key, items: Uint8Array): SketchItems<Key> {
-    return SketchItems.#build(key, items.length / (4 * key.width), (i, lanes) => {
-      for (let lane = 0; lane < key.width; lane++)
-        lanes[lane] = littleEndian32(items, 4 * (key.width * i + lane));
+      const item = expectBytes(items[i]!, SKETCH_ITEM_LENGTH, 'sketch item');
+      for (let lane = 0; lane < ITEM_LANES; lane++) lanes[lane] = littleEndian32(item, 4 * lane);
     });
   }
 
@@ -230,23 +215,19 @@ export class SketchItems<Key extends ItemHasher = SketchKey> {
 
   /** Returns the items that are missing from another set under the same sketch key, 24 bytes each. */
   without(other: SketchItems): Uint8Array[] {
-    const { size, lanes, width } = this.table;
+    const { size, lanes } = this.table;
     const itemHash = new Uint32Array(HASH_LANES);
     const missing: Uint8Array[] = [];
     for (let i = 0; i < size; i++) {
-      this.key.hashItem(lanes, i * width, itemHash);
-      if (!other.table.has(lanes, i * width, itemHash)) missing.push(this.table.bytes(i));
+      this.key.hashItem(lanes, i * ITEM_LANES, itemHash);
+      if (!other.table.has(lanes, i * ITEM_LANES, itemHash)) missing.push(this.table.bytes(i));
     }
     return missing;
   }
 
-  static #build<Key extends ItemHasher>(
-    key: Key,
-    size: number,
-    load: (i: number, lanes: Uint32Array) => void,
-  ): SketchItems<Key> {
+  static #build(key: SketchKey, size: number, load: (i: number, lanes: Uint32Array) => void): SketchItems {
     const table = new ItemTable(size, key);
-    const lanes = new Uint32Array(key.width);
+    const lanes = new Uint32Array(ITEM_LANES);
     const itemHash = new Uint32Array(HASH_LANES);
     for (let i = 0; i < size; i++) {
       load(i, lanes);

@@ -61,14 +61,6 @@ export function sketchError(detail: SketchError): never {
   );
 }
 
-/** The width of a sketch's items, and the keyed hash that checks them and assigns them to symbols. */
-export interface ItemHasher {
-  /** The length of an item in lanes. */
-  readonly width: number;
-  /** Writes the hash of the item at index `from` of `lanes` into the first {@link HASH_LANES} lanes of `out`. */
-  hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void;
-}
-
 /**
  * The pseudo-random functions of one view's sketches, derived from its 32-byte sketch key. They compute key
  * ids, version digests, and the hash of an item (its checksum and index sequence).
@@ -79,8 +71,7 @@ export interface ItemHasher {
  * key is public, a version digest relies on the underlying 256-bit record digest being a SHA-256 output
  * rather than a free choice.
  */
-export class SketchKey implements ItemHasher {
-  readonly width = ITEM_LANES;
+export class SketchKey {
   readonly #id: Uint32Array;
   readonly #rowId: Uint32Array;
   readonly #version: Uint32Array;

@@ -5,12 +5,15 @@ import { ITEM_LANES, SKETCH_ITEM_LENGTH, sketchError } from './sketch-key.js';
 /** The maximum number of symbols in a sketch, enough for about a million differences. */
 export const MAX_SKETCH_SYMBOLS = 2 ** 21;
 
+/** The length of a symbol's contents in lanes (32-bit words). */
+export const SYMBOL_LANES = ITEM_LANES + 1;
+
 const FIXED_LENGTH = SKETCH_ITEM_LENGTH + 4;
 const MAX_COUNT = 2 ** 30;
 const MAX_COUNT_LENGTH = 5;
 
 /**
- * The minimum length of an encoded symbol of 24-byte items: a one-byte count, the XOR of its items and the XOR of their
+ * The minimum length of an encoded symbol: a one-byte count, the XOR of its items and the XOR of their
  * checksums.
  */
 export const MIN_SYMBOL_LENGTH = FIXED_LENGTH + 1;
@@ -24,37 +27,25 @@ export class Symbols {
   /** The number of items in each symbol. It can be negative in the difference of two sketches. */
   counts = new Int32Array(64);
   /** The contents of the symbols. Each is the XOR of its items, then one lane with the XOR of their checksums. */
-  lanes: Uint32Array;
-  /** The length of a symbol in lanes (32-bit words). */
-  readonly stride: number;
-
-  /** @param width the length of an item in lanes */
-  constructor(width = ITEM_LANES) {
-    this.stride = width + 1;
-    this.lanes = new Uint32Array(this.counts.length * this.stride);
-  }
+  lanes = new Uint32Array(this.counts.length * SYMBOL_LANES);
 
   /** Appends empty symbols up to `length`. */
   extend(length: number): void {
     if (length > this.counts.length) {
       const capacity = Math.max(length, 2 * this.counts.length);
       this.counts = copyInto(new Int32Array(capacity), this.counts);
-      this.lanes = copyInto(new Uint32Array(capacity * this.stride), this.lanes);
+      this.lanes = copyInto(new Uint32Array(capacity * SYMBOL_LANES), this.lanes);
     }
     this.length = Math.max(this.length, length);
   }
 
   /** Adds an item to a symbol, or removes it if `sign` is −1. */
   mix(symbol: number, items: Uint32Array, from: number, checksum: number, sign: 1 | -1): void {
-    const { lanes, stride } = this;
-    const at = symbol * stride;
+    const { lanes } = this;
+    const at = symbol * SYMBOL_LANES;
     this.counts[symbol]! += sign;
-    lanes[at + stride - 1]! ^= checksum;
-    if (stride !== ITEM_LANES + 1) {
-      for (let lane = 0; lane < stride - 1; lane++) lanes[at + lane]! ^= items[from + lane]!;
-      return;
-    }
-    // The loop is unrolled for records, because it runs about fifteen times for each record of a dataset.
+    lanes[at + SYMBOL_LANES - 1]! ^= checksum;
+    // The loop is unrolled, because it runs about fifteen times for each record of a dataset.
     lanes[at]! ^= items[from]!;
     lanes[at + 1]! ^= items[from + 1]!;
     lanes[at + 2]! ^= items[from + 2]!;
@@ -66,8 +57,8 @@ export class Symbols {
   /** Returns whether a symbol's count, items and checksums are all zero. */
   isEmpty(symbol: number): boolean {
     if (this.counts[symbol] !== 0) return false;
-    const at = symbol * this.stride;
-    for (let lane = 0; lane < this.stride; lane++) if (this.lanes[at + lane] !== 0) return false;
+    const at = symbol * SYMBOL_LANES;
+    for (let lane = 0; lane < SYMBOL_LANES; lane++) if (this.lanes[at + lane] !== 0) return false;
     return true;
   }
 }
@@ -82,16 +73,15 @@ export class Symbols {
  * be consistent with the local set and leave every symbol empty.
  */
 export function encodeSymbols(symbols: Symbols, from: number, count: number): Uint8Array {
-  const { stride } = symbols;
-  const out = new Uint8Array(count * (4 * stride + MAX_COUNT_LENGTH));
+  const out = new Uint8Array(count * MAX_SYMBOL_LENGTH);
   const view = new DataView(out.buffer);
   let offset = 0;
   for (let symbol = from; symbol < from + count; symbol++) {
     let rest = symbols.counts[symbol]!;
     for (; rest >= 128; rest >>>= 7) out[offset++] = (rest & 127) | 128;
     out[offset++] = rest;
-    for (let lane = 0; lane < stride; lane++, offset += 4)
-      view.setUint32(offset, symbols.lanes[symbol * stride + lane]!, true);
+    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4)
+      view.setUint32(offset, symbols.lanes[symbol * SYMBOL_LANES + lane]!, true);
   }
   return out.slice(0, offset);
 }
@@ -102,20 +92,13 @@ export function encodeSymbols(symbols: Symbols, from: number, count: number): Ui
  *
  * @param limit the maximum number of symbols, which is checked before anything is allocated
  * @param items the count of symbol 0, or null if the bytes start with symbol 0
- * @param width the length of an item in lanes
  * @throws `SKETCH_MALFORMED`
  */
-export function decodeSymbols(
-  bytes: Uint8Array,
-  limit: number,
-  items: number | null,
-  width = ITEM_LANES,
-): Symbols {
-  const symbols = new Symbols(width);
-  const { stride } = symbols;
-  if (bytes.length > limit * (4 * stride + MAX_COUNT_LENGTH))
+export function decodeSymbols(bytes: Uint8Array, limit: number, items: number | null): Symbols {
+  const symbols = new Symbols();
+  if (bytes.length > limit * MAX_SYMBOL_LENGTH)
     sketchError({ code: 'SKETCH_MALFORMED', reason: 'limit', symbol: limit });
-  symbols.extend(Math.min(limit, Math.floor(bytes.length / (4 * stride + 1))));
+  symbols.extend(Math.min(limit, Math.floor(bytes.length / MIN_SYMBOL_LENGTH)));
   let most = items ?? MAX_COUNT;
   let symbol = 0;
   for (let offset = 0; offset < bytes.length; symbol++) {
@@ -130,12 +113,12 @@ export function decodeSymbols(
         sketchError({ code: 'SKETCH_MALFORMED', reason: 'count', symbol });
       if (byte < 128) break;
     }
-    if (offset + 4 * stride > bytes.length)
+    if (offset + FIXED_LENGTH > bytes.length)
       sketchError({ code: 'SKETCH_MALFORMED', reason: 'truncated', symbol });
     if (symbol === 0 && items === null) most = count;
     symbols.counts[symbol] = count;
-    for (let lane = 0; lane < stride; lane++, offset += 4)
-      symbols.lanes[symbol * stride + lane] = littleEndian32(bytes, offset);
+    for (let lane = 0; lane < SYMBOL_LANES; lane++, offset += 4)
+      symbols.lanes[symbol * SYMBOL_LANES + lane] = littleEndian32(bytes, offset);
   }
   symbols.length = symbol;
   return symbols;

@@ -10,7 +10,7 @@
  */
 
 import type { SketchItems } from './sketch-items.js';
-import { HASH_LANES, type ItemHasher, type SketchKey, sketchError } from './sketch-key.js';
+import { HASH_LANES, ITEM_LANES, sketchError } from './sketch-key.js';
 import { Cursors } from './sketch-mapping.js';
 import { encodeSymbols, MAX_SKETCH_SYMBOLS, Symbols } from './sketch-symbols.js';
 
@@ -30,15 +30,14 @@ const BATCH = 128;
  * the additional ones. Computed symbols are cached, at 32 bytes each. Nothing is kept for each item, so every
  * extension is a pass over all items. It at least doubles the symbols, and its time grows only with their logarithm.
  */
-export class Sketch<Key extends ItemHasher = SketchKey> {
+export class Sketch {
   /** The items that the sketch encodes. */
-  readonly items: SketchItems<Key>;
-  readonly #symbols: Symbols;
+  readonly items: SketchItems;
+  readonly #symbols = new Symbols();
 
   /** Creates the sketch of these items, without copying them. */
-  constructor(items: SketchItems<Key>) {
+  constructor(items: SketchItems) {
     this.items = items;
-    this.#symbols = new Symbols(items.key.width);
   }
 
   /**
@@ -64,7 +63,7 @@ export class Sketch<Key extends ItemHasher = SketchKey> {
     const symbols = this.#symbols;
     if (length <= symbols.length) return symbols;
     const { key, size, table } = this.items;
-    const { lanes, width } = table;
+    const { lanes } = table;
     const from = symbols.length;
     const ahead = Math.min(Math.max(2 * from, Math.floor(size / ITEMS_PER_SYMBOL)), MAX_SKETCH_SYMBOLS);
     const to = Math.max(length, ahead);
@@ -76,7 +75,7 @@ export class Sketch<Key extends ItemHasher = SketchKey> {
     for (let first = 0; first < size; first += BATCH) {
       let count = Math.min(BATCH, size - first);
       for (let i = 0; i < count; i++) {
-        key.hashItem(lanes, (first + i) * width, itemHash);
+        key.hashItem(lanes, (first + i) * ITEM_LANES, itemHash);
         cursors.start(i, itemHash);
         checksums[i] = itemHash[0]!;
         active[i] = i;
@@ -87,7 +86,7 @@ export class Sketch<Key extends ItemHasher = SketchKey> {
           const i = active[k]!;
           const symbol = cursors.next[i]!;
           if (symbol >= to) continue;
-          if (symbol >= from) symbols.mix(symbol, lanes, (first + i) * width, checksums[i]!, 1);
+          if (symbol >= from) symbols.mix(symbol, lanes, (first + i) * ITEM_LANES, checksums[i]!, 1);
           cursors.advance(i);
           active[remaining++] = i;
         }

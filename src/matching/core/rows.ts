@@ -150,6 +150,6 @@ export class RowLocator {
 }
 
 /** Returns the first index in a sorted list whose row is not below `row`. */
-export function startOf(rows: readonly SharedRow[], row: SharedRow): number {
+function startOf(rows: readonly SharedRow[], row: SharedRow): number {
   return partitionPoint(rows, (each) => compareRows(each, row) < 0);
 }

@@ -18,6 +18,7 @@ import {
 import { Sketch } from '../../data/sketch/sketch.js';
 import { SketchItems } from '../../data/sketch/sketch-items.js';
 import {
+  ITEM_LANES,
   KEY_ID_LENGTH,
   lanesToBytes,
   SketchKey,
@@ -95,8 +96,11 @@ export class KeyedClaims {
   /** The key ids of the indexed claims, in ascending order. */
   get sortedIds(): SortedIds {
     const { order } = this.digest;
-    const { lanes, width } = this.sketch.items.table;
-    return { length: order.length, at: (rank) => lanesToBytes(lanes, width * order[rank]!, KEY_ID_LENGTH) };
+    const { lanes } = this.sketch.items.table;
+    return {
+      length: order.length,
+      at: (rank) => lanesToBytes(lanes, ITEM_LANES * order[rank]!, KEY_ID_LENGTH),
+    };
   }
 
   /** Returns the indexed claims except those with these key ids (hex). */
@@ -131,8 +135,8 @@ export class KeyedClaims {
   }
 
   #versionAt(position: number): Uint8Array {
-    const { lanes, width } = this.sketch.items.table;
-    return lanesToBytes(lanes, width * position + KEY_ID_LENGTH / 4, VERSION_DIGEST_LENGTH);
+    const { lanes } = this.sketch.items.table;
+    return lanesToBytes(lanes, ITEM_LANES * position + KEY_ID_LENGTH / 4, VERSION_DIGEST_LENGTH);
   }
 
   /** Returns the record that this bank holds under a key id: the claimed one, or without a claim the base's. */

@@ -124,7 +124,7 @@ export class History {
     private readonly random: Random,
   ) {}
 
-  /** Books one day's payments and corrections. On the first day, one pair has enough to need a sketch. */
+  /** Books one day's payments and corrections. On the first day, one pair has enough to be compressed. */
   advance(day: number): void {
     const { offices, random } = this;
     for (const book of this.#late.splice(0)) book();

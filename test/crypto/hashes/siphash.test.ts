@@ -1,10 +1,16 @@
 import sodium from 'libsodium-wrappers-sumo';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { sipHash128, sipHashKey, sipHashLanes } from '../../../src/crypto/hashes/siphash.js';
+import { sipHashBytes, sipHashKey, sipHashLanes } from '../../../src/crypto/hashes/siphash.js';
 
 const range = (length: number) => Uint8Array.from({ length }, (_, i) => i);
 const key = range(16);
+
+function sipHash128(secret: Uint8Array, message: Uint8Array): Uint8Array {
+  const out = new Uint32Array(4);
+  sipHashBytes(sipHashKey(secret), message, out);
+  return new Uint8Array(out.buffer);
+}
 
 describe('SipHash-2-4-128', () => {
   it('agrees with libsodium on messages of 0 to 63 bytes, and where the length byte wraps', async () => {

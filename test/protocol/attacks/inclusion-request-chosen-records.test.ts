@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { SketchItems } from '../../../src/data/sketch/sketch-items.js';
+import { ITEM_LANES } from '../../../src/data/sketch/sketch-key.js';
 import { Cursors } from '../../../src/data/sketch/sketch-mapping.js';
 import { MIN_SYMBOL_LENGTH } from '../../../src/data/sketch/sketch-symbols.js';
 import { draftOf, openView, testBankOf } from '../fixtures/drafting.js';
@@ -26,7 +27,7 @@ it('no two keys that a leader lacks make an honest inclusion request unreadable'
   for (let i = 0; i < size && pair.length === 0; i++) {
     const path: number[] = [];
     const itemHash = new Uint32Array(4);
-    key.hashItem(table.lanes, i * table.width, itemHash);
+    key.hashItem(table.lanes, i * ITEM_LANES, itemHash);
     for (walk.start(0, itemHash); walk.next[0]! < sharedSymbols; walk.advance(0)) path.push(walk.next[0]!);
     const twin = seen.get(path.join());
     if (twin !== undefined) pair = [twin, i];

@@ -7,7 +7,7 @@ import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { Field } from '../../../data/schema/field.js';
 import { cellCodec } from '../../../data/schema/record.js';
 import { checkValue, type Value } from '../../../data/schema/value.js';
-import { pick, type Side, sharedRow, startOf } from '../rows.js';
+import { pick, type Side, sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BookRow, SharedRow } from '../types.js';
 
@@ -24,9 +24,9 @@ function valueCodec(field: Field): Codec<Value> {
   };
 }
 
-/** Returns the canonical codec of a row: the values of `fields`, in order. Reading gives null in all other fields. */
-export function sharedRowCodec(rules: MatchingRules, fields = rules.shared): Codec<SharedRow> {
-  const cells = fields.map((field) => ({ field, codec: valueCodec(rules.fields[field]!) }));
+/** Returns the canonical codec of a row: the values of the shared fields, in order. Reading gives null in all other fields. */
+export function sharedRowCodec(rules: MatchingRules): Codec<SharedRow> {
+  const cells = rules.shared.map((field) => ({ field, codec: valueCodec(rules.fields[field]!) }));
   return {
     write: (writer, row) => {
       for (const { field, codec } of cells) codec.write(writer, row[field] as Value);
@@ -78,21 +78,6 @@ export class PackedBytes {
     for (let from = offsets[index]!; from < end; from++) target[to++] = bytes[from]!;
     return to;
   }
-
-  /** Returns the strings at distinct indexes. Those from `length` on are the strings of `more`. */
-  pick(indexes: Uint32Array, more?: PackedBytes): PackedBytes {
-    const { length } = this;
-    const bytes = new Uint8Array(this.bytes.length + (more?.bytes.length ?? 0));
-    const offsets = new Uint32Array(indexes.length + 1);
-    for (let at = 0; at < indexes.length; at++) {
-      const index = indexes[at]!;
-      offsets[at + 1] =
-        index < length
-          ? this.copyTo(index, bytes, offsets[at]!)
-          : more!.copyTo(index - length, bytes, offsets[at]!);
-    }
-    return new PackedBytes(bytes.subarray(0, offsets.at(-1)), offsets);
-  }
 }
 
 const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
@@ -110,31 +95,6 @@ export function encodeRows(rules: MatchingRules, rows: readonly SharedRow[]): Pa
 }
 
 /**
- * Returns a list without the rows at some indexes, and with others. All three lists are in canonical order. Only
- * the added rows are encoded, and few of the rest are read.
- */
-export function patchRows(
-  rules: MatchingRules,
-  rows: readonly SharedRow[],
-  removed: readonly number[],
-  added: readonly SharedRow[],
-): SharedRow[] {
-  const isRemoved = new Uint8Array(rows.length);
-  for (const index of removed) isRemoved[index] = 1;
-  const order = new Uint32Array(rows.length + added.length);
-  let at = 0;
-  for (let next = 0, index = 0; next <= added.length; next++) {
-    const end = next < added.length ? startOf(rows, added[next]!) : rows.length;
-    for (; index < end; index++) if (!isRemoved[index]) order[at++] = index;
-    if (next < added.length) order[at++] = rows.length + next;
-  }
-  const kept = order.subarray(0, at);
-  const patched = pick(rows.concat(added), kept);
-  encodings.set(patched, encodeRows(rules, rows).pick(kept, encodeRows(rules, added)));
-  return patched;
-}
-
-/**
  * Returns a bank's rows for one pair in canonical order, both as shared and as booked. Rows that are equal in all
  * shared fields keep their order, and the matcher pairs the earlier ones first. So list the oldest rows first.
  */
@@ -145,33 +105,21 @@ export function canonicalRows<Booked extends Pick<BookRow, 'values'>>(
 ): { readonly shared: SharedRow[]; readonly own: Booked[] } {
   const shared = rows.map(({ values }) => sharedRow(rules, values, side));
   const { order } = sortRows(shared, rules.shared);
-  const sorted = pick(shared, order);
-  // The rows lie in memory in the order of their arrival, so it is faster to encode them first and to move their bytes.
-  encodings.set(sorted, encodeRows(rules, shared).pick(order));
-  return { shared: sorted, own: pick(rows, order) };
+  return { shared: pick(shared, order), own: pick(rows, order) };
 }
 
-/** Writes some fields of rows column by column, which compresses better than row by row. */
-export function writeColumns(
-  writer: Writer,
-  rules: MatchingRules,
-  rows: readonly SharedRow[],
-  fields = rules.shared,
-): void {
-  for (const field of fields) {
+/** Writes rows column by column, which compresses better than row by row. */
+export function writeColumns(writer: Writer, rules: MatchingRules, rows: readonly SharedRow[]): void {
+  for (const field of rules.shared) {
     const codec = valueCodec(rules.fields[field]!);
     for (const row of rows) codec.write(writer, row[field] as Value);
   }
 }
 
-/** Reads the output of {@link writeColumns} into `rows`, and returns them. */
-export function readColumns(
-  reader: Reader,
-  rules: MatchingRules,
-  rows: Value[][],
-  fields = rules.shared,
-): Value[][] {
-  for (const field of fields) {
+/** Reads `count` rows from the output of {@link writeColumns}. */
+export function readColumns(reader: Reader, rules: MatchingRules, count: number): SharedRow[] {
+  const rows = Array.from({ length: count }, (): Value[] => rules.fields.map(() => null));
+  for (const field of rules.shared) {
     const codec = valueCodec(rules.fields[field]!);
     for (const row of rows) row[field] = codec.read(reader);
   }

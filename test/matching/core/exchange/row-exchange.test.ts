@@ -2,14 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { concatBytes } from '../../../../src/crypto/encoding/bytes.js';
 import { compress } from '../../../../src/crypto/encoding/compression.js';
-import { decode, encode, varint } from '../../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
 import { commitRows } from '../../../../src/matching/core/exchange/row-codec.js';
 import {
   type ExchangeStep,
-  exchangeMessageCodec,
-  MAX_EXCHANGE_MESSAGES,
   maxExchangeMessageBytes,
   RowExchange,
 } from '../../../../src/matching/core/exchange/row-exchange.js';
@@ -34,8 +31,6 @@ const rules = matchingRules(
     },
   }),
 );
-const codec = exchangeMessageCodec(rules, 2 ** 30);
-type Message = ReturnType<typeof codec.read>;
 
 function payments(count: number, seed = 1): SharedRow[] {
   const random = new Random(seed);
@@ -80,8 +75,7 @@ function run(rows: BothSides<SharedRow[]>, options: RunOptions = {}) {
     steps[from] = banks[from].receive(options.tamper?.(send, messages.length) ?? send);
     messages.push(send);
   }
-  const types = messages.map((message) => decode(codec, message).type);
-  return { steps, types, bytes: concatBytes(...messages).length };
+  return { steps, messages: messages.length, bytes: concatBytes(...messages).length };
 }
 
 function expectExchanged(rows: BothSides<SharedRow[]>, options?: RunOptions) {
@@ -91,44 +85,38 @@ function expectExchanged(rows: BothSides<SharedRow[]>, options?: RunOptions) {
       type: 'done',
       rows: rows[otherSide(side)].toSorted(compareRows),
     });
-  expect(result.types.length).toBeLessThan(2 * MAX_EXCHANGE_MESSAGES);
+  expect(result.messages).toBeLessThanOrEqual(3);
   return result;
 }
 
 const base = payments(400);
+const repeated = (count: number) => [...base, ...Array<SharedRow>(count).fill(base[0]!)];
 const CASES = {
-  sketch: { first: [...base.slice(4), ...payments(2, 2)], second: base },
-  ids: { first: [...base.slice(0, 50), ...payments(30, 2)], second: base.slice(0, 100) },
-  rows: { first: Array<SharedRow>(80).fill(base[0]!), second: base.slice(0, 120) },
-  columns: { first: base.slice(2).map((row, i) => (i % 2 ? late(row) : row)), second: base.slice(0, -1) },
+  similar: { first: [...base.slice(4), ...payments(2, 2)], second: base },
+  disjoint: { first: payments(100, 2), second: base.slice(0, 90) },
+  unequal: { first: base, second: [base[7]!, late(base[8]!)] },
+  repeated: { first: repeated(12), second: repeated(10).slice(1) },
 };
 
 describe('the row exchange between honest banks', () => {
-  it('needs no message for equal rows, and one if a bank has none', () => {
-    expect(expectExchanged({ first: base, second: base }).types).toEqual([]);
-    expect(expectExchanged({ first: [], second: [] }).types).toEqual([]);
-    expect(expectExchanged({ first: base, second: [] }).types).toEqual(['difference']);
+  it('needs no message for equal rows', () => {
+    expect(expectExchanged({ first: base, second: base }).messages).toBe(0);
+    expect(expectExchanged({ first: [], second: [] }).messages).toBe(0);
   });
 
-  it('sends bytes in proportion to a small difference', () => {
-    const { types, bytes } = expectExchanged(CASES.sketch);
-    expect(types).toEqual(['symbols', 'difference', 'rest']);
-    expect(bytes).toBeLessThan(750);
-  });
-
-  it('lists the ids if many rows differ, or sends the rows if they compress well', () => {
-    expect(expectExchanged(CASES.ids).types.slice(-3)).toEqual(['ids', 'difference', 'rest']);
-    expect(expectExchanged(CASES.rows).types.slice(-2)).toEqual(['rows', 'difference']);
-  });
-
-  it('sends a field that often differs as a column', () => {
-    expect(expectExchanged(CASES.columns).bytes).toBeLessThan(2200);
-  });
-
-  it('counts repeated rows', () => {
-    const repeated = (count: number) => [...base, ...Array<SharedRow>(count).fill(base[0]!)];
-    expect(expectExchanged({ first: repeated(1002), second: repeated(1000) }).bytes).toBeLessThan(3000);
-  });
+  it.each(Object.entries({ ...CASES, empty: { first: base, second: [] } }))(
+    'sends the ids of the smaller book, and no row that both banks have: %s',
+    (_, { first, second }) => {
+      const onlySecond = [...second];
+      const onlyFirst = first.filter((row) => {
+        const at = onlySecond.indexOf(row);
+        return at < 0 || onlySecond.splice(at, 1).length === 0;
+      });
+      const differing = commitRows(rules, [...onlyFirst, ...onlySecond], new Uint8Array(32)).bytes;
+      const idsAndBitmap = (8 + 1 / 8) * Math.min(first.length, second.length);
+      expect(expectExchanged({ first, second }).bytes).toBeLessThan(idsAndBitmap + differing + 16);
+    },
+  );
 
   it('gives each bank the rows of the other, for any two multisets', () => {
     const share = fc.constantFrom(0, 0.02, 0.3, 1);
@@ -177,7 +165,7 @@ describe('the row exchange with a Byzantine bank', () => {
     'never throws or accepts other rows after a damaged message: %s',
     (_, rows) => {
       const random = new Random(1);
-      const { length } = run(rows).types;
+      const length = run(rows).messages;
       for (let trial = 0; trial < 10; trial++) {
         const damage = (message: Uint8Array) =>
           trial < length
@@ -194,47 +182,30 @@ describe('the row exchange with a Byzantine bank', () => {
   );
 
   const malformed = { type: 'failed', reason: 'malformed' };
-  const sentIn = (step: ExchangeStep) => decode(codec, (step as { send: Uint8Array }).send);
 
-  it('stops a responder that always asks for more', () => {
-    const { first } = setUp(CASES.sketch);
-    const more = encode(codec, { type: 'more', differences: 0, sample: [] });
-    const sent: Message['type'][] = [];
-    for (let step = first.start(); step.type !== 'failed'; step = first.receive(more))
-      sent.push(sentIn(step).type);
-    expect(sent.length).toBeLessThan(MAX_EXCHANGE_MESSAGES);
-    expect(sent.at(-1)).toBe('ids');
-  });
-
-  it('stops an opener that sends too many symbols, or too few too often', () => {
-    const symbols = (body: Uint8Array) => encode(codec, { type: 'symbols', columns: [], body });
-    const head = concatBytes(encode(varint, CASES.sketch.first.length), new Uint8Array(12));
-    const started = () => {
-      const { second } = setUp(CASES.sketch);
-      second.start();
-      expect(second.receive(symbols(head)).type).toBe('waiting');
-      return second;
-    };
-    expect(started().receive(symbols(new Uint8Array(13 * CASES.sketch.first.length)))).toEqual(malformed);
-    const second = started();
-    const steps = Array.from({ length: MAX_EXCHANGE_MESSAGES - 2 }, () =>
-      second.receive(symbols(new Uint8Array(13))),
-    );
-    expect(steps.at(-1)).toEqual(malformed);
-  });
-
-  it('refuses a message out of turn', () => {
-    const body = compress(new Uint8Array(0));
-    for (const [side, message] of [
-      ['first', { type: 'rows', columns: [], body }],
-      ['first', { type: 'rest', body }],
-      ['second', { type: 'rest', body }],
-      ['second', { type: 'difference', body }],
-    ] as const) {
-      const bank = setUp(CASES.sketch)[side];
-      bank.start();
-      expect(bank.receive(encode(codec, message as Message))).toEqual(malformed);
+  it('refuses more or fewer ids than the committed rows', () => {
+    for (const extra of [-8, 1, 8]) {
+      const tamper = (ids: Uint8Array) => new Uint8Array(ids.length + extra);
+      expect(run(CASES.similar, { tamper }).steps.second).toEqual(malformed);
     }
+  });
+
+  it('refuses rows that inflate beyond the commitment, or are too few for it', () => {
+    for (const plain of [new Uint8Array(2 ** 20), new Uint8Array(50)])
+      for (const [index, side] of [
+        [1, 'first'],
+        [2, 'second'],
+      ] as const) {
+        const tamper = (message: Uint8Array, at: number) => (at === index ? compress(plain) : message);
+        expect(run(CASES.similar, { tamper }).steps[side].type).toBe('failed');
+      }
+  });
+
+  it('gives an opener that lies about its ids no more than all rows', () => {
+    const { second, commitments } = setUp(CASES.similar);
+    second.start();
+    const step = second.receive(new Uint8Array(8 * commitments.first.count));
+    expect(step.type === 'waiting' && step.send!.length).toBeLessThan(commitments.second.bytes);
   });
 
   it('refuses committed rows that the schema does not allow', () => {
