@@ -150,9 +150,19 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Two banks match only if they name the same last result, or both have approved a restart.',
       attack: 'A row is matched twice.',
-      code: { 'src/matching/core/pair/chain.ts': ['obstacleBetween'] },
+      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#obstacleBetween'] },
       tests: {},
       mutations: ['matching-parents-uncompared', 'matching-restart-by-one'],
+    },
+    {
+      rule: 'A bank of a pair signs no day, age or parent that only its counterparty asserts.',
+      attack: 'A false day keeps a cancelled row in the signed balance.',
+      code: {
+        'src/matching/core/pair/chain.ts': ['PairChain.#isGenuine'],
+        'src/matching/core/book/pair-book.ts': ['PairBook.#weighWithdrawals'],
+      },
+      tests: {},
+      mutations: ['matching-parent-unproven', 'matching-age-by-counterparty'],
     },
     {
       rule: 'A receipt for a key needs the signatures of a quorum.',

@@ -472,6 +472,10 @@ const PAIRS: Area = {
     PAIR_COUNTERPARTY_BEHIND: RESTART_PAIR,
     PAIR_BEHIND_COUNTERPARTY: RESTART_PAIR,
     PAIR_RESTART_NEEDED: RESTART_PAIR,
+    PAIR_RESULT_UNPROVEN: SUSPECT_COUNTERPARTY,
+    PAIR_DAYS_APART: 'Check the clocks of both banks. The bank with the older reading must read again.',
+    PAIR_WITHDRAWAL_DISPUTED:
+      'Let both banks read again. Once the match is old by the days of both, its withdrawal waits for consent.',
   },
 };
 

@@ -23,7 +23,6 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { verifyInclusion } from '../../crypto/merkle/merkle.js';
 import { formatCell } from '../../data/matching-rules/amounts.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
-import { formatDay } from '../../data/schema/date.js';
 import { type Row, toRow } from '../../data/schema/row.js';
 import type { Value } from '../../data/schema/value.js';
 import type { PackedBytes } from './exchange/row-codec.js';
@@ -35,7 +34,12 @@ import {
   reconciledMatchCodec,
   saltedLeaf,
 } from './pair/body.js';
-import { checkSigners, type VerifiedPairResult } from './pair/document.js';
+import {
+  checkSigners,
+  type PairResultDocument,
+  statedDays,
+  type VerifiedPairResult,
+} from './pair/document.js';
 import { type CoSignedResult, coSignedResultCodec, pairResultDigest } from './pair/result.js';
 import { SIDES, sharedRow } from './rows.js';
 import { manifestsAfter } from './succession.js';
@@ -78,7 +82,7 @@ export interface ReceiptSource {
  * @category Verifying
  * @experimental
  */
-export interface MatchReceiptDocument {
+export interface MatchReceiptDocument extends Pick<PairResultDocument, 'day' | 'days'> {
   /** The kind of document. */
   readonly format: 'concordat-match-receipt';
   /** The version of the format. */
@@ -87,8 +91,6 @@ export interface MatchReceiptDocument {
   readonly consortiumId: string;
   /** The number of the pair's period in which the rows were matched. */
   readonly period: number;
-  /** The day that both parties signed for that period, as yyyy-mm-dd. */
-  readonly day: string;
   /** The way in which they were matched. Rows that are paired with differences have no receipt. */
   readonly kind: 'exact' | 'within-tolerance' | 'grouped' | 'manual';
   /**
@@ -109,7 +111,7 @@ export interface MatchReceiptDocument {
  * @experimental
  */
 export interface VerifiedMatchReceipt
-  extends Pick<MatchReceiptDocument, 'consortiumId' | 'period' | 'day' | 'kind'>,
+  extends Pick<MatchReceiptDocument, 'consortiumId' | 'period' | 'day' | 'days' | 'kind'>,
     Pick<VerifiedPairResult, 'retiredKeys'> {
   /**
    * The two parties, in the order of their names, each with the shared fields of its rows as it booked them. Values have
@@ -172,7 +174,7 @@ function openReceipt(
   const facts = {
     consortiumId: toHex(result.consortiumId),
     period: result.period,
-    day: formatDay(result.day),
+    ...statedDays(result),
     kind: match.kind,
   };
   const canonical = toHex(encode(matchReceiptCodec, receipt));

@@ -123,8 +123,8 @@ export interface DissolvedMatch extends Withdrawal, ManualMatch, Pick<IndexedMat
 /** The terms that both banks have announced for a period. */
 export interface PeriodTerms {
   readonly withdrawals: BothSides<readonly Withdrawal[]>;
-  /** The later of their days, on which the ages of matches are taken. */
-  readonly latestDay: number;
+  /** The day of each bank's reading, since 1970-01-01. A bank can vouch only for its own. */
+  readonly days: BothSides<number>;
   readonly isRestart: boolean;
 }
 
@@ -140,6 +140,8 @@ export interface PairInput {
   readonly requested: readonly MatchName[];
   /** The number of withdrawals that name no standing match, and are ignored. */
   readonly unknown: number;
+  /** Whether a withdrawal is in time by its bank's days and too late by the other's. Then the period has no result. */
+  readonly isDisputed: boolean;
   /** The withdrawn matches, of this period or earlier ones, that still restrict how their rows may match. */
   readonly dissolved: readonly DissolvedMatch[];
   /** The agreed balance of the matches that stand. In it, `ours` is the first bank's total and `theirs` the second's. */
@@ -147,11 +149,11 @@ export interface PairInput {
 }
 
 /** The details of a pair result, as one of its two banks has them. `dissolved` and `agreed` are those after it. */
-export interface PairOutcome extends Omit<PairInput, 'rows' | 'manual'> {
+export interface PairOutcome extends Omit<PairInput, 'rows' | 'manual' | 'isDisputed'> {
   /** The number of the pair's period, from 1. */
   readonly period: number;
-  /** The day of the result, since 1970-01-01. */
-  readonly day: number;
+  /** The day of each bank's reading, since 1970-01-01. */
+  readonly days: BothSides<number>;
   readonly isRestart: boolean;
   /** The name of the other bank. */
   readonly counterparty: string;

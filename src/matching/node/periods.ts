@@ -21,6 +21,7 @@ import { ledgerOptionsOf, type ResultWriter } from '../../node/reconciliation/re
 import { dayAt } from '../../node/service/data-source.js';
 import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
+import { configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { nextAttemptAt } from '../../node/service/schedule.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { asOutput, inputError } from '../../system/errors.js';
@@ -106,6 +107,7 @@ export class NodePeriods {
     this.#checkAgainstResults();
     this.#bank = new MatchingBank({
       manifest,
+      earlierManifests: configurationsUpTo(consortium).map((each) => each.manifest),
       suite: setup.suite,
       secrets,
       book: this.#book,

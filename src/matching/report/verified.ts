@@ -19,7 +19,10 @@ export interface Description {
   readonly facts: readonly Fact[];
 }
 
-type Heading = Pick<VerifiedPairResult, 'consortiumId' | 'period' | 'day' | 'dryRun' | 'retiredKeys'>;
+type Heading = Pick<
+  VerifiedPairResult,
+  'consortiumId' | 'period' | 'day' | 'days' | 'dryRun' | 'retiredKeys'
+>;
 
 const manifestOf = (manifests: readonly Manifest[], { consortiumId }: Heading): Manifest =>
   manifests.find((each) => toHex(each.consortiumId) === consortiumId)!;
@@ -33,7 +36,7 @@ const headingFacts = (manifest: Manifest, verified: Heading): Fact[] => [
     ],
   ),
   ['Consortium', manifest.name],
-  ['Period', `${grouped(verified.period)}, of ${verified.day}`],
+  ['Period', `${grouped(verified.period)}, of ${verified.day ?? verified.days.join(' and ')}`],
 ];
 
 /**

@@ -24,6 +24,8 @@ export const MATCHING_ADVERSARIES = [
   'withhold-signature',
   'two-results',
   'withdraw-all',
+  'false-day',
+  'false-parent',
 ] as const;
 
 /**
@@ -35,6 +37,8 @@ export const MATCHING_ADVERSARIES = [
  * - `withhold-signature` takes its counterparty's signature of the result, and keeps its own.
  * - `two-results` does the same, and then asks for a second result with the same parent.
  * - `withdraw-all` withdraws every standing match, and matches that never were.
+ * - `false-day` states days before and after the true one, just within the allowed distance or far beyond it.
+ * - `false-parent` asks for a restart from a result that nobody has signed.
  */
 export type MatchingAdversary = (typeof MATCHING_ADVERSARIES)[number];
 
@@ -62,13 +66,16 @@ class Strategy {
   };
 
   #admits(input: MatchingInput): boolean {
-    if (input.type === 'reading') this.beforeReading(input.day);
+    if (input.type === 'reading') return this.reads(input);
     if (input.type !== 'message') return true;
     const message = readPairMessage(input.bytes);
     return !message || this.receives(input.from, message);
   }
 
-  protected beforeReading(_day: number): void {}
+  /** Returns whether the honest state machine gets a reading, which the strategy may change. */
+  protected reads(_reading: { day: number }): boolean {
+    return true;
+  }
 
   /** Returns whether the honest state machine gets a message. */
   protected receives(_from: number, _message: PairMessage): boolean {
@@ -207,13 +214,14 @@ class TwoResults extends WithholdSignature {
 
 /** Withdraws every standing match, each of them twice, and one that never was. */
 class WithdrawAll extends Strategy {
-  protected override beforeReading(day: number): void {
+  protected override reads({ day }: { day: number }): boolean {
     const { book } = this.context;
     for (const { counterparty, period, leaf } of book.pairs.flatMap(({ matches }) => [...matches.values()]))
       book.approve(
         [{ type: 'unmatch', id: `${counterparty}/${period}/${leaf}`, counterparty, period, leaf }],
         day,
       );
+    return true;
   }
 
   protected override sends(to: number, message: PairMessage): boolean {
@@ -225,12 +233,47 @@ class WithdrawAll extends Strategy {
   }
 }
 
+/** Dates its matches early and later periods late, so that the counterparty's withdrawals look too old. */
+class FalseDay extends Strategy {
+  protected override reads(reading: { day: number }): boolean {
+    const lie = this.context.random.pick([-14, -14, 14, 14, 100, -100]);
+    reading.day = Math.max(0, reading.day + lie);
+    this.hasActed = true;
+    return true;
+  }
+}
+
+const FORGED_PERIOD = 1_000_000;
+
+/** Renumbers its last result, and approves a restart. The run lets the counterparties' people approve it too. */
+class FalseParent extends Strategy {
+  protected override reads(): boolean {
+    const { book, names, reopen } = this.context;
+    const chains = chainsIn(book.store);
+    let hasForged = false;
+    for (const name of names) {
+      const state = chains.get(name);
+      if (!state?.last || state.prepared || state.last.result.period >= FORGED_PERIOD) continue;
+      const result = { ...state.last.result, period: FORGED_PERIOD };
+      chains.set(name, { ...state, last: { ...state.last, result } });
+      book.enter(name).updateRestart({ approval: 'forged', isComplete: true });
+      hasForged = true;
+    }
+    this.hasActed ||= hasForged;
+    // The new state machine gets the reading again.
+    if (hasForged) reopen();
+    return !hasForged;
+  }
+}
+
 const STRATEGIES = {
   'change-rows': ChangeRows,
   flood: Flood,
   'withhold-signature': WithholdSignature,
   'two-results': TwoResults,
   'withdraw-all': WithdrawAll,
+  'false-day': FalseDay,
+  'false-parent': FalseParent,
 };
 
 /** A Byzantine party with one of the named strategies. */

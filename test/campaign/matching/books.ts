@@ -45,6 +45,8 @@ export const CAMPAIGN_SCHEMA: Schema = parseSchema({
     date: 'date',
     mirror: { amount: 'negate' },
     passes: [{ key: ['reference'], tolerance: { amount: { absolute: '5' }, date: { days: 1 } } }],
+    // No run lasts so long, so only a false day can make a match old.
+    withdrawals: { maxAgeDays: 32 },
   },
 });
 

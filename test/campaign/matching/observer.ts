@@ -27,6 +27,8 @@ interface End {
   readonly sent: Map<string, number>;
   /** The ledger from which each result was computed, by its digest. */
   readonly offered: Map<string, BackOffice['exported']>;
+  /** The days of the bank's own readings. */
+  readonly days: Set<number>;
 }
 
 const isSame = (a: BookRow, b: BookRow | undefined): boolean =>
@@ -64,11 +66,13 @@ export class Observer {
         attempts: new Set(),
         sent: new Map(),
         offered: new Map(),
+        days: new Set(),
       }),
     );
     return (input, step) => {
       if (input.type === 'timer') for (const { sent } of ends) sent.clear();
       if (input.type === 'reading') for (const { attempts } of ends) attempts.clear();
+      if (input.type === 'reading') for (const { days } of ends) days.add(input.day);
       if (input.type === 'message') this.#onReceived(bank, input.from, readPairMessage(input.bytes));
       const effects = step();
       for (const { to, bytes } of effects.send) this.#onSent(bank, to, ends[to]!, readPairMessage(bytes));
@@ -126,6 +130,9 @@ export class Observer {
     if ((result.parent && toHex(result.parent)) !== (end.digests.at(-1) ?? null))
       report('chain', 'names another parent');
     end.digests.push(digest);
+    if (!end.days.has(result.days[outcome.side]))
+      report('day', 'signs as its own a day on which it did not read');
+    if (Math.abs(result.days.first - result.days.second) > 14) report('day', 'signs a day far from its own');
 
     const standing = [...book.pairWith(outcome.counterparty).matches.values()];
     const offered = end.offered.get(digest)!;

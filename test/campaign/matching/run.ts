@@ -112,6 +112,12 @@ class Run {
     this.#history = new History(this.#offices, random.fork('books'));
     this.#observer = new Observer(this.#offices);
     this.#adversaries = adversaries.map((name) => new Adversary(name, () => this.#day >= firstAttack));
+    for (const [i, name] of adversaries.entries())
+      for (const bank of name === 'false-parent' ? honest : [])
+        this.#offices[bank]!.book.approve(
+          [{ type: 'restart', id: `${i}`, counterparty: names[places[i]!]! }],
+          0,
+        );
     this.#simulation = new MatchingSimulation({
       consortium,
       suite,

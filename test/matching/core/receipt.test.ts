@@ -142,7 +142,7 @@ describe('a forged receipt', () => {
     ['another body', { result: { ...result, body: flip(result.body) } }],
     ['another parent', { result: { ...result, parent: result.body } }],
     ['another period', { result: { ...result, period: 2 } }],
-    ['another day', { result: { ...result, day: 0 } }],
+    ['another day', { result: { ...result, days: { ...result.days, first: 0 } } }],
     ['another counterparty', { result: { ...result, first: 'north' } }],
     ['a bank that does not exist', { result: { ...result, first: 'nobody' } }],
   ])('with %s is unsigned', (_, change) => {

@@ -198,7 +198,7 @@ export const pairAttacks = (): Attacks => ({
     const second = [0, 1].map((leaf) => ({ period: 1, leaf, byHand: false }));
     const { withdrawn } = banks.north.pair.offer({
       withdrawals: { first: [], second },
-      latestDay: 0,
+      days: { first: 0, second: 0 },
       isRestart: false,
     });
     return unless('limits', withdrawn.length, '1');

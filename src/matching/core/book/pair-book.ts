@@ -10,6 +10,7 @@ import {
   contentsOf,
   otherSide,
   pairedRows,
+  pick,
   RowLocator,
   rowText,
   type Side,
@@ -145,13 +146,12 @@ export class PairBook {
 
   /** Closes each open booking with its open reversal. */
   offset(day: number): void {
-    const items = [...this.open.values()].filter(({ mayNotOffset }) => !mayNotOffset).sort(byOrder);
-    for (const indexes of findOffsets(this.rules, valuesOf(items)))
-      this.#clear(
-        'offset',
-        indexes.map((index) => items[index]!),
-        day,
-      );
+    for (const items of this.#offsetsAmong([...this.open.values()])) this.#clear('offset', items, day);
+  }
+
+  #offsetsAmong(rows: readonly Item[]): Item[][] {
+    const items = rows.filter(({ mayNotOffset }) => !mayNotOffset).sort(byOrder);
+    return findOffsets(this.rules, valuesOf(items)).map((indexes) => pick(items, indexes));
   }
 
   approve(approval: Approval, day: number): void {
@@ -186,23 +186,25 @@ export class PairBook {
   /** Returns this bank's input for a period. It changes nothing, and both banks derive the same withdrawals. */
   offer(terms: PeriodTerms): PairInput {
     const last = terms.isRestart ? NO_RESULT : this.#last;
-    const { withdrawn, requested, unknown } = this.#weighWithdrawals(terms);
+    const weighed = this.#weighWithdrawals(terms);
+    const { withdrawn } = weighed;
     const freed = terms.isRestart ? [...this.matches.values()] : withdrawn.map((each) => this.match(each)!);
     // The new version of a row waits while the old one stands, or the pair would count it twice.
     const ending = new Set(freed.map(keyOf));
     const remaining = [...this.#due.values()].filter((each) => !ending.has(keyOf(each)));
-    const held = new Set(remaining.flatMap((each) => this.match(each)!.ours.map(({ id }) => id)));
-    const open = [...this.open.values()].filter(({ id }) => !held.has(id));
+    const waiting = remaining.flatMap((each) => this.match(each)!.ours);
+    const open = [...this.open.values()].concat(freed.flatMap((match) => this.#liveRowsOf(match)));
+    // `apply` offsets these rows. If they were offered, the counterparty would keep them as breaks.
+    const offsetting = freed.length > 0 ? this.#offsetsAmong(open).flat() : [];
+    const held = new Set([...waiting, ...offsetting].map(({ id }) => id));
     const gone = {
       ours: withdrawn.flatMap(({ first }) => first),
       theirs: withdrawn.flatMap(({ second }) => second),
     };
     return {
-      rows: open.concat(freed.flatMap((match) => this.#liveRowsOf(match))).sort(byOrder),
+      rows: open.filter(({ id }) => !held.has(id)).sort(byOrder),
       manual: [...this.#decisions.values()].flatMap(({ type, rows }) => (type === 'match' ? [rows] : [])),
-      withdrawn,
-      requested,
-      unknown,
+      ...weighed,
       dissolved: [...last.dissolved, ...withdrawn],
       agreed: addReconciled(this.rules, last.agreed, gone, -1n),
     };
@@ -210,7 +212,7 @@ export class PairBook {
 
   /** Applies the pair's next co-signed result. */
   apply(outcome: PairOutcome): void {
-    const { day, isRestart, requested, dissolved, agreed } = outcome;
+    const { days, isRestart, requested, dissolved, agreed } = outcome;
     const last = this.#last;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
     for (const match of ended) {
@@ -218,6 +220,7 @@ export class PairBook {
       this.matches.delete(keyOf(match));
       this.#due.delete(keyOf(match));
     }
+    if (ended.length > 0) this.offset(days[this.side]);
     const findings = this.#findingsOf(outcome, last);
     if (this.store.lifetime) {
       this.open.clear();
@@ -231,11 +234,10 @@ export class PairBook {
     this.#results.set(this.counterparty, { findings, proposals, requested, dissolved, agreed });
     this.#expireDecisions(outcome, findings);
     if (isRestart) this.#restarts.delete(this.counterparty);
-    if (ended.length > 0) this.offset(day);
   }
 
   #addMatches(outcome: PairOutcome): void {
-    const { period, day } = outcome;
+    const { period, days } = outcome;
     const reconciling = allMatches(outcome.matches).filter(isReconciling);
     for (const [leaf, match] of reconciling.entries()) {
       const { counterparty, ours, theirs } = pairedRows(this.rules, outcome, match);
@@ -243,7 +245,8 @@ export class PairBook {
       this.matches.set(keyOf(name), {
         period,
         leaf,
-        day,
+        day: days[this.side],
+        theirDay: days[otherSide(this.side)],
         kind: match.kind,
         pass: match.pass,
         counterparty,
@@ -347,11 +350,11 @@ export class PairBook {
     return agreed.map((each) => ({ ...each, ours: sign * each.theirs, theirs: sign * each.ours }));
   }
 
-  #weighWithdrawals({
-    withdrawals,
-    latestDay,
-    isRestart,
-  }: PeriodTerms): Pick<PairInput, 'withdrawn' | 'requested' | 'unknown'> {
+  /**
+   * Decides which withdrawals take effect. Each bank takes the age of a match by its own days. So a counterparty that
+   * states false days can neither make this bank's withdrawal late, nor its own late one timely.
+   */
+  #weighWithdrawals({ withdrawals, days, isRestart }: PeriodTerms) {
     const { maxPerPeriod, maxAgeDays } = this.rules.withdrawals;
     const listOf = (side: Side) =>
       new Map(withdrawals[side].slice(0, isRestart ? 0 : maxPerPeriod).map((each) => [keyOf(each), each]));
@@ -360,6 +363,8 @@ export class PairBook {
     const withdrawn: DissolvedMatch[] = [];
     const requested: MatchName[] = [];
     let unknown = 0;
+    let isDisputed = false;
+    const isOld = (side: Side, since: number) => maxAgeDays !== null && days[side] - since > maxAgeDays;
     for (const key of new Set([...ours.keys(), ...theirs.keys()])) {
       const match = this.matches.get(key);
       if (!match) {
@@ -367,9 +372,14 @@ export class PairBook {
         continue;
       }
       const by = !theirs.has(key) ? 'us' : ours.has(key) ? 'both' : 'them';
-      const isOld = maxAgeDays !== null && latestDay - match.day > maxAgeDays;
-      if (isOld && by === 'them') requested.push(nameOf(match));
-      if (isOld && by !== 'both') continue;
+      const isOldTo = {
+        us: isOld(this.side, match.day),
+        them: isOld(otherSide(this.side), match.theirDay),
+        both: false,
+      };
+      if (isOldTo[by] && by === 'them') requested.push(nameOf(match));
+      if (isOldTo[by]) continue;
+      isDisputed ||= by !== 'both' && (isOldTo.us || isOldTo.them);
       const byHand = [ours, theirs].some((list) => list.get(key)?.byHand);
       const { kind, pass } = match;
       withdrawn.push({
@@ -381,7 +391,7 @@ export class PairBook {
         byHand,
       });
     }
-    return { withdrawn: withdrawn.sort(byName), requested, unknown };
+    return { withdrawn: withdrawn.sort(byName), requested, unknown, isDisputed };
   }
 
   #withdraw(name: MatchName, byHand: boolean): void {
@@ -445,7 +455,7 @@ export class PairBook {
       differences: readonly number[] = [],
     ): Finding => {
       const rows = pairedRows(this.rules, outcome, { ...indexes, differences });
-      const seen = rows.theirs.map((row) => days.get(rowText(row))?.pop() ?? outcome.day);
+      const seen = rows.theirs.map((row) => days.get(rowText(row))?.pop() ?? outcome.days[this.side]);
       return { ...rows, kind, seen };
     };
     const { matches } = outcome;

@@ -68,8 +68,9 @@ export interface RowsOfPair {
 
 /** A match of a co-signed result that no later one has withdrawn. Its rows are as they were offered. */
 export interface StandingMatch extends MatchName, RowsOfPair {
-  /** The day of its result. */
+  /** The days of the readings behind its result: this bank's, and the one that the counterparty stated. */
   readonly day: number;
+  readonly theirDay: number;
   readonly kind: MatchKind;
   readonly pass: number | null;
 }

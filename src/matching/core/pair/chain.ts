@@ -7,6 +7,9 @@
  *    parent, and a counterparty that withholds its own signature gains no second result.
  * 3. A bank that gives up an attempt keeps its result until both have announced a later one. Until then the other may
  *    have signed it, and could go on with no other.
+ *
+ * A bank signs nothing that only its counterparty asserts. A result holds each bank's day apart, and its parent is
+ * either this bank's last result or one that bears this bank's signature.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
@@ -26,8 +29,17 @@ import {
   type PairMessage,
   type SessionMessage,
 } from './messages.js';
-import { type ComputedPair, type CoSignedPair, type CoSignedResult, pairResultDigest } from './result.js';
+import {
+  type ComputedPair,
+  type CoSignedPair,
+  type CoSignedResult,
+  isCoSigned,
+  pairResultDigest,
+} from './result.js';
 import { DEFAULT_PAIR_LIMITS, type PairLimits, PairSession, type PairSessionOptions } from './session.js';
+
+/** The most days between the two readings of a period. It allows for holidays, and for a bank that was down. */
+const MAX_DAYS_APART = 14;
 
 /** The reasons why a pair has no result for a reading, each as a clause for the operator. Its rows stay open. */
 export const PAIR_PROBLEMS = {
@@ -40,6 +52,10 @@ export const PAIR_PROBLEMS = {
   PAIR_BEHIND_COUNTERPARTY:
     'the counterparty names a result that this bank lacks, so both must approve a restart',
   PAIR_RESTART_NEEDED: 'one of the banks can go on only after a restart, which both must approve',
+  PAIR_RESULT_UNPROVEN: 'the counterparty would restart from a result that both banks have not signed',
+  PAIR_DAYS_APART: `the readings are more than ${MAX_DAYS_APART} days apart, so check both clocks and read again`,
+  PAIR_WITHDRAWAL_DISPUTED:
+    'a withdrawal is in time by one bank’s days and too late by the other’s, so both must read again on a later day',
   PAIR_OWN_ROWS_TOO_LARGE: 'this bank’s rows for the pair exceed the limit',
   PAIR_OFFER_TOO_LARGE: 'the counterparty offers more rows than the limit allows',
   PAIR_SURPLUS_TOO_LARGE: 'the counterparty’s offer exceeds this bank’s by more than the limit allows',
@@ -54,6 +70,8 @@ export type PairProblem = keyof typeof PAIR_PROBLEMS;
 export interface ChainOptions extends Pick<PairSessionOptions, 'conclusions'> {
   /** The manifest in force, whose schema has the rules of `book`. Chains outlive it, because they go by names. */
   readonly manifest: Manifest;
+  /** Earlier manifests, to verify a result that this bank has lost, and that the counterparty shows for a restart. */
+  readonly earlierManifests?: readonly Manifest[];
   readonly suite: Pick<Suite, 'identity'>;
   readonly secrets: BankSecrets;
   /** The bank's book, whose store holds the chains too. */
@@ -179,8 +197,15 @@ export class PairChain {
       period: this.#state.last?.result.period ?? 0,
       isBusy: this.isBusy,
       problem: this.#reading || this.#hasSigned ? (this.#problem ?? waiting) : null,
-      isInvited: !this.#reading && (this.#theirs?.attempt ?? 0) > this.#state.attempt,
+      isInvited:
+        (!this.#reading || this.#isReadingTooOld) && (this.#theirs?.attempt ?? 0) > this.#state.attempt,
     };
+  }
+
+  /** Whether the days of the readings prevent a result, and this bank's is the earlier. */
+  get #isReadingTooOld(): boolean {
+    const isAboutDays = this.#problem === 'PAIR_DAYS_APART' || this.#problem === 'PAIR_WITHDRAWAL_DISPUTED';
+    return isAboutDays && this.#reading!.day < this.#theirs!.day;
   }
 
   get #hasSigned(): boolean {
@@ -248,9 +273,10 @@ export class PairChain {
     this.#ours = {
       attempt: this.#state.attempt,
       consortiumId: manifest.consortiumId,
-      last: last && { period: last.result.period, digest: pairResultDigest(last.result) },
+      last: last && linkTo(last),
       day: reading.day,
       restart: mustRestart ? 'only' : mayRestart ? 'approved' : 'no',
+      shown: mayRestart ? last : null,
       withdrawals: this.#pair.withdrawals(),
     };
     this.effects.send({ type: 'announce', announcement: this.#ours });
@@ -264,7 +290,7 @@ export class PairChain {
     this.#theirs = theirs;
     if (!this.#ours) return;
     // Only an announcement that can lead to an attempt is followed, so that the attempts bound all work.
-    const obstacle = obstacleBetween(this.#ours, theirs);
+    const obstacle = this.#obstacleBetween(this.#ours, theirs);
     if (obstacle && !this.#session) this.#problem = obstacle;
     else if (theirs.attempt > this.#ours.attempt) this.#announce();
     else this.#begin();
@@ -275,7 +301,7 @@ export class PairChain {
     const ours = this.#ours!;
     const theirs = this.#theirs;
     if (this.#session || theirs?.attempt !== ours.attempt) return;
-    const obstacle = obstacleBetween(ours, theirs);
+    const obstacle = this.#obstacleBetween(ours, theirs);
     if (obstacle) {
       this.#problem = obstacle;
       return;
@@ -283,10 +309,18 @@ export class PairChain {
     const { manifest, secrets, book, incarnation, limits = DEFAULT_PAIR_LIMITS } = this.options;
     const { side } = this.#pair;
     const { first, second } = bothSides(side, ours, theirs);
-    const last = (first.last?.period ?? 0) >= (second.last?.period ?? 0) ? first.last : second.last;
     const isRestart = isRestartOf(ours, theirs);
+    const shown = isRestart ? laterOf(first.shown, second.shown) : null;
+    const last = shown ? linkTo(shown) : ours.last;
+    const days = { first: first.day, second: second.day };
+    const withdrawals = { first: first.withdrawals, second: second.withdrawals };
+    const input = this.#pair.offer({ withdrawals, days, isRestart });
     this.#dropPrepared();
     if (this.#reading!.attempts++ === 0) this.#problem = null;
+    if (input.isDisputed) {
+      this.#fail('PAIR_WITHDRAWAL_DISPUTED');
+      return;
+    }
     this.#offered = this.#reading;
     this.#idleTicks = 0;
     this.#sessionTicks = 0;
@@ -294,20 +328,15 @@ export class PairChain {
       rules: book.rules,
       side,
       attempt: ours.attempt,
-      // A bank that lies about the day can make a match look older, but never younger.
       head: {
         ...bothSides(side, book.bank, this.counterparty),
         consortiumId: manifest.consortiumId,
         period: (last?.period ?? 0) + 1,
         parent: last?.digest ?? null,
-        day: Math.min(ours.day, theirs.day),
+        days,
         isRestart,
       },
-      input: this.#pair.offer({
-        withdrawals: { first: first.withdrawals, second: second.withdrawals },
-        latestDay: Math.max(ours.day, theirs.day),
-        isRestart,
-      }),
+      input,
       seed: secrets.use('vault', (vault) =>
         keyedHash('pair-seed', vault, incarnation, utf8(this.counterparty), encode(announcementCodec, ours)),
       ),
@@ -316,6 +345,33 @@ export class PairChain {
       send: this.effects.send,
     });
     this.#advance(this.#session, this.#early?.attempt === ours.attempt ? this.#early : null);
+  }
+
+  /** Returns the reason why two announcements allow no attempt, or null. */
+  #obstacleBetween(ours: Announcement, theirs: Announcement): PairProblem | null {
+    if (!equalBytes(ours.consortiumId, theirs.consortiumId)) return 'PAIR_MANIFEST_DIFFERS';
+    if (Math.abs(ours.day - theirs.day) > MAX_DAYS_APART) return 'PAIR_DAYS_APART';
+    if (isRestartOf(ours, theirs)) {
+      const { first, second } = bothSides(this.#pair.side, ours.shown, theirs.shown);
+      const parent = laterOf(first, second);
+      return parent === null || this.#isGenuine(parent) ? null : 'PAIR_RESULT_UNPROVEN';
+    }
+    if (ours.restart === 'only' || theirs.restart === 'only') return 'PAIR_RESTART_NEEDED';
+    // The bank that is behind still has rows open that are matched, and they could match a second time.
+    const ahead = (ours.last?.period ?? 0) - (theirs.last?.period ?? 0);
+    if (ahead === 0 && equalOrAbsent(ours.last?.digest ?? null, theirs.last?.digest ?? null)) return null;
+    return ahead > 0 ? 'PAIR_COUNTERPARTY_BEHIND' : 'PAIR_BEHIND_COUNTERPARTY';
+  }
+
+  /** Returns whether a result is this bank's last, or another of this pair that both banks have signed. */
+  #isGenuine(shown: CoSignedResult): boolean {
+    const { manifest, earlierManifests = [], suite, book } = this.options;
+    const { last } = this.#state;
+    const { side } = this.#pair;
+    const { result } = shown;
+    if (last && equalBytes(pairResultDigest(result), pairResultDigest(last.result))) return true;
+    if (result[side] !== book.bank || result[otherSide(side)] !== this.counterparty) return false;
+    return [manifest, ...earlierManifests].some((each) => isCoSigned({ manifest: each, suite }, shown));
   }
 
   #dropPrepared(): void {
@@ -394,13 +450,13 @@ export class PairChain {
 const isRestartOf = (ours: Announcement, theirs: Announcement): boolean =>
   ours.restart !== 'no' && theirs.restart !== 'no';
 
-/** Returns the reason why two announcements allow no attempt, or null. */
-function obstacleBetween(ours: Announcement, theirs: Announcement): PairProblem | null {
-  if (!equalBytes(ours.consortiumId, theirs.consortiumId)) return 'PAIR_MANIFEST_DIFFERS';
-  if (isRestartOf(ours, theirs)) return null;
-  if (ours.restart === 'only' || theirs.restart === 'only') return 'PAIR_RESTART_NEEDED';
-  // The bank that is behind still has rows open that are matched, and they could match a second time.
-  const ahead = (ours.last?.period ?? 0) - (theirs.last?.period ?? 0);
-  if (ahead === 0 && equalOrAbsent(ours.last?.digest ?? null, theirs.last?.digest ?? null)) return null;
-  return ahead > 0 ? 'PAIR_COUNTERPARTY_BEHIND' : 'PAIR_BEHIND_COUNTERPARTY';
+const linkTo = ({ result }: CoSignedResult) => ({ period: result.period, digest: pairResultDigest(result) });
+
+/** Returns the result that a restart follows. Within a period, a restart has voided an ordinary result. */
+function laterOf(first: CoSignedResult | null, second: CoSignedResult | null): CoSignedResult | null {
+  if (!first || !second) return first ?? second;
+  const lead =
+    first.result.period - second.result.period ||
+    Number(first.result.isRestart) - Number(second.result.isRestart);
+  return lead >= 0 ? first : second;
 }

@@ -31,6 +31,7 @@ import {
   coSignedResultCodec,
   digestCodec,
   isCoSigned,
+  type PairResult,
   pairResultDigest,
 } from './result.js';
 
@@ -64,8 +65,10 @@ export interface PairResultDocument {
   readonly parties: readonly string[];
   /** The number of the result in the pair's chain, from 1. */
   readonly period: number;
-  /** The earlier of the days on which the parties read their exports, as yyyy-mm-dd. */
-  readonly day: string;
+  /** The day on which both parties read their exports, as yyyy-mm-dd, or null if they read on different days. */
+  readonly day: string | null;
+  /** The day of each party's reading, in the order of `parties`. Each party vouches only for its own. */
+  readonly days: readonly string[];
   /** The digest of the result, as 64 hexadecimal digits. */
   readonly digest: string;
   /** The digest of the result before, or null for the first. */
@@ -109,6 +112,13 @@ const openedCodec = struct<OpenedResult>({
   balance: nullable(struct({ salt: digestCodec, agreed: totals })),
 });
 
+/** Returns the days of a result as its documents show them. Only a day that both parties state is the result's own. */
+export function statedDays({ days }: PairResult): Pick<PairResultDocument, 'day' | 'days'> {
+  const first = formatDay(days.first);
+  const second = formatDay(days.second);
+  return { day: first === second ? first : null, days: [first, second] };
+}
+
 function documentOf(rules: MatchingRules, opened: OpenedResult): PairResultDocument {
   const { result } = opened.coSigned;
   const sign = counterpartySign(rules);
@@ -123,7 +133,7 @@ function documentOf(rules: MatchingRules, opened: OpenedResult): PairResultDocum
     consortiumId: toHex(result.consortiumId),
     parties: [result.first, result.second],
     period: result.period,
-    day: formatDay(BigInt(result.day)),
+    ...statedDays(result),
     digest: toHex(pairResultDigest(result)),
     parent: result.parent && toHex(result.parent),
     isRestart: result.isRestart,

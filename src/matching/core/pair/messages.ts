@@ -18,7 +18,7 @@ import {
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import type { Withdrawal } from '../types.js';
 import { MAX_MANUAL_ACTIONS } from './manual.js';
-import { digestCodec, signatureCodec } from './result.js';
+import { type CoSignedResult, coSignedResultCodec, digestCodec, signatureCodec } from './result.js';
 
 /** A bank's announcement that it wants a period. By sending it, the bank gives up signing first in earlier attempts. */
 export interface Announcement {
@@ -31,6 +31,8 @@ export interface Announcement {
   readonly day: number;
   /** Whether its people have approved a restart, and whether it can sign nothing else. */
   readonly restart: 'no' | 'approved' | 'only';
+  /** For a restart, the last result itself, because the other bank may lack it. */
+  readonly shown: CoSignedResult | null;
   readonly withdrawals: Withdrawal[];
 }
 
@@ -49,6 +51,7 @@ export const announcementCodec: Codec<Announcement> = struct<Announcement>({
   last: nullable(struct({ period: count, digest: digestCodec })),
   day: restricted(varint, 'day', (day) => day <= MAX_DAY),
   restart: oneOf(['no', 'approved', 'only'], 'restart'),
+  shown: nullable(coSignedResultCodec),
   withdrawals: list(
     struct<Withdrawal>({ period: varint, leaf: varint, byHand: bool }),
     2 ** 20,

@@ -32,8 +32,8 @@ export interface PairResult extends BothSides<string> {
   readonly period: number;
   /** The digest of the result before, or null for the first. */
   readonly parent: Uint8Array | null;
-  /** The earlier of the days, since 1970-01-01, on which the banks read their exports. */
-  readonly day: number;
+  /** The day on which each bank says that it read its export, since 1970-01-01. Each vouches only for its own. */
+  readonly days: BothSides<number>;
   /** Whether it dissolves all earlier matches, and voids any other result with its parent. */
   readonly isRestart: boolean;
   /** The root of the salted tree of new matches, which also binds both banks' rows and manual matches. */
@@ -71,7 +71,7 @@ const pairResultCodec: Codec<PairResult> = struct<PairResult>({
   second: nameCodec,
   period: varint,
   parent: nullable(digestCodec),
-  day: varint,
+  days: struct<BothSides<number>>({ first: varint, second: varint }),
   isRestart: bool,
   body: digestCodec,
   withdrawals: digestCodec,

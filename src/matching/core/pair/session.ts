@@ -253,7 +253,7 @@ export class PairSession {
       match.byHand ? remaining.take(match) : remaining.hasAny(match);
     const outcome: PairOutcome = {
       period: head.period,
-      day: head.day,
+      days: head.days,
       isRestart: head.isRestart,
       counterparty: head[otherSide(side)],
       side,
