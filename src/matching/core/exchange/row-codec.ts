@@ -83,8 +83,7 @@ export class PackedBytes {
 const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
 
 /**
- * Returns the canonical bytes of each row. A list, which must not change, is encoded once for its commitment, its ids and
- * the leaves of its result.
+ * Returns the canonical bytes of each row. A list, which must not change, is encoded once for its commitment and its ids.
  */
 export function encodeRows(rules: MatchingRules, rows: readonly SharedRow[]): PackedBytes {
   if (encodings.has(rows)) return encodings.get(rows)!;

@@ -7,16 +7,16 @@
  */
 
 import { joinBytes, uint64 } from '../../../crypto/encoding/bytes.js';
-import { type Codec, encode, list, oneOf, restricted, struct } from '../../../crypto/encoding/encoding.js';
+import { type Codec, list, oneOf, restricted, struct } from '../../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../../crypto/hashes/hash.js';
 import type { WriteMessage } from '../../../crypto/hashes/sha256.js';
 import { leafHash, nodeHash, writtenLeafHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { encodeRows, PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
+import { PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
 import { allMatches, isReconciling } from '../matcher/candidates.js';
 import { mapSides, pick } from '../rows.js';
-import type { BothSides, IndexedMatch, MatchKind, PairMatches, PairOutcome, SharedRow } from '../types.js';
+import type { BothSides, IndexedMatch, MatchKind, PairOutcome, SharedRow } from '../types.js';
 
 /** The length of every path. */
 export const BODY_DEPTH = 24;
@@ -41,20 +41,15 @@ export function reconciledMatchCodec(rules: MatchingRules): Codec<ReconciledMatc
 export const reconcilingMatches = ({ matches }: Pick<PairOutcome, 'matches'>): IndexedMatch[] =>
   allMatches(matches).filter(isReconciling);
 
-const contentsByMatches = new WeakMap<PairMatches, { rows: PairOutcome['rows']; contents: PackedBytes }>();
-
-/** Returns the content of each leaf, as {@link reconciledMatchCodec} has it, from the bytes of the rows. */
+/** Returns the content of each leaf, as {@link reconciledMatchCodec} has it. */
 export function leafContents(
   rules: MatchingRules,
   outcome: Pick<PairOutcome, 'rows' | 'matches'>,
 ): PackedBytes {
-  const known = contentsByMatches.get(outcome.matches);
-  if (known?.rows === outcome.rows) return known.contents;
-  const { equal, matches } = outcome.matches;
   const codec = reconciledMatchCodec(rules);
-  const others = matches.filter(isReconciling);
-  const rest = PackedBytes.of(others.length, (writer, at) => {
-    const match = others[at]!;
+  const matches = reconcilingMatches(outcome);
+  return PackedBytes.of(matches.length, (writer, at) => {
+    const match = matches[at]!;
     const rows = mapSides((side) =>
       pick(
         outcome.rows[side],
@@ -63,29 +58,6 @@ export function leafContents(
     );
     codec.write(writer, { kind: match.kind as ReconciledMatch['kind'], ...rows });
   });
-  // The leaf of an exact match is its kind, and twice a list of the same one row.
-  const rows = encodeRows(rules, outcome.rows.first);
-  const [kind] = encode(kindCodec, 'exact');
-  const count = equal.first.length;
-  const bytes = new Uint8Array(3 * count + 2 * rows.bytes.length + rest.bytes.length);
-  const offsets = new Uint32Array(count + rest.length + 1);
-  let end = 0;
-  for (let leaf = 0; leaf < count; leaf++) {
-    bytes[end++] = kind!;
-    for (let side = 0; side < 2; side++) {
-      bytes[end] = 1;
-      end = rows.copyTo(equal.first[leaf]!, bytes, end + 1);
-    }
-    offsets[leaf + 1] = end;
-  }
-  bytes.set(rest.bytes, end);
-  offsets.set(
-    rest.offsets.map((offset) => end + offset),
-    count,
-  );
-  const contents = new PackedBytes(bytes.subarray(0, offsets.at(-1)), offsets);
-  contentsByMatches.set(outcome.matches, { rows: outcome.rows, contents });
-  return contents;
 }
 
 /** Returns the hash of a leaf, from its salt of 32 bytes and its content. */
