@@ -53,7 +53,7 @@ export const PAIR_PROBLEMS = {
     'the counterparty names a result that this bank lacks, so both must approve a restart',
   PAIR_RESTART_NEEDED: 'one of the banks can go on only after a restart, which both must approve',
   PAIR_RESULT_UNPROVEN: 'the counterparty would restart from a result that both banks have not signed',
-  PAIR_DAYS_APART: `the readings are more than ${MAX_DAYS_APART} days apart, so check both clocks and read again`,
+  PAIR_DAYS_APART: 'the readings are more than 14 days apart, so check both clocks and read again',
   PAIR_WITHDRAWAL_DISPUTED:
     'a withdrawal is in time by one bank’s days and too late by the other’s, so both must read again on a later day',
   PAIR_OWN_ROWS_TOO_LARGE: 'this bank’s rows for the pair exceed the limit',
