@@ -150,9 +150,19 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'Two banks match only if they name the same last result, or both have approved a restart.',
       attack: 'A row is matched twice.',
-      code: { 'src/matching/core/pair/chain.ts': ['obstacleBetween'] },
+      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#obstacleBetween'] },
       tests: {},
       mutations: ['matching-parents-uncompared', 'matching-restart-by-one'],
+    },
+    {
+      rule: 'A bank of a pair signs no day, age or parent that only its counterparty asserts.',
+      attack: 'A false day keeps a cancelled row in the signed balance.',
+      code: {
+        'src/matching/core/pair/chain.ts': ['PairChain.#isGenuine'],
+        'src/matching/core/book/pair-book.ts': ['PairBook.#weighWithdrawals'],
+      },
+      tests: {},
+      mutations: ['matching-parent-unproven', 'matching-age-by-counterparty'],
     },
     {
       rule: 'A receipt for a key needs the signatures of a quorum.',
@@ -252,7 +262,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'In matching, a bank accepts only rows that open the commitment.',
       attack: 'A counterparty changes its rows after it has seen the seed.',
-      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#checked'] },
+      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#finish'] },
       tests: {},
       mutations: ['matching-rows-unchecked'],
     },

@@ -45,6 +45,8 @@ export const CAMPAIGN_SCHEMA: Schema = parseSchema({
     date: 'date',
     mirror: { amount: 'negate' },
     passes: [{ key: ['reference'], tolerance: { amount: { absolute: '5' }, date: { days: 1 } } }],
+    // No run lasts so long, so only a false day can make a match old.
+    withdrawals: { maxAgeDays: 32 },
   },
 });
 
@@ -124,7 +126,7 @@ export class History {
     private readonly random: Random,
   ) {}
 
-  /** Books one day's payments and corrections. On the first day, one pair has enough to need a sketch. */
+  /** Books one day's payments and corrections. On the first day, one pair has enough to be compressed. */
   advance(day: number): void {
     const { offices, random } = this;
     for (const book of this.#late.splice(0)) book();
