@@ -106,7 +106,6 @@ async function createSimulation(
     random,
     books,
     byzantine,
-    conclusions: new Map(),
   });
 }
 

@@ -9,7 +9,7 @@ import type { CrashPoint } from '../../virtual/process.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import { SILENT_NODE, World } from '../../virtual/world.js';
 import type { Book } from '../core/book/book.js';
-import { type ChainOptions, chainsIn } from '../core/pair/chain.js';
+import { chainsIn } from '../core/pair/chain.js';
 import { readPairMessage } from '../core/pair/messages.js';
 import { pairResultDigest } from '../core/pair/result.js';
 import { MatchingNode, type StepFilter } from './matching-node.js';
@@ -31,7 +31,7 @@ export interface ByzantineParty {
 }
 
 /** The options of a {@link MatchingSimulation}. Banks are named by their index in the manifest. */
-export interface MatchingSimulationOptions extends Pick<ChainOptions, 'conclusions'> {
+export interface MatchingSimulationOptions {
   readonly consortium: Consortium;
   readonly suite: Suite;
   readonly network: NetworkModel;
@@ -92,7 +92,6 @@ export class MatchingSimulation {
         suite,
         secrets: consortium.secrets[index]!,
         book,
-        conclusions: this.options.conclusions,
       },
       filter: hostileFilter ?? observe?.(index) ?? ((_, step) => step()),
       random,

@@ -27,7 +27,7 @@ import {
   type SessionMessage,
 } from './messages.js';
 import { type ComputedPair, type CoSignedPair, type CoSignedResult, pairResultDigest } from './result.js';
-import { DEFAULT_PAIR_LIMITS, type PairLimits, PairSession, type PairSessionOptions } from './session.js';
+import { DEFAULT_PAIR_LIMITS, type PairLimits, PairSession } from './session.js';
 
 /** The reasons why a pair has no result for a reading, each as a clause for the operator. Its rows stay open. */
 export const PAIR_PROBLEMS = {
@@ -51,7 +51,7 @@ export const PAIR_PROBLEMS = {
 export type PairProblem = keyof typeof PAIR_PROBLEMS;
 
 /** The options of a bank's chains. */
-export interface ChainOptions extends Pick<PairSessionOptions, 'conclusions'> {
+export interface ChainOptions {
   /** The manifest in force, whose schema has the rules of `book`. Chains outlive it, because they go by names. */
   readonly manifest: Manifest;
   readonly suite: Pick<Suite, 'identity'>;
@@ -312,7 +312,6 @@ export class PairChain {
         keyedHash('pair-seed', vault, incarnation, utf8(this.counterparty), encode(announcementCodec, ours)),
       ),
       limits,
-      conclusions: this.options.conclusions,
       send: this.effects.send,
     });
     this.#advance(this.#session, this.#early?.attempt === ours.attempt ? this.#early : null);

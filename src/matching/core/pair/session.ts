@@ -6,27 +6,17 @@
  * that the other bank sends can make this one repeat a step or change a key. A crash ends the attempt.
  */
 
-import { equalBytes, joinBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
+import { equalBytes, joinBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { addReconciled } from '../balance-proof.js';
 import { canonicalRows, commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';
-import { isReconciling } from '../matcher/candidates.js';
-import { matchRows } from '../matcher/match-rows.js';
-import { bothSides, mapSides, otherSide, pick, RowLocator, type Side } from '../rows.js';
-import type {
-  BookRow,
-  BothSides,
-  DissolvedMatch,
-  PairInput,
-  PairMatches,
-  PairOutcome,
-  SharedRow,
-} from '../types.js';
+import { bothSides, type Side } from '../rows.js';
+import type { BookRow, BothSides, PairInput, SharedRow } from '../types.js';
 import { BODY_SIZE, BodyTree, leafContents } from './body.js';
+import { concludePeriod, outcomeAt } from './conclusion.js';
 import { commonActions, type ListedAction, listActions } from './manual.js';
 import { MAX_OPENING_BYTES, revealCodec, type SessionMessage } from './messages.js';
 import {
@@ -64,14 +54,6 @@ export type SessionFailure =
   | 'PAIR_ROWS_CHANGED'
   | 'PAIR_RESULT_DIFFERS';
 
-/** The part of a result that is the same work at both banks. */
-export interface Conclusion extends Pick<PairOutcome, 'rows' | 'matches' | 'agreed'> {
-  readonly takesEffect: PairOutcome['manual'];
-  readonly open: PairOutcome['rows'];
-  readonly bodyKey: Uint8Array;
-  readonly body: Uint8Array;
-}
-
 /** The options of a {@link PairSession}. */
 export interface PairSessionOptions {
   readonly rules: MatchingRules;
@@ -83,8 +65,6 @@ export interface PairSessionOptions {
   /** 32 secret bytes that no other attempt has. */
   readonly seed: Uint8Array;
   readonly limits: PairLimits;
-  /** Lets two banks in one process conclude their first period once, as `memoisedSuite` lets them verify once. */
-  readonly conclusions?: Map<string, Conclusion> | undefined;
   /** Sends a message over a link that may lose, repeat and reorder it. */
   send(message: SessionMessage): void;
 }
@@ -221,52 +201,14 @@ export class PairSession {
   #conclude(theirs: readonly SharedRow[], secret: Uint8Array, common: readonly ListedAction[]): ComputedPair {
     const { rules, side, head, input } = this.options;
     const { first, second } = this.#commitments!;
-    const offered = bothSides(side, this.#own.shared, theirs);
-    const locator = new RowLocator(offered);
-    const undone = input.dissolved.filter((match) => match.byHand && locator.take(match));
-    const withdrawn = input.dissolved.filter(({ byHand }) => !byHand);
-    const compute = (): Conclusion => {
-      const actions = common.map(({ action }) => action);
-      const history = { isSorted: true, handOnly: locator.taken, withdrawn };
-      const { takesEffect, ...matches } = matchRows(rules, offered, actions, history);
-      const manual = joinBytes(
-        common.flatMap(({ action, digest }) => (takesEffect.includes(action) ? [digest] : [])),
-      );
-      const bodyKey = hash('pair-body', secret, first.root, second.root, manual);
-      const body = new BodyTree(bodyKey, leafContents(rules, { rows: offered, matches })).root;
-      const { reconciled, open } = divide(offered, matches);
-      const agreed = addReconciled(rules, input.agreed, {
-        both: pick(offered.first, matches.equal.first),
-        ours: reconciled.first,
-        theirs: reconciled.second,
-      });
-      return { rows: offered, matches, takesEffect, open, agreed, bodyKey, body };
-    };
-    // Without history and manual matches, the conclusion depends on nothing but the seeds and the committed rows.
-    const shared = head.parent === null && common.length === 0 ? this.options.conclusions : undefined;
-    const key = toHex(joinBytes([secret, first.root, second.root]));
-    const conclusion = shared?.get(key) ?? compute();
-    if (!shared?.delete(key)) shared?.set(key, conclusion);
-    const { rows, matches, takesEffect, open, agreed, bodyKey, body } = conclusion;
-    const remaining = new RowLocator(open);
-    const stillMatters = (match: DissolvedMatch) =>
-      match.byHand ? remaining.take(match) : remaining.hasAny(match);
-    const outcome: PairOutcome = {
-      period: head.period,
-      day: head.day,
-      isRestart: head.isRestart,
-      counterparty: head[otherSide(side)],
-      side,
-      rows,
-      ownRows: this.#own.own,
-      matches,
-      manual: takesEffect,
-      withdrawn: input.withdrawn,
-      requested: input.requested,
-      unknown: input.unknown,
-      dissolved: [...undone, ...withdrawn].filter(stillMatters),
-      agreed,
-    };
+    const actions = common.map(({ action }) => action);
+    const conclusion = concludePeriod(rules, bothSides(side, this.#own.shared, theirs), input, actions);
+    const manual = joinBytes(
+      common.flatMap(({ action, digest }) => (conclusion.manual.includes(action) ? [digest] : [])),
+    );
+    const bodyKey = hash('pair-body', secret, first.root, second.root, manual);
+    const body = new BodyTree(bodyKey, leafContents(rules, conclusion)).root;
+    const outcome = outcomeAt(side, head, { ...input, rows: this.#own.own }, conclusion);
     const names = input.withdrawn.map(({ period, leaf, byHand }) => [period, leaf, byHand]);
     const result: PairResult = {
       ...head,
@@ -289,15 +231,4 @@ export class PairSession {
     this.#sent.push({ type: 'numbered', attempt, index: this.#sent.length, payload });
     send(this.#sent.at(-1)!);
   }
-}
-
-/** Divides the rows without an equal partner into reconciled and open ones. Both stay in canonical order. */
-function divide(rows: BothSides<readonly SharedRow[]>, { matches, ambiguous, unpaired }: PairMatches) {
-  const rowsOf = (lists: readonly BothSides<readonly number[]>[]) =>
-    mapSides((side) => pick(rows[side], Uint32Array.from(lists.flatMap((each) => each[side])).sort()));
-  const differing = matches.filter((each) => !isReconciling(each));
-  return {
-    reconciled: rowsOf(matches.filter(isReconciling)),
-    open: rowsOf([...differing, ambiguous, unpaired]),
-  };
 }
