@@ -3,7 +3,7 @@
  * where a scenario says so.
  *
  * `BankProcess` and `OprfProcess` in this folder run the reconciliation protocol, for the dry run and for the simulator.
- * The processes of the other jobs are in `replication/sim` and `matching/sim`.
+ * The processes of the other jobs are in `replication/sim` and `test/matching/sim`.
  */
 
 import { DeterministicEnvironment } from '../host/deterministic-environment.js';

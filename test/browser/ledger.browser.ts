@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
+import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { periodsPanel } from '../../src/matching/node/periods-panel.js';
 import { genesisConfiguration } from '../../src/node/jobs/registry.js';
 import type { Ledger } from '../../src/node/ledger/ledger.js';
@@ -14,8 +15,9 @@ import { twoDesks } from '../matching/node/ledger-fixture.js';
 
 /** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
 async function openPage(ledger: Ledger, at: (name: string) => string) {
+  const manifest = ledger.manifest as Manifest;
   const monitor = new Monitor('north', () => ({
-    manifest: ledger.manifest,
+    manifest,
     epoch: 5,
     linked: ledger.manifest.banks.slice(1).map(({ id }) => id),
   }));
@@ -28,7 +30,7 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     panels: [
       ledger.effects
         ? periodsPanel(monitor, () => ({
-            consortium: genesisConfiguration(ledger.manifest),
+            consortium: genesisConfiguration(manifest),
             periods: null,
             consenting: null,
           }))

@@ -44,26 +44,30 @@ it('one person works through the tutorial’s third day by keyboard alone', asyn
   await settled();
   await page.evaluate(axe.source);
 
-  expect(await counts()).toEqual([2, 1, 10]);
+  expect(await counts()).toEqual([2, 1, 9]);
+  // Nothing is decided without a name and a reason.
+  await press('Enter', 'r');
+  expect(await counts()).toEqual([2, 1, 9]);
+  await press(...'Nora', 'Tab', 'o', 'Enter');
   expect(await texts(':focus mark')).toEqual(['INV-1002', 'LOAN-77']);
   expect(await texts(':focus tr:last-child td')).toEqual([
     'Invoice to <b>Baker</b>',
     'Instalment from Clark',
   ]);
   await look('proposals');
-  await press('j');
-  expect(await texts(':focus mark')).toEqual(['PYA900445', 'PAY900445']);
   // A key that is held down decides once.
-  await press('k');
   for (let i = 0; i < 2; i++) {
     await page.keyboard.down('r');
     await settled();
   }
   await page.keyboard.up('r');
-  expect(await counts()).toEqual([1, 1, 10]);
-  await press('c', '2');
+  expect(await counts()).toEqual([1, 1, 9]);
+  expect(await texts(':focus mark')).toEqual(['PYA900445', 'PAY900445']);
+  await press('m', '3');
+  await look('open');
+  await press('2');
   expect(await texts(':focus mark')).toEqual(['-30000.00', '-29960.00']);
-  await press('c', '3', 'ArrowDown', 'ArrowDown', 'Space', 'm');
+  await press('m', '3', 'ArrowDown', 'ArrowDown', 'Space', 'm');
   expect(await counts()).toEqual([0, 0, 6]);
   await press('ArrowDown', 'Space', 'ArrowDown', 'Space');
   expect(await texts('#selection p')).toEqual([
@@ -73,25 +77,29 @@ it('one person works through the tutorial’s third day by keyboard alone', asyn
   await press('m');
   expect(await counts()).toEqual([0, 0, 3]);
 
-  // The focus is now on the statement's rent, which is written off and opened again.
-  await press('Space', 'w');
+  // A write-off is taken back.
+  await press('k', 'Space', 'w');
   expect(await counts()).toEqual([0, 0, 2]);
+  await press('5');
+  await look('decided');
+  await page.locator('article', { hasText: 'A write-off by Nora, as own-error' }).focus();
+  await press('u');
+  expect(await counts()).toEqual([0, 0, 3]);
   await press('4', 'n');
-  expect(await page.textContent('#view')).toContain('51 to 100 of 309');
-  await press('/', ...'rent', 'Enter');
-  expect(await texts(':focus h2')).toEqual([expect.stringContaining('Written off')]);
-  await press('u', '/', ...'t run', 'Enter');
+  expect(await page.textContent('#view')).toContain('51 to 100 of 305');
+  await press('/', ...'RUN7', 'Enter');
   await page.setViewportSize({ width: 390, height: 850 });
   await page.emulateMedia({ colorScheme: 'dark' });
   await look('closed');
   await press('u');
-  expect((await counts())[2]).toBe(7);
+  expect(await texts(':focus h2')).toEqual(['To be undone']);
 
   await press('f');
   expect(await page.textContent('#said')).toContain('Finished');
   expect(await exited).toBe(0);
   expect(linesOf(folder, 'breaks.csv')).toHaveLength(7);
-  expect(folder.text('out/ledger/matched.csv')).toMatch(/PYA900445.*PAY900556.*Postage/s);
+  expect(folder.text('out/ledger/matched.csv')).toMatch(/PYA900445/);
+  expect(new Set(linesOf(folder, 'matched.csv').map((line) => line.split(',', 2).join())).size).toBe(3);
   expect(folder.text('out/ledger/withdrawn.csv')).toContain('RUN7');
   expect(errors).toEqual([]);
 }, 240_000);

@@ -172,7 +172,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['match-receipt-unsigned', 'match-receipt-outside-body'],
     },
     {
-      rule: 'A decision on matched or open rows counts only while a second person approves it.',
+      rule: 'On a node, a decision on matched or open rows counts only while a second person approves it.',
       attack: 'One person writes off a row, or a revoked match takes effect.',
       code: { 'src/matching/node/period-ledger.ts': ['PeriodLedger.approvals'] },
       tests: { 'test/matching/node/period-breaks.test.ts': ['a manual match'] },

@@ -8,7 +8,7 @@ import { Folder } from './folder.js';
 import { writeConsortium } from './small-consortium.js';
 
 /** The commands that always run the simulator or one of its adversaries. */
-const SIMULATING = ['simulate', 'sweep', 'decide', 'compare', 'match'];
+const SIMULATING = ['simulate', 'sweep', 'decide', 'compare'];
 
 /** The modules of the commands that lie with their jobs. */
 const JOB_COMMANDS: Readonly<Record<string, string>> = {
@@ -68,7 +68,7 @@ describe('the command line', () => {
     const names = [...stdout.split('Commands:')[1]!.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(
       ([, name]) => name!,
     );
-    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
+    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'match', 'node']));
     for (const name of names) {
       const loaded = loadedBy('help', name);
       expect(loaded.filter(isCommand)).toEqual([JOB_COMMANDS[name] ?? `cli/commands/${name}.js`]);

@@ -1,7 +1,14 @@
 import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
+import { parseSchema } from '../../src/data/definition/schema-json.js';
+import type { BookRow } from '../../src/matching/core/types.js';
+import { readingFiles } from '../../src/matching/node/period-folder.js';
+import type { Reading } from '../../src/matching/node/store.js';
 import { proofLines } from '../../src/matching/report/proofs-file.js';
+import { genesisConfiguration } from '../../src/node/jobs/registry.js';
+import { writeDirectory } from '../../src/system/output.js';
+import { booksOf } from '../../tools/bench/matching/books-of.js';
 import {
   consortiumOf,
   genesis,
@@ -10,6 +17,7 @@ import {
   successionOf,
 } from '../matching/core/receipt-fixture.js';
 import { rules } from '../matching/node/ledger-rows.js';
+import { matchBooks } from '../matching/sim/simulate-matching.js';
 import { concordat, refusal } from './built.js';
 import { Folder } from './folder.js';
 
@@ -40,14 +48,36 @@ const folder = new Folder();
 const run = (...args: string[]) => concordat(folder.path, ...args);
 const verify = (...args: string[]) => run('verify', '--manifest', 'out/manifest.json', ...args);
 
+/** Runs a period among simulated nodes, and writes the manifest and each node's results into one folder. */
+async function writeResults(out: string, names: readonly (keyof typeof BOOKS)[]): Promise<void> {
+  const schema = parseSchema(SCHEMA);
+  const rowOf = (line: string): BookRow => {
+    const [counterparty, id, amount] = line.split(',') as [string, string, string];
+    return { id, counterparty, values: [counterparty, id, BigInt(amount.replace('.', ''))] };
+  };
+  const books = booksOf(schema, new Map(names.map((name) => [name, BOOKS[name].map(rowOf)])));
+  const { manifest, parties } = await matchBooks(books, 0, { schema });
+  const reading = { number: 1, day: 0, answered: names as readonly string[] } as Reading;
+  for (const { name, book, coSigned } of parties) {
+    const finished = {
+      consortium: genesisConfiguration(manifest),
+      book,
+      reading,
+      signed: coSigned,
+      pairs: [],
+    };
+    writeDirectory(
+      folder.at(`${out}/${name}`),
+      readingFiles(finished, { unmaskedBreaks: false, directory: out }),
+    );
+    folder.write(`${out}/${name}/manifest.json`, manifestDocument(manifest));
+  }
+  folder.write(`${out}/manifest.json`, manifestDocument(manifest));
+}
+
 beforeAll(async () => {
-  folder.write('schema.json', SCHEMA);
-  for (const [name, rows] of Object.entries(BOOKS))
-    folder.write(`${name}.csv`, `party,reference,amount\n${rows.join('\n')}\n`);
-  const match = (...args: string[]) =>
-    run('match', '--schema', 'schema.json', 'north.csv', 'south.csv', ...args);
-  expect(await match('west.csv')).toMatchObject({ code: 0 });
-  expect(await match('--out', 'two')).toMatchObject({ code: 0 });
+  await writeResults('out', ['north', 'south', 'west']);
+  await writeResults('two', ['north', 'south']);
   expect(await run('receipt', 'out/north', '--match', '2')).toMatchObject({ code: 0 });
 });
 afterAll(() => folder.remove());
@@ -137,7 +167,7 @@ describe('concordat receipt --match', () => {
 
   it.each([
     [['out/north', '--match', '4'], 'matched.csv has only 3'],
-    [['out', '--match', '1'], 'give a party’s folder'],
+    [['out', '--match', '1'], 'give a folder of a node’s results'],
     [['out', '--key', 'A'], 'give --match'],
     [['out/north', '--key', 'A'], 'give --match'],
     [['out/north'], 'or --match for matched rows'],

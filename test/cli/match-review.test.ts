@@ -29,8 +29,13 @@ describe('concordat match --review', () => {
     delete schema.matching.referenceIn;
     folder.write('nostro.json', schema);
     const { url, child, exited } = await startReview(folder);
-    const query = { pair: 0, list: 'proposals', search: '', skip: 0, ticked: [] };
-    const decision = { query, version: 0, decision: 'confirm', entry: '0' };
+    const query = { party: 0, list: 'proposals', search: '', skip: 0, ticked: [] };
+    const breaks = async (...args: string[]) =>
+      JSON.parse((await run('breaks', ...args, '--state', 'state/ledger', '--json')).stdout);
+    const listed: LedgerBreak[] = (await breaks('list')).breaks;
+    const proposalOf = (row: string) =>
+      listed.find((each) => each.class === 'proposal' && each.key.endsWith(row))!.id;
+    const decision = { party: 0, decision: 'match', ids: [proposalOf('L210')], by: 'nora', reason: 'other' };
     const post = (path: string, body: object, headers = {}) =>
       fetch(new URL(path, url), {
         method: 'POST',
@@ -48,21 +53,33 @@ describe('concordat match --review', () => {
     expect(view).not.toMatch(/miller/i);
     expect(await (await post('/view', { ...query, search: 'Miller' })).text()).toContain('There are none');
     for (const wrong of [
-      { decision: 'undo' },
-      { entry: '2' },
-      { entry: '' },
-      { query: { ...query, pair: 1 } },
+      { decision: 'withdrawal' },
+      { ids: ['unknown'] },
+      { ids: [] },
+      { party: 2 },
+      { by: '' },
+      { reason: 'whim' },
     ])
       expect((await post('/decide', { ...decision, ...wrong })).status).toBe(409);
     const twice = await Promise.all([post('/decide', decision), post('/decide', decision)]);
     expect(twice.map(({ status }) => status).sort()).toEqual([200, 409]);
+    // The page and the command write one record, and each sees what the other has decided.
+    await breaks('reject', proposalOf('L211'), '--by', 'nils', '--reason', 'other');
+    expect(await breaks('show', proposalOf('L210'))).toMatchObject({
+      status: 'approved',
+      acts: [{ type: 'propose', effect: 'match', by: 'nora', reason: 'other' }],
+    });
+    const shown = async (list: string) => (await post('/view', { ...query, list })).text();
+    expect(await shown('decided')).toContain('A rejection by nils, as other');
+    expect(await shown('open')).not.toMatch(/PYA900445|PAY900445/);
+    expect(await shown('open')).toContain('LOAN-77');
     expect((await run(...MATCH)).stderr).toContain(`process ${child.pid}`);
 
     child.kill('SIGKILL');
     await exited;
     expect(await run(...MATCH)).toMatchObject({ code: 0 });
     expect(linesOf(folder, 'matched.csv')).toEqual([expect.stringContaining('manual')]);
-    expect(await run('receipt', 'out/ledger', '--match', '1')).toMatchObject({ code: 0 });
+    expect(folder.text('out/ledger/proposals.csv')).not.toContain('LOAN-77');
   });
 
   it('refuses a node’s folder and any other that is not its own, and leaves it as it was', async () => {
@@ -116,12 +133,16 @@ describe('a state folder', () => {
     folder.alter('nostro.json', { version: 2 });
 
     expect(refusal(await run(...MATCH, '--review'), 2)).toContain('decisions take two people');
+    const alone = ['write-off', idOf('with-differences', ''), '--by', 'nora', '--reason', 'other'];
+    expect((await run('breaks', ...alone, '--state', 'state/ledger')).stderr).toContain(
+      'with the key of nora',
+    );
     expect(await run(...MATCH)).toMatchObject({ code: 0 });
     expect(linesOf(folder, 'matched.csv')).toEqual([expect.stringContaining('PYA900445')]);
     expect(linesOf(folder, 'withdrawn.csv')).toEqual([expect.stringContaining('INV-1001')]);
     expect(linesOf(folder, 'cleared.csv')).toEqual([expect.stringContaining('Postage')]);
     expect(folder.text('out/ledger/proposals.csv')).not.toContain('LOAN-77');
     expect(folder.text('out/ledger/breaks.csv')).toContain('Reversal');
-    expect(await breaks('verify')).toMatchObject({ seals: 4, statements: 11, missing: 0 });
+    expect(await breaks('verify')).toMatchObject({ seals: 0, statements: 11, missing: 0 });
   });
 });

@@ -12,7 +12,13 @@ import { readJsonAs } from '../../node/ledger/files.js';
 import { actionText } from '../../node/ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
-import { type Effect, type JournalAction, ledgerError, peopleShape } from '../../node/ledger/statements.js';
+import {
+  type Effect,
+  type JournalAction,
+  ledgerError,
+  peopleShape,
+  unsigned,
+} from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile, readConfig } from '../../node/service/config.js';
 import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
@@ -29,8 +35,8 @@ import { type JsonFlag, printLines, stdoutPaint, withJsonFailure } from '../outp
 interface BreaksFlags
   extends UnlockOptions,
     JsonFlag,
-    Readonly<Record<'config' | 'key' | 'to', string>>,
-    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason' | 'state', string>>> {
+    Readonly<Record<'config' | 'to', string>>,
+    Readonly<Partial<Record<'key' | 'by' | 'status' | 'owner' | 'comment' | 'reason' | 'state', string>>> {
   readonly approve?: boolean;
   readonly minAge?: number;
 }
@@ -76,7 +82,8 @@ export function define(command: Command): void {
       );
   const asPerson: typeof plain = (...args) =>
     onLedger(...args)
-      .requiredOption('--key <file>', 'your private key, from `concordat breaks person`')
+      .option('--key <file>', 'your private key, from `concordat breaks person`')
+      .addOption(new Option('--by <name>', 'instead, with --state and no policy: your name').conflicts('key'))
       .option('--comment <text>', 'stored with your signature; never redacted');
 
   filtered(['list'], list, 'List the breaks that are not cleared.');
@@ -144,9 +151,7 @@ export function define(command: Command): void {
 }
 
 /** Opens the ledger of a state folder, for each job that has one outside a node. */
-const STATE_FOLDERS: Partial<
-  Record<string, (folder: string) => Promise<{ ledger: Ledger; sign: SignFunction }>>
-> = {
+const STATE_FOLDERS: Partial<Record<string, (folder: string) => Promise<Ledger>>> = {
   matching: async (folder) => (await import('../../matching/cli/state-folder.js')).openPartyLedger(folder),
 };
 
@@ -158,8 +163,7 @@ async function open(
   process.umask(process.umask(0o027) | 0o027);
   if (flags.state !== undefined) {
     const openFolder = STATE_FOLDERS.matching ?? usageError('--state: this build has no matching');
-    const { ledger, sign } = await openFolder(flags.state);
-    return { ledger, asBank: async (use) => use(sign) };
+    return { ledger: await openFolder(flags.state), asBank: async (use) => use(unsigned) };
   }
   const config = readConfig(flags.config).orThrow();
   const suite = defaultSuite(await loadBls());
@@ -173,7 +177,7 @@ async function open(
     expectPermissions(keystore, 'secret');
     return withKeystore(keystore, unlock, suite.bls, (secrets) => {
       // This throws if the keystore is not the bank's.
-      ownIndex(ledger.manifest, config.bank, secrets, suite);
+      ownIndex(current.manifest, config.bank, secrets, suite);
       return use((message) => secrets.sign(message, suite.identity));
     });
   };
@@ -223,7 +227,7 @@ const show: Action = async (flags, [id]) => {
     ...sideTexts(line).map((text) => `Side     ${text}`),
     ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
     ...(totals ? [`Amounts  ${totals}`] : []),
-    ...acts.map((act) => `Signed   ${actionText(act, ledger.unit)}`),
+    ...acts.map((act) => `Action   ${actionText(act, ledger.unit)}`),
   ]);
 };
 
@@ -238,7 +242,9 @@ async function signAsPerson(
   more = {},
 ): Promise<void> {
   const { ledger } = await open(flags);
-  const { by, sign } = loadPersonKey(ledger, flags.key);
+  const { by, sign } = flags.key
+    ? loadPersonKey(ledger, flags.key)
+    : { by: flags.by ?? usageError('give --key or, with --state and no policy, --by'), sign: unsigned };
   for (const id of ids) ledger.row(id);
   for (const [i, id] of ids.entries())
     try {
@@ -252,7 +258,8 @@ async function signAsPerson(
     flags,
     { breaks },
     breaks.map(
-      ({ id, status, effect }) => `${id} is ${status}${effect ? ` as a ${effect}` : ''}; signed by ${by}`,
+      ({ id, status, effect }) =>
+        `${id} is ${status}${effect ? ` as a ${effect}` : ''}; ${flags.key ? 'signed' : 'recorded'} by ${by}`,
     ),
   );
 }

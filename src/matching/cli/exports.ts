@@ -131,11 +131,10 @@ export function importFile(
   book: Book,
   party: PartyFile,
   day: number,
-  { state, confirm = [] }: ExportFlags,
+  { confirm = [] }: ExportFlags,
 ): ImportSummary {
   const { kind, from, exported, file } = party;
   const balances = closingBalances(book, party);
-  if (!state) return book.import({ kind: 'full', rows: exported.rows.splice(0), balances, digest: '', day });
   const digest = exported.digest();
   try {
     return book.import({

@@ -1,25 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import {
-  asOfOption,
-  commandLine,
-  type ShareLimit,
-  shareLimit,
-  whereOption,
-  wholeNumber,
-} from '../../cli/options.js';
+import { asOfOption, commandLine, type ShareLimit, shareLimit, whereOption } from '../../cli/options.js';
 import { type JsonFlag, printPage, warn } from '../../cli/output.js';
 import { type Progress, progressOn } from '../../cli/progress.js';
-import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
-import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { parseDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
-import { expectNoRealManifest } from '../../node/setup/bank-files.js';
-import { jsonText } from '../../report/text/formats.js';
 import { label } from '../../report/text/layout.js';
 import { counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
@@ -36,15 +25,13 @@ import { usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
 import { Book } from '../core/book/book.js';
-import { MemoryBookStore } from '../core/book/store.js';
 import type { ImportSummary } from '../core/book/types.js';
-import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
+import { runLocalPeriod } from '../core/local-period.js';
+import type { PairOutcome } from '../core/types.js';
 import { setupHints } from '../report/hints.js';
 import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.js';
 import { maskedAmount, maskedRole } from '../report/party-period.js';
-import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
-import { matchBooks } from '../sim/simulate-matching.js';
-import type { SimulatedMatching } from '../sim/types.js';
+import { type MatchingSummary, matchingCounts, type PartyResults, summaryLines } from '../report/summary.js';
 import {
   addExportOptions,
   closingBalances,
@@ -58,15 +45,9 @@ interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly review?: boolean;
   readonly schema: string;
   readonly out: string;
-  readonly seed?: number;
   readonly maxBreaks?: ShareLimit;
   readonly unmaskedBreaks?: boolean;
 }
-
-/** The files beside the parties' folders, each with the description that the terminal shows. */
-const COMMON_FILES: Readonly<Record<string, string>> = {
-  'manifest.json': 'the parties’ keys, for `concordat verify`',
-};
 
 /** The most notices that the terminal shows. */
 const MAX_NOTICES = 10;
@@ -86,7 +67,8 @@ party's name. \`concordat check --help\` explains how to describe a file.
 
 With --state, each run goes on from the one before: open rows wait for their
 partners, and a corrected row dissolves its match. The \`breaks\` commands work
-on that folder.`;
+on that folder. Nothing is signed: results for \`verify\` and \`receipt\` come
+from nodes.`;
 
 /** Defines `concordat match`, which runs one period of bilateral matching among the parties whose files are given. */
 export function define(command: Command): void {
@@ -106,7 +88,6 @@ export function define(command: Command): void {
     );
   addExportOptions(command);
   command
-    .option('--seed <n>', 'seed of the keys and salts, to repeat a run (default: random)', wholeNumber(0))
     .option(
       '--max-breaks <N|P%>',
       'exit 1 if more rows than this stay open between the parties; files are still written (default: no limit)',
@@ -128,38 +109,35 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
   const source = readSchemaFile(flags.schema);
   const { schema } = source;
   const parties = await readParties(source, names, files, flags, progress);
-  for (const party of parties) expectPairsWithinLimit(party, names);
   const day = Math.max(0, Number(parseDay(flags.asOf ?? '') ?? Math.floor(wallTime() / 86_400_000)));
   const state = flags.state
     ? await (await import('./state-folder.js')).StateFolder.open(flags.state, schema, names)
     : null;
   try {
-    const books =
-      state?.books ??
-      names.map((name) => new Book(matchingRules(schema), name, new MemoryBookStore('one-period')));
-    const importAll = () => parties.map((party, i) => importFile(books[i]!, party, day, flags));
-    await state?.takeApprovals(day);
-    if (flags.review && state?.hasPolicy)
+    if (flags.review && (await state?.usedLedgers())?.some(({ journal }) => journal.people.length > 0))
       usageError('--review: this folder has a policy, so decisions take two people: use `concordat breaks`');
-    const imports = state ? state.transaction(importAll) : importAll();
-    progress.show('matching');
-    const onProgress = ({ done, pairs }: { done: number; pairs: number }) =>
-      progress.show(`matching: ${done} of ${counted(pairs, 'pair')}`);
-    const options = { schema, seed: flags.seed, onProgress };
-    let period = await (state ? state.match(day, options) : matchBooks(books, day, options));
-    progress.clear();
-    if (state && flags.review && period.agreement)
-      period = await (await import('./review.js')).review(state, day, period);
-    progress.show('writing the result');
-    // A failed run writes nothing, so that it cannot replace the files of a successful one.
-    const written: OutputFiles = period.agreement ? outputFiles(schema, parties, period, flags) : new Map();
-    if (written.size > 0) {
-      expectNoRealManifest(flags.out);
-      writeDirectory(flags.out, written);
-      state?.record(period, day, flags.out);
+    const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
+    const results = books.map((book) => ({ name: book.bank, book, outcomes: [] as PairOutcome[] }));
+    let imports: ImportSummary[] | undefined;
+    let written: string[] = [];
+    // The files are written before the books are committed, so that no failure loses the report of a match.
+    const runPeriod = (): void => {
+      imports ??= parties.map((party, i) => importFile(books[i]!, party, day, flags));
+      progress.show('matching');
+      for (const [i, outcomes] of runLocalPeriod(books, day).entries())
+        results[i]!.outcomes.push(...outcomes);
+      progress.show('writing the result');
+      const output = outputFiles(schema, parties, results, flags);
+      writeDirectory(flags.out, output);
+      written = [...output.keys()];
+      progress.clear();
+    };
+    await (state ? state.update(day, runPeriod) : runPeriod());
+    if (state && flags.review) {
+      await (await import('./review.js')).review(state);
+      await state.update(day, runPeriod);
     }
-    progress.clear();
-    printSummary({ parties, imports, period, written: [...written.keys()] }, flags);
+    printSummary({ schema, parties, imports: imports!, results, written }, flags);
   } finally {
     await state?.close();
   }
@@ -167,26 +145,21 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
 
 /** A finished run. */
 interface FinishedMatch {
+  readonly schema: Schema;
   readonly parties: readonly PartyFile[];
   readonly imports: readonly ImportSummary[];
-  readonly period: SimulatedMatching;
+  readonly results: readonly PartyResults[];
   readonly written: readonly string[];
 }
 
-function printSummary({ parties, imports, period, written }: FinishedMatch, flags: MatchFlags): void {
-  const { schema } = period.manifest;
-  const results = period.parties.map((party) => ({
-    ...party,
-    outcomes: party.coSigned.map(({ outcome }) => outcome),
-  }));
+function printSummary(
+  { schema, parties, imports, results, written }: FinishedMatch,
+  flags: MatchFlags,
+): void {
   const summary: MatchingSummary = {
     version: 1,
     parties: parties.length,
-    agreement: period.agreement,
-    pairs: period.pairs,
     ...matchingCounts(results),
-    bytes: { total: period.traffic.total.bytes },
-    violations: period.violations,
     hints: setupHints(matchingRules(schema), results),
   };
   const notices = parties.flatMap(({ name, file, exported }) =>
@@ -201,9 +174,9 @@ function printSummary({ parties, imports, period, written }: FinishedMatch, flag
       ? [...read.flatMap((each, i) => label(i === 0 ? 'Read' : '', importText(each), paint)), '']
       : []),
     ...noticeLines(parties, paint),
-    ...writtenLines(written.length > 0 ? flags.out : null, paint),
+    ...writtenLines(flags.out, paint),
   ]);
-  const failure = period.violations[0] ?? imbalanceOf(period) ?? excessOfBreaks(summary, flags);
+  const failure = imbalanceOf(results) ?? excessOfBreaks(summary, flags);
   if (failure === null) return;
   warn(failure);
   process.exitCode = 1;
@@ -226,34 +199,31 @@ function partyNames(files: readonly string[]): string[] {
   if (files.length > MAX_BANKS) usageError(`matching takes the files of at most ${MAX_BANKS} parties`);
   const names = bankNames(files);
   for (const [i, name] of names.entries())
-    if (/^\.{0,2}$/.test(name) || Object.hasOwn(COMMON_FILES, name.toLowerCase()))
+    if (/^\.{0,2}$/.test(name))
       usageError(`${files[i]}: a party cannot be called "${name}", because its folder has its name`);
   return names;
 }
 
 function expectUsableOutput(names: readonly string[], files: readonly string[], flags: MatchFlags): void {
   expectDirectory(flags.out);
-  expectNoRealManifest(flags.out);
   for (const name of names) expectDirectory(join(flags.out, name));
   const own = [...Object.keys(PARTY_FILES), UNMASKED_BREAKS];
   expectNoInput(
     flags.out,
-    [...Object.keys(COMMON_FILES), ...names.flatMap((name) => own.map((file) => join(name, file)))],
+    names.flatMap((name) => own.map((file) => join(name, file))),
     [flags.schema, ...files.map((name) => tryLocate(name)?.from ?? name)],
   );
 }
 
-function usableRules({ file, schema }: SchemaFile, parties: number): MatchingRules {
+function expectUsableRules({ file, schema }: SchemaFile, parties: number): void {
   if (schema.matching === undefined)
     usageError(
       `${file} has no \`matching\` rules: \`concordat match --help\` shows some; for copies of one table, use \`concordat reconcile\``,
     );
-  const rules = matchingRules(schema);
-  if (rules.counterparty === null && parties > 2)
+  if (matchingRules(schema).counterparty === null && parties > 2)
     usageError(
       `${file}: with more than two files, matching.counterparty must name the field with the other party`,
     );
-  return rules;
 }
 
 async function readParties(
@@ -263,7 +233,7 @@ async function readParties(
   flags: MatchFlags,
   progress: Progress,
 ): Promise<PartyFile[]> {
-  usableRules(source, names.length);
+  expectUsableRules(source, names.length);
   const declarations = declarationsOf(names, flags);
   const selected = tableFiles(files, names, source).flatMap((each, i) =>
     applySelection([each], source.schema, flags, declarations[i]!.kind),
@@ -283,41 +253,29 @@ async function readParties(
   }));
 }
 
-/** Refuses a file with more rows for one pair than a period takes, since that pair could not be confirmed. */
-function expectPairsWithinLimit(
-  { name, file, exported: { rows } }: PartyFile,
-  names: readonly string[],
-): void {
-  const limit = DEFAULT_PAIR_LIMITS.rows;
-  if (rows.length <= limit) return;
-  for (const other of names.filter((each) => each !== name))
-    if (rows.filter(({ counterparty }) => counterparty === other).length > limit)
-      usageError(`${file}: more than ${grouped(limit)} rows face ${other}; select fewer with --where`);
-}
-
 function outputFiles(
   schema: Schema,
   parties: readonly PartyFile[],
-  period: SimulatedMatching,
+  results: readonly PartyResults[],
   { out, asOf, unmaskedBreaks }: MatchFlags,
 ): OutputFiles {
   const members = parties.map(({ name }) => name);
   const balances = parties.map((party, i) => {
-    const { book } = period.parties[i]!;
+    const { book } = results[i]!;
     // The balance of an earlier statement would give the other party a wrong expected one.
     const latest = new Set(book.checks().map(({ closing, provisional }) => (provisional ? null : closing)));
     return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
   });
   const files = new Map<string, string | Iterable<string>>();
   for (const [i, { name, exported }] of parties.entries()) {
-    const { book, coSigned } = period.parties[i]!;
+    const { book, outcomes } = results[i]!;
     const own = partyFiles(
       {
         schema,
         book,
         members,
         period: null,
-        pairs: coSigned,
+        outcomes: outcomes.map((outcome) => ({ ...outcome, rules: book.rules })),
         today: parseDay(asOf ?? '') ?? undefined,
         balances: balances[i],
         theirBalances: parties.length === 2 ? balances[1 - i] : [],
@@ -330,7 +288,7 @@ function outputFiles(
       own.set(UNMASKED_BREAKS, '');
     for (const [file, content] of own) files.set(join(name, file), content);
   }
-  return files.set('manifest.json', jsonText(manifestDocument(period.manifest)));
+  return files;
 }
 
 function noticeLines(parties: readonly PartyFile[], paint: Paint): string[] {
@@ -342,16 +300,11 @@ function noticeLines(parties: readonly PartyFile[], paint: Paint): string[] {
   return lines.length > 0 ? [...lines, ''] : [];
 }
 
-function writtenLines(out: string | null, paint: Paint): string[] {
-  if (out === null) return label('Written', 'nothing: existing files are unchanged', paint);
-  const list = (files: Readonly<Record<string, string>>): string[] =>
-    Object.entries(files).map(([name, purpose]) => `  ${name.padEnd(16)} ${purpose}`);
-  return [
-    join(out, 'PARTY'),
-    ...list({ ...PARTY_FILES, 'pair-….json': 'each co-signed result, for `concordat verify`' }),
-    out,
-    ...list(COMMON_FILES),
-  ].map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`);
+function writtenLines(out: string, paint: Paint): string[] {
+  const files = Object.entries(PARTY_FILES).map(([name, purpose]) => `  ${name.padEnd(16)} ${purpose}`);
+  return [join(out, 'PARTY'), ...files].map(
+    (line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`,
+  );
 }
 
 function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: MatchFlags): string | null {
@@ -363,7 +316,7 @@ function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: Matc
   return `${grouped(open)} of ${counted(total, 'row')} stay open, more than --max-breaks ${maxBreaks.text} allows`;
 }
 
-function imbalanceOf({ parties }: SimulatedMatching): string | null {
+function imbalanceOf(parties: readonly PartyResults[]): string | null {
   for (const { name, book } of parties) {
     const { rules } = book;
     const check = book.checks().find(({ unexplained }) => unexplained);

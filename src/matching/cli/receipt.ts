@@ -47,18 +47,17 @@ export const MATCH_RECEIPTS = {
 
 /**
  * Writes the receipt for a match, after verifying it as its reader will.
- * @param folder a party's folder
+ * @param folder the folder of a period in a node's results
  * @param match the number of the match in `matched.csv`
  * @throws `InputOutputError`
  */
 async function writeReceipt(folder: string, match: number, flags: Flags): Promise<void> {
-  // `concordat match` writes the manifest once, beside the parties' folders.
-  const locate = (name: string): string =>
-    [join(folder, name), join(folder, '..', name)].find((file) => existsSync(file)) ?? join(folder, name);
-  const { manifest: manifestFile = locate('manifest.json'), out } = flags;
+  const { manifest: manifestFile = join(folder, 'manifest.json'), out } = flags;
   const proofsFile = join(folder, PROOFS_FILE);
   if (!existsSync(proofsFile))
-    usageError(`${folder} has no ${PROOFS_FILE}: give a party’s folder, which also has matched.csv`);
+    usageError(
+      `${folder} has no ${PROOFS_FILE}: give a folder of a node’s results, because \`concordat match\` signs nothing`,
+    );
   expectFile(out);
   expectNoInput(dirname(out), [basename(out)], [manifestFile, proofsFile, join(folder, 'matched.csv')]);
   const proofs = readInput(proofsFile, MAX_PROOFS_BYTES);

@@ -44,16 +44,20 @@ export class SqliteBookStore implements BookStore {
       copies.set(name, copy);
       return copy;
     };
+    const set = (key: string, value: T): void => {
+      const copy = loadCopy();
+      file.set(prefix + key, serialize(value));
+      copy?.set(key, value);
+    };
     return {
       get: (key) => {
         if (loadCopy()) return copies.get(name)!.get(key);
         const bytes = file.get(prefix + key);
         return bytes ? deserialize(bytes) : undefined;
       },
-      set: (key, value) => {
-        const copy = loadCopy();
-        file.set(prefix + key, serialize(value));
-        copy?.set(key, value);
+      set,
+      setAll: (entries) => {
+        for (const [key, value] of entries) set(key, value);
       },
       delete: (key) => {
         file.set(prefix + key, null);

@@ -4,12 +4,12 @@
  */
 
 import * as v from 'valibot';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import { withChecksum } from '../../node/ledger/files.js';
+import type { LedgerTerms } from '../../node/ledger/journal.js';
 import {
   type BreakObservation,
   hex32,
@@ -111,7 +111,7 @@ const byPriority = (a: Listed, b: Listed): number =>
 /** A book at the time when a folder of results is written. */
 export interface ReportedBook {
   readonly book: Book;
-  readonly manifest: Manifest;
+  readonly manifest: LedgerTerms;
   /** The number of the folder, from 1. */
   readonly period: number;
   readonly day: number;

@@ -1,7 +1,7 @@
 /**
  * The results of a matching node. Each reading of the export has a folder in `results`, named like that of an epoch, which
- * appears by one rename and never changes. It holds {@link PERIOD_FILE}, the party's files of `concordat match`, and the
- * files of the break ledger.
+ * appears by one rename and never changes. It holds {@link PERIOD_FILE}, the party's files of `concordat match`, the
+ * co-signed results with the data for receipts, and the files of the break ledger.
  */
 
 import { join } from 'node:path';
@@ -18,8 +18,10 @@ import { wallTime } from '../../system/time.js';
 import type { Book } from '../core/book/book.js';
 import { reconcilingMatches } from '../core/pair/body.js';
 import type { PairStatus } from '../core/pair/chain.js';
+import { pairResultDocument } from '../core/pair/document.js';
 import type { CoSignedPair } from '../core/pair/result.js';
 import { partyFiles } from '../report/party-files.js';
+import { PROOFS_FILE, proofLines } from '../report/proofs-file.js';
 import { periodLedgerFiles } from './period-breaks.js';
 import { ROWS_FILE, rowLines } from './rows-file.js';
 import type { Reading } from './store.js';
@@ -138,14 +140,18 @@ export function readingFiles(
       book,
       members,
       period,
-      pairs: signed,
-      rulesOf,
+      outcomes: signed.map((pair) => ({ ...pair.outcome, rules: rulesOf(pair) })),
       today: BigInt(reading.day),
       balances: book.checks().some(({ provisional }) => provisional) ? [] : reading.balances,
       notices: reading.notices,
     },
     style,
   );
+  for (const pair of signed) {
+    const name = pair.outcome.counterparty.replace(/[^\p{L}\p{N}._-]/gu, encodeURIComponent);
+    files.set(`pair-${name}-${pair.outcome.period}.json`, jsonText(pairResultDocument(rulesOf(pair), pair)));
+  }
+  files.set(PROOFS_FILE, proofLines(book.rules, signed));
   for (const [name, text] of periodLedgerFiles({ book, manifest, period, day: reading.day, results: signed }))
     files.set(name, text);
   files.set(ROWS_FILE, rowLines(book, signed, rulesOf, breaks));

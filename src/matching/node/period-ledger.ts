@@ -1,19 +1,20 @@
 import { join } from 'node:path';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { LedgerOptions } from '../../node/ledger/contract.js';
 import { epochFolders, readChecksummed } from '../../node/ledger/files.js';
+import type { LedgerTerms } from '../../node/ledger/journal.js';
 import {
   type BreakRow,
   breaksOf,
   Ledger,
+  type LedgerOptionsOver,
   type Proposal,
   type ResolutionEffects,
 } from '../../node/ledger/ledger.js';
-import { sha256Hex, type TrackedBreak } from '../../node/ledger/observations.js';
+import { type BreakObservation, sha256Hex, type TrackedBreak } from '../../node/ledger/observations.js';
 import { EFFECTS, type Effect, type JournalAction, ledgerError } from '../../node/ledger/statements.js';
 import { compareKeyText } from '../../report/model/break-order.js';
 import { existsSync } from '../../system/files.js';
@@ -42,7 +43,7 @@ interface ReadPeriod {
   /** The digest by which statements name it. */
   readonly root: string;
   readonly day: number;
-  readonly manifest: Manifest;
+  readonly manifest: LedgerTerms;
 }
 
 /** The id of something that stands: `BANK/PERIOD/LEAF` for a match, `BANK/own-…` for a clearing, or `BANK/pair`. */
@@ -77,13 +78,13 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
 
   /** @param openBook returns the book, if this process has it open */
   constructor(
-    options: LedgerOptions,
+    options: LedgerOptionsOver<LedgerTerms>,
     private readonly openBook?: () => Book,
   ) {
     super(options);
   }
 
-  override get manifest(): Manifest {
+  override get manifest(): LedgerTerms {
     return this.options.manifestAt(Number.POSITIVE_INFINITY);
   }
 
@@ -92,7 +93,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     return matchingRules((this.#periods.get(this.epoch)?.manifest ?? this.manifest).schema);
   }
 
-  get #manifests(): Manifest[] {
+  get #manifests(): LedgerTerms[] {
     const manifests = [this.options.manifestAt(0)];
     for (;;) {
       const next = this.options.manifestAt(manifests.length);
@@ -102,7 +103,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   }
 
   /** Leaves out the manifests before the folder's own, so that a key that was retired by then signs no policy for it. */
-  protected override manifestsAfter(period: number): Manifest[] {
+  protected override manifestsAfter(period: number): LedgerTerms[] {
     const manifests = this.#manifests;
     const { consortiumId } = this.#periods.get(period)?.manifest ?? manifests[0]!;
     return manifests.slice(manifests.findIndex((each) => equalBytes(each.consortiumId, consortiumId)));
@@ -133,7 +134,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
 
   /** Verifies the co-signed results, and that each follows the one before it in its pair's chain. */
   protected verifySeals() {
-    const manifests = this.#manifests;
+    const manifests = this.#manifests.filter((each) => each instanceof Manifest);
     const latest = new Map<string, PairResult>();
     let seals = 0;
     for (const { folder } of this.#periods.values())
@@ -168,6 +169,11 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
         STANDING_ID.test(id) ? `${id} does not exist, or no longer stands` : `there is no break ${id}`,
       )
     );
+  }
+
+  /** Returns the description and the rows of a break, a match or a clearing. */
+  observationOf(id: string): BreakObservation {
+    return this.find(id).observation;
   }
 
   #lookUp(id: string): TrackedBreak | undefined {
@@ -293,7 +299,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     for (const proposal of new Set(this.#effectsByBreak().values())) {
       const { effect, approver, digest: id } = proposal;
       if (!effect || !approver || this.#done.has(id)) continue;
-      const breaks = breaksOf(proposal).map((each) => this.find(each.break).observation);
+      const breaks = breaksOf(proposal).map((each) => this.observationOf(each.break));
       // A journal entry need not have passed through `append`.
       if (obstacleTo(rules, effect, breaks)) continue;
       approvals.set(id, approvalOf({ rules, bank: this.options.bank }, id, effect, rowsOf(breaks)));
@@ -329,7 +335,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   totalsOf({ together, effect, status }: BreakRow): string | null {
     // The rows of a cleared break may have the fields of an earlier manifest.
     if (together.length === 0 || effect === 'restart' || status === 'cleared') return null;
-    return totalsText(this.rules, rowsOf(together.map((id) => this.find(id).observation)));
+    return totalsText(this.rules, rowsOf(together.map((id) => this.observationOf(id))));
   }
 
   expectPossible(proposal: Extract<JournalAction, { type: 'propose' }>): void {
@@ -347,7 +353,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
     const obstacle = obstacleTo(
       rules,
       effect,
-      all.map((each) => this.find(each.break).observation),
+      all.map((each) => this.observationOf(each.break)),
     );
     if (obstacle) ledgerError(obstacle);
   }

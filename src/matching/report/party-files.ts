@@ -5,7 +5,6 @@ import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
 import { isReconciling } from '../core/matcher/candidates.js';
-import { pairResultDocument } from '../core/pair/document.js';
 import { otherSide, pairedRows, pick, sharedRow } from '../core/rows.js';
 import type { IndexedMatch, SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
@@ -22,7 +21,6 @@ import {
   partyFindings,
   passName,
 } from './party-period.js';
-import { PROOFS_FILE, proofLines } from './proofs-file.js';
 
 export type { PartyPeriod } from './party-period.js';
 
@@ -35,14 +33,13 @@ export const PARTY_FILES: Readonly<Record<string, string>> = {
   'cleared.csv': 'rows that are offset or written off',
   'balances.json': 'the book’s total, and its parts',
   'report.html': 'rates, breaks and balances, for a browser',
-  [PROOFS_FILE]: 'the data for `concordat receipt`',
 };
 
 /** The copy of `breaks.csv` that shows sensitive values. */
 export const UNMASKED_BREAKS = 'breaks-unmasked.csv';
 
 /**
- * Returns the {@link PARTY_FILES} by name, and the document of each result. They show only this party's pairs, and the counterparty's rows as this
+ * Returns the {@link PARTY_FILES} by name. They show only this party's pairs, and the counterparty's rows as this
  * party would book them. Sensitive values are masked, except in `matched.csv`, which like `reconciled.csv` is the
  * result itself.
  *
@@ -61,14 +58,8 @@ export function partyFiles(
     ['withdrawn.csv', withdrawnCsv(findings)],
     ['cleared.csv', clearedCsv(findings)],
     ['balances.json', balancesJson(findings)],
-    [PROOFS_FILE, proofLines(findings.rules, period.pairs)],
     ['report.html', partyPage(findings)],
   ]);
-  for (const [i, { rules, counterparty, period: number }] of findings.outcomes.entries())
-    files.set(
-      `pair-${counterparty.replace(/[^\p{L}\p{N}._-]/gu, encodeURIComponent)}-${number}.json`,
-      jsonText(pairResultDocument(rules, period.pairs[i]!)),
-    );
   if (style.unmaskedBreaks && hasSensitive(period.schema))
     files.set(UNMASKED_BREAKS, breaksCsv(findings, false));
   return files;

@@ -41,8 +41,7 @@ const MAX_GROUP = 8;
 /** The most characters of a value that are shown. */
 const MAX_TEXT = 80;
 
-const DRY_RUN_NOTE =
-  'A dry run: one process had the keys of all parties, so its signatures prove nothing to others.';
+const UNSIGNED_NOTE = 'One process read the files of all parties, so nobody has signed this result.';
 
 const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
   withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
@@ -55,7 +54,7 @@ const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
 };
 
 /** The reason for each kind of proposal, in words. */
-export const REASONS: Readonly<Record<Proposal['reason'], string>> = {
+const REASONS: Readonly<Record<Proposal['reason'], string>> = {
   pass: 'the rules are not sure',
   worse: 'worse than the withdrawn match',
   typo: 'a likely typo',
@@ -125,7 +124,7 @@ function overview(findings: PartyFindings, rates: readonly CounterpartyRate[]): 
       ? html`<p class="verdict good">✔ No breaks</p>`
       : html`<p class="verdict odd">${counted(breaks.length, 'break')}</p>`;
   return html`<p class="soft">The rows of ${party} against those of ${others.length === 1 ? others[0]! : `${others.length} other members`}. Their rows are shown as ${party} would book them.</p>
-<p class="soft">${period === null ? DRY_RUN_NOTE : `Reading ${period}. The files pair-….json are its co-signed results.`}</p>
+<p class="soft">${period === null ? UNSIGNED_NOTE : `Reading ${period}. The files pair-….json are its co-signed results.`}</p>
 ${verdict}${unbalanced}${unconfirmed.length === 0 ? [] : html`<p class="bad">No result is confirmed with ${fewNames(unconfirmed)}, so those rows stay open.</p>`}${tileList(tiles)}`;
 }
 

@@ -12,7 +12,6 @@ import { type BalanceProof, totalOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import type { BalanceCheck } from '../core/book/checks.js';
 import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
-import type { CoSignedPair } from '../core/pair/result.js';
 import type { IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
 
 /** One reading of a party's export, with its results. */
@@ -22,12 +21,10 @@ export interface PartyPeriod {
   readonly book: Book;
   /** The names of all members, with this party. */
   readonly members: readonly string[];
-  /** The number of a node's reading, or null for a dry run. */
+  /** The number of a node's reading, or null for `concordat match`. */
   readonly period: number | null;
-  /** The results since the party's last report. */
-  readonly pairs: readonly CoSignedPair[];
-  /** Returns the rules under which a result was signed. By default they are the book's. */
-  readonly rulesOf?: (pair: CoSignedPair) => MatchingRules;
+  /** The outcomes since the party's last report, each with the rules under which it was reached. */
+  readonly outcomes: readonly (PairOutcome & { readonly rules: MatchingRules })[];
   /** The day on which ages are taken, in days since 1970-01-01. By default it is the latest date of a row. */
   readonly today?: bigint | undefined;
   /** The closing balances that the party's source states. */
@@ -53,8 +50,6 @@ export interface AgedBreak extends Omit<ItemBreak, 'since'> {
 export interface PartyFindings extends PartyPeriod {
   readonly rules: MatchingRules;
   readonly today: bigint;
-  /** The outcome of each of `pairs`, with its rules. */
-  readonly outcomes: readonly (PairOutcome & { readonly rules: MatchingRules })[];
   /** The breaks by kind, and within a kind the oldest and then the largest first. */
   readonly breaks: readonly AgedBreak[];
   readonly proposals: readonly Proposal[];
@@ -64,16 +59,14 @@ export interface PartyFindings extends PartyPeriod {
 
 /** Lists a party's breaks, proposals and balance proofs. */
 export function partyFindings(period: PartyPeriod): PartyFindings {
-  const { book, members, pairs, rulesOf } = period;
+  const { book, members, outcomes } = period;
   const { rules } = book;
-  const outcomes = pairs.map((pair) => ({ ...pair.outcome, rules: rulesOf?.(pair) ?? rules }));
   const breaks = book.breaks(members);
   const today = period.today ?? latestDay(rules, outcomes, breaks);
   return {
     ...period,
     rules,
     today,
-    outcomes,
     breaks: breaks.map((each) => withFigures(rules, each, today)).sort(compareBreaks),
     proposals: book.proposals(),
     proofs: book.pairs.flatMap((pair) =>

@@ -1,5 +1,5 @@
 /**
- * The file from which a party issues receipts. It has one JSON value on each line: a header, and then each
+ * The file from which a node issues receipts. It has one JSON value on each line: a header, and then each
  * co-signed result, followed by one line for each match, in the order of `matched.csv`. It holds the rows and
  * the key of their salts, so it is as confidential as that table.
  */
@@ -17,8 +17,6 @@ export const PROOFS_FILE = 'proofs.jsonl';
 
 /** The most that Node reads from a file at once. */
 export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
-
-const LEAVES_AT_ONCE = 256;
 
 const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
 
@@ -38,17 +36,7 @@ export function* proofLines(rules: MatchingRules, pairs: readonly CoSignedPair[]
     const contents = leafContents(rules, outcome);
     if (contents.length === 0) continue;
     yield `"${toHex(encode(pairCodec, { coSigned, bodyKey, matches: contents.length }))}"\n`;
-    const { bytes, offsets, length } = contents;
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    for (let start = 0; start < length; start += LEAVES_AT_ONCE) {
-      const end = Math.min(start + LEAVES_AT_ONCE, length);
-      const first = offsets[start]!;
-      const digits = buffer.toString('hex', first, offsets[end]);
-      const lines: string[] = [];
-      for (let leaf = start; leaf < end; leaf++)
-        lines.push(digits.slice(2 * (offsets[leaf]! - first), 2 * (offsets[leaf + 1]! - first)));
-      yield `"${lines.join('"\n"')}"\n`;
-    }
+    for (let leaf = 0; leaf < contents.length; leaf++) yield `"${toHex(contents.at(leaf))}"\n`;
   }
 }
 

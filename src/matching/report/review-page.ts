@@ -10,7 +10,7 @@ import { totalOf } from '../core/balance-proof.js';
 import type { RowsOfPair } from '../core/book/types.js';
 import type { SharedRow } from '../core/types.js';
 import { allRows, matchGroup, totalsText } from './decisions.js';
-import { maskedCell } from './party-period.js';
+import { maskedCell, maskedRole } from './party-period.js';
 
 /** The lists of the page, with their titles. */
 export const LISTS = {
@@ -18,24 +18,26 @@ export const LISTS = {
   differences: 'With differences',
   open: 'Open rows',
   closed: 'Closed',
+  decided: 'Decided',
 } as const;
 export type ListName = keyof typeof LISTS;
 
 /** The decisions, each with the label of its button and its key. */
 const BUTTONS = {
-  confirm: ['Confirm', 'c'],
-  reject: ['Reject', 'r'],
   match: ['Match', 'm'],
+  rejection: ['Reject', 'r'],
   'write-off': ['Write off', 'w'],
-  undo: ['Undo', 'u'],
+  withdrawal: ['Undo', 'u'],
+  reopen: ['Take back', 'u'],
 } as const;
 export type Decision = keyof typeof BUTTONS;
 
 export const ENTRIES_PER_PAGE = 50;
 
-/** The rows of both parties in the signs of the left one, with the local fields of each. */
+/** The rows of both parties in the signs of the reviewed one, with the local fields of each. */
 export interface Entry extends RowsOfPair {
-  readonly id: string;
+  /** The ids of its breaks in the ledger. */
+  readonly ids: readonly string[];
   readonly title: string;
   readonly decisions: readonly Decision[];
 }
@@ -43,10 +45,11 @@ export interface Entry extends RowsOfPair {
 /** One page of one list. */
 export interface ReviewView {
   readonly rules: MatchingRules;
-  /** The left party and the right one. */
-  readonly names: string[];
+  /** The party whose ledger is shown. */
+  readonly party: string;
   readonly list: ListName;
-  readonly counts: Readonly<Partial<Record<ListName, number>>>;
+  /** The lists whose lengths are shown. */
+  readonly lists: Readonly<Partial<Record<ListName, readonly Entry[]>>>;
   readonly entries: readonly Entry[];
   readonly skip: number;
   readonly total: number;
@@ -94,9 +97,11 @@ export function reviewShell(): { body: string; policy: string } {
 </head>
 <body>
 <header>
-<div class="bar"><h1>Review</h1><select id="pair" aria-label="Pair"></select>
+<div class="bar"><h1>Review</h1><select id="party" aria-label="Party"></select>
 <input id="search" type="search" aria-label="Search" placeholder="Search">${button('finish', '', 'Finish', 'f')}</div>
-<p class="soft"><kbd>↓</kbd> <kbd>↑</kbd> or <kbd>j</kbd> <kbd>k</kbd> move, <kbd>Space</kbd> ticks a row, and <kbd>/</kbd> searches. Each decision is saved at once.</p>
+<div class="bar"><label>Your name <input id="by" required maxlength="64" autofocus></label>
+<label>Reason <select id="reason" required><option value="">Choose one</option></select></label></div>
+<p class="soft"><kbd>↓</kbd> <kbd>↑</kbd> or <kbd>j</kbd> <kbd>k</kbd> move, <kbd>Space</kbd> ticks a row, and <kbd>/</kbd> searches. Each decision is saved at once, and takes effect when you finish. A party writes off only its own rows.</p>
 </header>
 <main><p id="said" role="status"></p><div id="view"></div><div id="selection"></div></main>
 <script type="module">${trusted(script)}</script>
@@ -129,8 +134,16 @@ function differs(rules: MatchingRules, sides: readonly (readonly SharedRow[])[],
   return new Set(values).size > 1;
 }
 
+/** Returns the names of an entry's two parties. */
+const namesOf = ({ rules, party }: ReviewView, { counterparty }: Entry): string[] => [
+  party,
+  maskedRole(rules, rules.counterparty, counterparty),
+];
+
 /** Renders the two sides next to each other, with one line for each field. */
-function comparison({ rules, names }: ReviewView, entry: Entry): Html {
+function comparison(view: ReviewView, entry: Entry): Html {
+  const { rules } = view;
+  const names = namesOf(view, entry);
   const sides = [allRows({ ours: entry.ours }), entry.theirs];
   const lines = filledFields(rules, sides.flat()).map((field) => {
     const isMarked = differs(rules, sides, field);
@@ -150,20 +163,22 @@ function comparison({ rules, names }: ReviewView, entry: Entry): Html {
   const heads = names.map(
     (name, side) => html`<th scope="col">${name}, ${counted(sides[side]!.length, 'row')}</th>`,
   );
-  return html`<div class="bar"><h2>${entry.title}</h2>${buttons}${entry.id === '' ? button('untick', '', 'Clear', 'Escape') : ''}</div>
+  return html`<div class="bar"><h2>${entry.title}</h2>${buttons}${entry === view.selection ? button('untick', '', 'Clear', 'Escape') : ''}</div>
 <p class="soft">${totals}</p><table class="compared"><thead><tr><th scope="col">Field</th>${heads}</tr></thead><tbody>${lines}</tbody></table>`;
 }
 
-/** Renders entries of one row each as a table, in which they can be ticked. */
-function openRows({ rules, names, entries }: ReviewView): Html {
+/** Renders entries as a table, in which they can be ticked. */
+function openRows(view: ReviewView): Html {
+  const { rules, entries } = view;
   const fields = filledFields(rules, entries.flatMap(allRows));
   const classOf = (field: number): string => (field === rules.amount ? 'number' : '');
   const lines = entries.map((entry) => {
-    const [row] = allRows(entry);
     const cells = fields.map(
-      (field) => html`<td class="${classOf(field)}">${maskedCell(rules, row!, field)}</td>`,
+      (field) =>
+        html`<td class="${classOf(field)}">${allRows(entry).map((row) => html`${maskedCell(rules, row, field)}<br>`)}</td>`,
     );
-    return html`<tr><td><label><input type="checkbox" data-entry="${entry.id}"> ${names[entry.theirs.length]!}</label></td>${cells}</tr>`;
+    const holders = namesOf(view, entry).filter((_, side) => [entry.ours, entry.theirs][side]!.length > 0);
+    return html`<tr><td><label><input type="checkbox" data-entry="${entry.ids[0]!}"> ${holders.join(' and ')}</label></td>${cells}</tr>`;
   });
   const heads = fields.map((field) => html`<th class="${classOf(field)}">${rules.fields[field]!.name}</th>`);
   return html`<article><div class="scroll"><table class="open"><thead><tr><th>Party</th>${heads}</tr></thead><tbody>${lines}</tbody></table></div></article>`;
@@ -171,17 +186,17 @@ function openRows({ rules, names, entries }: ReviewView): Html {
 
 /** Returns the markup of the list, and that of the ticked rows. */
 export function reviewMarkup(view: ReviewView): { list: string; selection: string } {
-  const { list, counts, entries, skip, total, names, selection } = view;
+  const { list, lists, entries, skip, total, party, selection } = view;
   const tabs = Object.entries(LISTS).map(([name, title], index) => {
-    const count = counts[name as ListName];
+    const count = lists[name as ListName]?.length;
     const label = count === undefined ? title : `${title} (${grouped(count)})`;
     return button('list', name, label, `${index + 1}`, html`aria-pressed="${String(name === list)}"`);
   });
   const card = (entry: Entry): Html =>
-    html`<article tabindex="0" data-entry="${entry.id}" aria-label="${entry.title}">${comparison(view, entry)}</article>`;
+    html`<article tabindex="0" data-entry="${entry.ids[0]!}" aria-label="${entry.title}">${comparison(view, entry)}</article>`;
   const end = skip + entries.length;
   const content = html`${list === 'open' ? openRows(view) : entries.map(card)}
-<div class="bar"><span class="soft">${grouped(skip + 1)} to ${grouped(end)} of ${grouped(total)}, in the signs of ${names[0]!}</span>
+<div class="bar"><span class="soft">${grouped(skip + 1)} to ${grouped(end)} of ${grouped(total)}, in the signs of ${party}</span>
 ${skip > 0 ? button('page', skip - ENTRIES_PER_PAGE, 'Previous', 'p') : ''}${end < total ? button('page', end, 'Next', 'n') : ''}</div>`;
   return {
     list: html`<div class="bar">${tabs}</div>${total > 0 ? content : html`<p class="soft">There are none.</p>`}`

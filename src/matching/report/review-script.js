@@ -9,9 +9,7 @@ const MOVES = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1 };
 if (location.hash) sessionStorage.token = location.hash.slice(1);
 history.replaceState(null, '', '/');
 
-const query = { pair: 0, list: 'proposals', search: '', skip: 0, ticked: [] };
-/** The number of decisions that the shown list reflects. */
-let version = 0;
+const query = { party: 0, list: 'proposals', search: '', skip: 0, ticked: [] };
 let queue = Promise.resolve();
 let pending = 0;
 
@@ -46,14 +44,15 @@ function enqueue(task) {
 /** Shows the list with these changes to the query, and puts the focus on the entry at an index. */
 async function show(changes, index = 0) {
   const view = await call('/view', Object.assign(query, changes));
-  version = view.version;
   query.skip = view.skip;
-  if (byId('pair').length === 0) byId('pair').append(...view.pairs.map((name) => new Option(name)));
+  if (byId('party').length === 0)
+    for (const [id, names] of Object.entries(view.choices))
+      byId(id).append(...names.map((name) => new Option(name)));
   byId('view').innerHTML = view.list;
   byId('selection').innerHTML = view.selection;
   const all = entries();
   for (const entry of all) entry.checked = query.ticked.includes(entry.dataset.entry);
-  if (!document.activeElement.matches('#search, #pair')) (all[index] ?? all.at(-1))?.focus();
+  if (!document.activeElement.matches('header :is(input, select)')) (all[index] ?? all.at(-1))?.focus();
 }
 
 /** The handlers of buttons, by their names. */
@@ -62,26 +61,30 @@ const actions = {
   page: ({ value }) => show({ skip: Number(value) }),
   untick: () => show({ ticked: [] }),
   async decide(button) {
+    if (!byId('by').reportValidity() || !byId('reason').reportValidity()) return;
     const entry = button.closest('[data-entry]');
     const index = Math.max(0, entries().indexOf(entry ?? focusedEntry()));
     try {
-      const { said } = await call('/decide', {
-        query,
-        version,
+      await call('/decide', {
+        party: query.party,
         decision: button.value,
-        entry: entry?.dataset.entry ?? '',
+        ids: entry ? [entry.dataset.entry] : query.ticked,
+        by: byId('by').value,
+        reason: byId('reason').value,
       });
       query.ticked = [];
-      say(said, 'good');
+      say(button.value === 'reopen' ? 'Taken back.' : 'Saved. You can take it back under “Decided”.', 'good');
     } finally {
       await show({}, index);
     }
   },
   async finish() {
     await call('/finish', {});
-    for (const part of document.querySelectorAll('header :is(select, input, button, p), main > div > *'))
+    for (const part of document.querySelectorAll(
+      'header :is(label, select, input, button, p), main > div > *',
+    ))
       part.remove();
-    say('Finished. The command now writes its files, and you can close this page.', 'good');
+    say('Finished. The command now carries out the decisions, and you can close this page.', 'good');
   },
 };
 
@@ -95,8 +98,8 @@ document.addEventListener('click', ({ target, detail }) => {
 document.addEventListener('input', ({ target }) => {
   if (target.id === 'search')
     enqueue(() => query.search === target.value || show({ search: target.value, skip: 0 }));
-  else if (target.id === 'pair') enqueue(() => show({ pair: target.selectedIndex, skip: 0, ticked: [] }));
-  else {
+  else if (target.id === 'party') enqueue(() => show({ party: target.selectedIndex, skip: 0, ticked: [] }));
+  else if (target.dataset.entry) {
     query.ticked = query.ticked.filter((id) => id !== target.dataset.entry);
     if (target.checked) query.ticked.push(target.dataset.entry);
     enqueue(async () => {
@@ -107,9 +110,9 @@ document.addEventListener('input', ({ target }) => {
 
 document.addEventListener('keydown', (event) => {
   const { key, target } = event;
-  if (event.ctrlKey || event.metaKey || event.altKey || target.id === 'pair') return;
-  if (target.id === 'search') {
-    if (key !== 'Enter' && key !== 'ArrowDown') return;
+  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  if (target.matches('header :is(input, select)')) {
+    if (key !== 'Enter' && (key !== 'ArrowDown' || target.id !== 'search')) return;
     target.blur();
     entries()[0]?.focus();
   } else if (key === '/') byId('search')?.select();

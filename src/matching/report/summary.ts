@@ -2,12 +2,11 @@
 
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { drawTable, label, PAGE_WIDTH } from '../../report/text/layout.js';
-import { byteSize, counted, grouped } from '../../report/text/numbers.js';
+import { counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
 import { printable } from '../../report/text/printable.js';
 import type { Book } from '../core/book/book.js';
 import { isReconciling } from '../core/matcher/candidates.js';
-import { bothSides } from '../core/rows.js';
 import type { MatchKind, PairOutcome } from '../core/types.js';
 import { rateText } from './rates.js';
 
@@ -47,16 +46,14 @@ export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts
   const kinds = new Map<Counted, number>();
   const add = (kind: Counted, count: number) => kinds.set(kind, (kinds.get(kind) ?? 0) + count);
   const rows = { total: 0, unpaired: 0, ambiguous: 0, outsideConsortium: 0 };
-  /** The counterparties with which each party's pair has been counted. */
-  const counted = new Map(parties.map(({ name }) => [name, new Set<string>()]));
   for (const { name, book, outcomes } of parties)
-    for (const [i, outcome] of outcomes.entries()) {
-      const { counterparty, side, matches } = outcome;
-      if (counted.get(name)!.has(counterparty)) continue;
-      const { first, second } = bothSides(side, perParty.get(name)!, perParty.get(counterparty)!);
+    for (const outcome of outcomes.filter(({ side }) => side === 'first')) {
+      const { counterparty, matches } = outcome;
+      const first = perParty.get(name)!;
+      const second = perParty.get(counterparty)!;
       const pair = book.pairWith(counterparty);
-      // A review has several results, and a later one may withdraw a match of an earlier one.
-      const isLast = outcomes[i + 1]?.counterparty !== counterparty;
+      // A review adds a second period, which may withdraw a match of the first.
+      const isLast = outcome === outcomes.findLast((each) => each.counterparty === counterparty);
       add('withdrawn', outcome.withdrawn.length);
       const stands = (leaf: number) => isLast || pair.match({ period: outcome.period, leaf });
       const equal = matches.equal.first;
@@ -70,8 +67,6 @@ export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts
         second.reconciled += match.second.length;
       }
       if (!isLast) continue;
-      counted.get(name)!.add(counterparty);
-      counted.get(counterparty)!.add(name);
       const differing = matches.matches.filter(({ kind }) => kind === 'with-differences');
       add('with-differences', differing.length);
       add('proposed', pair.proposals().length);
@@ -82,19 +77,12 @@ export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts
       for (const kind of ['unpaired', 'ambiguous'] as const)
         rows[kind] += matches[kind].first.length + matches[kind].second.length;
     }
-  for (const { name, book, outcomes } of parties) {
+  for (const { name, book } of parties) {
     const own = perParty.get(name)!;
     own.rows += own.reconciled;
-    for (const { counterparty, open } of book.pairs.filter(
-      (pair) => !counted.get(name)!.has(pair.counterparty),
-    )) {
-      const { length } = outcomes.find((each) => each.counterparty === counterparty)?.ownRows ?? [
-        ...open.values(),
-      ];
-      const isOutside = counterparty === name || !perParty.has(counterparty);
-      rows[isOutside ? 'outsideConsortium' : 'unpaired'] += length;
-      if (!isOutside) own.rows += length;
-    }
+    for (const { counterparty, open } of book.pairs)
+      if (counterparty === name || !perParty.has(counterparty))
+        rows.outsideConsortium += [...open.values()].length;
     rows.total += own.rows;
   }
   rows.total += rows.outsideConsortium;
@@ -118,10 +106,6 @@ export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts
 export interface MatchingSummary extends MatchingCounts {
   readonly version: 1;
   readonly parties: number;
-  readonly agreement: boolean;
-  readonly pairs: { readonly confirmed: number; readonly unconfirmed: number };
-  readonly bytes: { readonly total: number };
-  readonly violations: readonly string[];
   /** Guesses at mistakes in the rules or the files. */
   readonly hints: readonly string[];
 }
@@ -145,15 +129,8 @@ export function summaryLines(
   summary: MatchingSummary,
   paint: Paint,
 ): string[] {
-  const { matches, rows, pairs, violations } = summary;
-  const isSound = summary.agreement && violations.length === 0;
-  const verdict = isSound
-    ? paint.green(
-        `✔ Co-signed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')}`,
-      )
-    : paint.red('✘ A pair of honest parties has no common result');
-  const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, `  ${verdict}`, ''];
-  if (!isSound) return [...heading, ...violations.flatMap((text) => label('Violation', text, paint))];
+  const { matches, rows } = summary;
+  const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, ''];
   const openOf = (party: MatchingCounts['perParty'][number]): number => party.rows - party.reconciled;
   const listed = [...summary.perParty].sort((a, b) => openOf(b) - openOf(a)).slice(0, MAX_LISTED);
   const table = drawTable(
@@ -202,7 +179,6 @@ export function summaryLines(
           paint,
         )
       : []),
-    ...label('Sent', byteSize(summary.bytes.total), paint),
     ...summary.hints.flatMap((hint) => label('Hint', hint, paint)),
     '',
     ...table.map((line) => `  ${line}`),

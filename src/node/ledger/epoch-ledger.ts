@@ -13,7 +13,7 @@ import { observationsFolder, readObservations } from './observations.js';
 import { ledgerError } from './statements.js';
 
 /** The ledger of a consortium that reconciles a table. It reads sealed epochs. */
-export class EpochLedger extends Ledger {
+export class EpochLedger extends Ledger<Manifest> {
   readonly unit = 'epoch';
   readonly wording: Ledger['wording'] = {
     subject: 'Key',

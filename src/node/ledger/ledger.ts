@@ -8,7 +8,6 @@
 import { createHmac } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
@@ -21,7 +20,7 @@ import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
 import { parseJsonAs, pathsIn, readChecksummed, readJsonAs, withChecksum } from './files.js';
-import { type BreakWork, LedgerJournal } from './journal.js';
+import { type BreakWork, LedgerJournal, type LedgerTerms } from './journal.js';
 import {
   BREAK_CLASSES,
   type BreakObservation,
@@ -78,6 +77,11 @@ export interface ResolutionEffects {
   expectPossible(proposal: Extract<JournalAction, { type: 'propose' }>): void;
 }
 
+/** The options of a ledger whose manifests may be no more than {@link LedgerTerms}. */
+export type LedgerOptionsOver<Terms> = Omit<LedgerOptions, 'manifestAt'> & {
+  manifestAt(epoch: number): Terms;
+};
+
 /** Creates a file of the ledger. It never replaces one. */
 function createJsonFile(path: string, content: object, finish = (text: string) => text): void {
   makeDirectory(dirname(path), 0o750);
@@ -100,7 +104,7 @@ interface LedgerWording {
  * One bank's breaks, computed from its results and its signed statements. There is no other state that could
  * disagree with them.
  */
-export abstract class Ledger {
+export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
   /** The word for what {@link epoch} counts. */
   abstract readonly unit: 'epoch' | 'period';
   abstract readonly wording: LedgerWording;
@@ -120,7 +124,7 @@ export abstract class Ledger {
   protected readonly read = new Set<string>();
   #secret: string | undefined;
 
-  constructor(readonly options: LedgerOptions) {
+  constructor(readonly options: LedgerOptionsOver<Terms>) {
     this.journal = new LedgerJournal(options.bank, options.suite);
   }
 
@@ -134,7 +138,7 @@ export abstract class Ledger {
   protected abstract verifySeals(): { seals: number; expected: number };
 
   /** The manifest of the next epoch. */
-  get manifest(): Manifest {
+  get manifest(): Terms {
     return this.options.manifestAt(this.epoch + 1);
   }
 
@@ -171,7 +175,7 @@ export abstract class Ledger {
   }
 
   protected track(
-    manifest: Manifest,
+    manifest: Terms,
     header: Parameters<typeof trackBreaks>[2],
     breaks: readonly BreakObservation[],
   ): void {
@@ -206,12 +210,12 @@ export abstract class Ledger {
   }
 
   /** Returns the manifests that may be in force between a seal and the next: its own, and its successor. */
-  protected manifestsAfter(epoch: number): Manifest[] {
+  protected manifestsAfter(epoch: number): Terms[] {
     return [epoch, epoch + 1].map((each) => this.options.manifestAt(each));
   }
 
   /** Returns the manifest under which a statement was signed. */
-  #manifestOf({ consortium, epoch, root }: JournalAction): Manifest {
+  #manifestOf({ consortium, epoch, root }: JournalAction): Terms {
     if (epoch > this.epoch || (this.rootOf(epoch) ?? root) !== root)
       ledgerError(`the statement names a seal of ${this.unit} ${epoch} that is not here`);
     return (

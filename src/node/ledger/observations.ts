@@ -196,7 +196,7 @@ export interface TrackedBreak {
  */
 export function trackBreaks(
   tracked: Map<string, TrackedBreak>,
-  { banks }: Manifest,
+  { banks }: { readonly banks: readonly { readonly id: string }[] },
   { epoch, inputs }: Pick<DraftHeader, 'epoch' | 'inputs'>,
   observed: readonly (readonly [string, BreakObservation])[],
   since: number,

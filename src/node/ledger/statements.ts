@@ -73,11 +73,11 @@ export type JournalAction = v.InferOutput<typeof actionShape>;
 
 /**
  * A statement's exact JSON text, with an Ed25519 signature over {@link STATEMENT_PREFIX} followed by that
- * text.
+ * text. The signature is empty if the statement is {@link unsigned}.
  */
 export const signedShape = v.strictObject({
   text: v.pipe(v.string(), v.maxLength(2 ** 17)),
-  signature: v.pipe(v.string(), v.regex(/^[\da-f]{128}$/)),
+  signature: v.pipe(v.string(), v.regex(/^([\da-f]{128})?$/)),
 });
 export type SignedStatementText = v.InferOutput<typeof signedShape>;
 
@@ -86,6 +86,9 @@ export type SignedStatementText = v.InferOutput<typeof signedShape>;
  * that the protocol signs with the same key, so neither can pass for the other.
  */
 export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
+
+/** Takes the place of a key in a ledger whose terms have none. Every other ledger refuses the statement. */
+export const unsigned: SignFunction = () => new Uint8Array();
 
 export function signStatement(statement: object, sign: SignFunction): SignedStatementText {
   const text = JSON.stringify(statement);
@@ -105,6 +108,7 @@ export function expectSigned(
   // With a duplicate member, people and programs could read the statement differently.
   if (JSON.stringify(JSON.parse(text)) !== text)
     ledgerError('the statement is not compact JSON with each member once');
+  if (signature === '') ledgerError(`the statement must be signed with the key of ${who}`);
   if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))
     ledgerError(`the signature is not that of ${who}`);
 }

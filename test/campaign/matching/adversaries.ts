@@ -13,8 +13,8 @@ import {
   revealCodec,
 } from '../../../src/matching/core/pair/messages.js';
 import { bothSides } from '../../../src/matching/core/rows.js';
-import { NO_EFFECTS, type StepFilter } from '../../../src/matching/sim/matching-node.js';
-import type { ByzantineParty, PartyContext } from '../../../src/matching/sim/simulation.js';
+import { NO_EFFECTS, type StepFilter } from '../../matching/sim/matching-node.js';
+import type { ByzantineParty, PartyContext } from '../../matching/sim/simulation.js';
 
 /** The names of all strategies of a Byzantine party. */
 export const MATCHING_ADVERSARIES = [

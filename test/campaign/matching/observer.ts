@@ -12,8 +12,8 @@ import {
 } from '../../../src/matching/core/pair/result.js';
 import { DEFAULT_PAIR_LIMITS } from '../../../src/matching/core/pair/session.js';
 import type { BookRow, SharedRow } from '../../../src/matching/core/types.js';
-import type { StepFilter } from '../../../src/matching/sim/matching-node.js';
 import type { TraceEvent } from '../../../src/virtual/trace.js';
+import type { StepFilter } from '../../matching/sim/matching-node.js';
 import { amountOf, type BackOffice, FIELD } from './books.js';
 import { PrivacyChecker } from './privacy.js';
 

@@ -47,7 +47,6 @@ describeWithExternalData('match on the hourly flows between 62 grid operators', 
     };
     expect(await match()).toMatchObject({
       parties: 62,
-      pairs: { confirmed: 1891, unconfirmed: 0 },
       matches: { exact: 24_537, withinTolerance: 2_662, withDifferences: 7_023, grouped: 0 },
       rows: { total: 71_095, unpaired: 0, ambiguous: 0, outsideConsortium: 2_651 },
     });

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NOSTRO_RULES, readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { formatValue } from '../../../src/data/schema/value.js';
@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => folder.remove());
 
 const match = (...args: readonly string[]) =>
-  concordat(folder.path, 'match', '--schema', 'schema.json', '--seed', '1', ...args);
+  concordat(folder.path, 'match', '--schema', 'schema.json', ...args);
 async function summary(...args: readonly string[]) {
   const { code, stdout, stderr } = await match('--json', ...args);
   expect([code, stderr]).toEqual([0, '']);
@@ -188,12 +188,21 @@ describe('runs with --state', () => {
     expect((await day(115, '--confirm', digest, 'a.csv', 'b.csv')).stdout).toContain('3 cancelled');
   });
 
-  it('give a receipt for a match of an earlier run', async () => {
+  it('change no book if the result cannot be written, so that the next run reports the matches', async () => {
     const files = writeNostro();
-    await summary(...state, ...files);
-    await summary(...state, ...files);
-    const { stdout } = await concordat(folder.path, 'receipt', 'state/ours/results/000001', '--match', '1');
-    expect(stdout).toContain('matched these rows in period 1');
+    mkdirSync(folder.at('blocked/theirs/matched.csv/inside'), { recursive: true });
+    expect((await match(...state, '--out', 'blocked', ...files)).code).toBe(2);
+    expect((await summary(...state, ...files)).matches).toMatchObject({ exact: 1, withinTolerance: 3 });
+  });
+
+  it('match all rows again after a restart', async () => {
+    const files = writeNostro();
+    const { matches } = await summary(...state, ...files);
+    const restart = ['restart', 'theirs', '--state', 'state/ours', '--by', 'nora', '--reason', 'other'];
+    expect((await concordat(folder.path, 'breaks', ...restart)).code).toBe(0);
+    expect((await summary(...state, ...files)).matches).toEqual(matches);
+    expect(folder.text('out/ours/matched.csv')).toContain('theirs/2/0');
+    expect((await summary(...state, ...files)).matches.exact).toBe(0);
   });
 
   describe('with a statement that is issued again', () => {
@@ -297,11 +306,8 @@ describe('two parties', () => {
     expect(await summary(...files)).toMatchObject({
       version: 1,
       parties: 2,
-      agreement: true,
-      pairs: { confirmed: 1, unconfirmed: 0 },
       matches: { exact: 1, withinTolerance: 3, withDifferences: 1, grouped: 1 },
       rows: { total: 15, unpaired: 1, ambiguous: 0, outsideConsortium: 0 },
-      bytes: { total: expect.any(Number) },
     });
     expect(folder.text('out/ours/breaks.csv').split('\n').slice(1)).toEqual([
       '1,with-differences,0,amount,theirs,15.00,9,A5,,2025-03-07,500.00,A5,,2025-03-07,485.00',
@@ -311,14 +317,10 @@ describe('two parties', () => {
     expect(folder.text('out/theirs/breaks.csv')).toContain(
       ',ours,15.00,7,A5,,2025-03-07,-485.00,A5,,2025-03-07,-500.00',
     );
-    const verified = await concordat(
-      folder.path,
-      'verify',
-      '--manifest',
-      'out/manifest.json',
-      'out/ours/pair-theirs-1.json',
+    expect(readdirSync(folder.at('out'), { recursive: true }).join()).not.toMatch(/manifest|pair-|proofs/);
+    expect(refusal(await concordat(folder.path, 'receipt', 'out/ours', '--match', '1'), 2)).toContain(
+      '`concordat match` signs nothing',
     );
-    expect([verified.code, verified.stderr]).toEqual([0, '']);
   });
 
   it('may lack the column of a counterparty that the rules name, also for check', async () => {
@@ -353,7 +355,6 @@ describe('two parties', () => {
 describe('trades between pairs', () => {
   it('give the twelve true breaks, and no bank gets a trade of another pair', async () => {
     expect(await summary(...writeTrades())).toMatchObject({
-      pairs: { confirmed: 6, unconfirmed: 0 },
       matches: { exact: 288, withinTolerance: 0, withDifferences: 6, grouped: 0 },
       rows: { total: 594, unpaired: 6, ambiguous: 0, outsideConsortium: 0 },
     });
@@ -363,7 +364,6 @@ describe('trades between pairs', () => {
       expect(trades.size).toBe(150);
       expect([...trades].filter((trade) => !trade.includes(bank))).toEqual([]);
     }
-    expect(folder.text('out/manifest.json')).not.toContain('T:');
   });
 
   it('get a hint if the files are not named after the parties', async () => {
@@ -397,7 +397,6 @@ it('refuses bad usage and input with one line, and writes nothing', async () => 
   expect(await refused(files[0]!)).toContain('at least two parties');
   expect(await refused(...files, 'third.csv')).toContain('matching.counterparty must name');
   expect(await refused(files[0]!, '...csv')).toContain('a party cannot be called ".."');
-  expect(await refused(files[0]!, 'manifest.json.csv')).toContain('cannot be called "manifest.json"');
   expect(await refused(files[0]!, writeCsv('bad.csv', ['ref,day,amount', 'A,2025-03-03,ten']))).toMatch(
     /^bad\.csv:2.*amount/,
   );

@@ -12,10 +12,10 @@ import { Book } from '../../../src/matching/core/book/book.js';
 import { leafContents } from '../../../src/matching/core/pair/body.js';
 import type { CoSignedPair } from '../../../src/matching/core/pair/result.js';
 import { issueMatchReceipt } from '../../../src/matching/core/receipt.js';
-import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { type Consortium, createConsortium, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { facing, rules, schema, TODAY } from '../node/ledger-rows.js';
+import { matchBooks } from '../sim/simulate-matching.js';
 
 export const suite = await loadSuite();
 

@@ -11,7 +11,7 @@ import { type Party, TwoBanks } from './two-banks.js';
 
 function copyOf({ rules, bank, store }: Book): Book {
   const copy = new MemoryBookStore();
-  for (const [name, table] of (store as MemoryBookStore).tables) copy.tables.set(name, new Map(table));
+  for (const [name, table] of (store as MemoryBookStore).tables) copy.table(name).setAll([...table.entries]);
   return new Book(rules, bank, copy);
 }
 

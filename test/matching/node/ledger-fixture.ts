@@ -11,13 +11,13 @@ import type { BookRow } from '../../../src/matching/core/types.js';
 import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
 import { openBookStore } from '../../../src/matching/node/store.js';
-import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import type { LedgerAction } from '../../../src/node/ledger/contract.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
 import { loadPersonKey, publicKeyHex } from '../../../src/node/ledger/person-keys.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { Folder } from '../../cli/folder.js';
+import { matchBooks } from '../sim/simulate-matching.js';
 import { facing, rules, schema, TODAY } from './ledger-rows.js';
 
 const MEMBERS = ['north', 'south'];
@@ -63,8 +63,8 @@ export class Desk {
     });
   }
 
-  signPolicy(): void {
-    const people = ['maker', 'checker'].map((name) => {
+  signPolicy(names = ['maker', 'checker']): void {
+    const people = names.map((name) => {
       const { privateKey } = generateKeyPairSync('ed25519');
       const pem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
       chmodSync(this.folder.write(`${name}.pem`, pem), 0o600);

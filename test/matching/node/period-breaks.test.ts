@@ -8,6 +8,7 @@ import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
 import { withChecksum } from '../../../src/node/ledger/files.js';
+import { unsigned } from '../../../src/node/ledger/statements.js';
 import { breakDialog, ledgerSection } from '../../../src/node/operator/breaks-panel.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { APPROVAL_ATTACKS, attack } from '../../mutation/attacks/approvals.js';
@@ -269,4 +270,19 @@ it('the command proposes and approves, and neither it nor the page shows a sensi
   expect(text).toMatch(/With +south: reference INV-2, amount -200.00, .*payee \*\*\*/);
   expect(text).toContain('ours -300.00, theirs -300.00, difference 0.00');
   expect(text).not.toContain(PAYEE);
+});
+
+it('a node takes no unsigned decision or policy, also while its policy names nobody', async () => {
+  const { north } = await twoDesks(onTestFinished);
+  const decision = {
+    type: 'propose',
+    by: 'maker',
+    break: north.id('FEE'),
+    reason: 'other',
+    effect: 'write-off',
+  } as const;
+  expect(() => north.ledger.act(decision, unsigned)).toThrow('with the key of maker');
+  expect(() => north.ledger.act({ type: 'policy', people: [] }, unsigned)).toThrow('with the key of north');
+  north.signPolicy([]);
+  expect(() => north.ledger.act(decision, unsigned)).toThrow('not in the bank’s policy');
 });

@@ -3,9 +3,9 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';
-import { type MatchBooksOptions, matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { Adversary } from '../../campaign/matching/adversaries.js';
+import { type MatchBooksOptions, matchBooks } from '../sim/simulate-matching.js';
 
 const TEXT = { type: 'string', maxLength: 4000 };
 const DAY = 20_000n;
@@ -55,7 +55,8 @@ async function periodOf(
   );
   const { parties } = await matchBooks(books, 0, { schema, seed: 1, byzantine });
   const own = parties.find(({ name }) => name === party)!;
-  return { schema, book: own.book, members: ['a', 'b'], period: null, pairs: own.coSigned, today: DAY };
+  const outcomes = own.coSigned.map(({ outcome }) => ({ ...outcome, rules: own.book.rules }));
+  return { schema, book: own.book, members: ['a', 'b'], period: null, outcomes, today: DAY };
 }
 
 const textsOf = (...args: Parameters<typeof partyFiles>): Record<string, string> =>
@@ -147,7 +148,7 @@ describe('the files of a party', () => {
       book,
       members: ['a', 'b'],
       period: null,
-      pairs: coSigned,
+      outcomes: coSigned.map(({ outcome }) => ({ ...outcome, rules: book.rules })),
       theirBalances,
     });
     expect(sectionOf(texts['report.html'], 'balances')).toContain('b 5 expected 5 stated');

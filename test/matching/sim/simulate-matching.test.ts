@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
 import { pairResultDocument, verifyPairResult } from '../../../src/matching/core/pair/document.js';
-import { type MatchBooksOptions, resultsOf, runPeriod } from '../../../src/matching/sim/simulate-matching.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { generateBooks } from '../../../tools/bench/matching/generate-books.js';
 import { Adversary } from '../../campaign/matching/adversaries.js';
+import { type MatchBooksOptions, resultsOf, runPeriod } from './simulate-matching.js';
 
 /** Runs a period among parties that are named by one letter each. */
 async function period(banks: string, options: Omit<MatchBooksOptions, 'schema'> = {}) {

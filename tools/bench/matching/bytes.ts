@@ -14,8 +14,8 @@ import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { formatValue, type Value } from '../../../src/data/schema/value.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
-import { matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { matchBooks } from '../../../test/matching/sim/simulate-matching.js';
 import { booksOf } from './books-of.js';
 
 interface Input {

@@ -5,7 +5,6 @@
  */
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
 import { bookError, compareExport, expectConfirmed, isSameRow } from './import.js';
@@ -116,7 +115,6 @@ export class Book {
    * @throws `BookError`
    */
   import(source: BookExport): ImportSummary {
-    if (this.store.lifetime) return this.#importOnce(source);
     return this.store.transaction(() => {
       const restarting = this.#storedPairs.filter(({ restart }) => restart.approval && !restart.isComplete);
       const isComplete = source.kind === 'full' && (source.from ?? null) === null;
@@ -196,32 +194,6 @@ export class Book {
     const itemOf = (id: string) =>
       this.#closed.get(id)?.item ?? pairs.flatMap(({ open }) => open.get(id) ?? []);
     return [...this.#reported.values()].flat().flatMap(itemOf);
-  }
-
-  /** Takes in the only export, whose rows go by their places. */
-  #importOnce(source: BookExport): ImportSummary {
-    let order = 0;
-    for (const { counterparty, values, line, isCancelled } of source.rows) {
-      if (isCancelled) continue;
-      const item = {
-        id: `${order}`,
-        counterparty,
-        values: fillReference(this.rules, values),
-        line,
-        since: source.day,
-        order: order++,
-      };
-      this.enter(counterparty).open.set(item.id, item);
-    }
-    for (const pair of this.pairs) pair.offset(source.day);
-    recordStated(this.rules, this.#stated, source, {
-      balances: this.balances(),
-      isComplete: true,
-      hasChanged: true,
-      hasNewBalance: false,
-      provisional: [],
-    });
-    return { added: order, amended: 0, cancelled: 0, isRepeat: false };
   }
 
   #change(source: BookExport): typeof NO_CHANGES {

@@ -53,20 +53,18 @@ export interface ExportChanges extends Pick<BankStatementChanges, 'hasNewBalance
 const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow, 'id'>): string =>
   rowText([counterparty, ...sharedRow(rules, values, 'first')]);
 
-/** Gives each row an id. Equal rows of a full export are counted, and additions are new unless they are known entries. */
+/** Gives each row an id. Additions are new unless they are known entries. */
 function identifyRows(
   rules: MatchingRules,
   { kind, rows, digest }: BookExport,
   statements: BankStatementChanges,
+  arrived: number,
 ) {
   const identified = new Map<string, BookRow | null>();
   const givenIds = new Map<ExportRow, string>();
-  const copies = new Map<string, number>();
-  const createId = (row: Omit<BookRow, 'id'>): string => {
-    const name = kind === 'full' ? contentOf(rules, row) : digest;
-    copies.set(name, (copies.get(name) ?? 0) + 1);
-    return `${name}#${copies.get(name)}`;
-  };
+  // The ids of a full export are new, and `keepEqualRows` then finds the rows that the book has.
+  const prefix = `${kind === 'full' ? arrived : digest}#`;
+  let created = 0;
   for (const row of rows) {
     const { counterparty, line, isCancelled } = row;
     const place = () => (line === undefined ? 'a row' : `the row in line ${line}`);
@@ -76,7 +74,7 @@ function identifyRows(
     const values = fillReference(rules, row.values);
     const entry = kind === 'additions' ? statements.idOf(row) : undefined;
     if (entry === null) continue;
-    const id = row.id ?? entry ?? createId({ counterparty, values });
+    const id = row.id ?? entry ?? `${prefix}${++created}`;
     if (row.id === null) givenIds.set(row, id);
     if (identified.has(id)) bookError(`${place()} has the id of an earlier one`);
     identified.set(id, isCancelled ? null : { id, counterparty, values, line });
@@ -115,7 +113,7 @@ export function compareExport(rules: MatchingRules, source: BookExport, known: K
     known.statementsOn,
     `${source.digest}/${known.arrived}`,
   );
-  const identified = identifyRows(rules, source, statements);
+  const identified = identifyRows(rules, source, statements, known.arrived);
   const { rows, givenIds } = identified;
   const absent: Item[] = [];
   const expected =

@@ -2,7 +2,7 @@
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
-import { allMatches, isReconciling } from '../matcher/candidates.js';
+import { exactMatch, isReconciling } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';
 import {
   actionRows,
@@ -18,6 +18,7 @@ import type {
   BookRow,
   BothSides,
   DissolvedMatch,
+  IndexedMatch,
   ManualMatch,
   MatchName,
   PairInput,
@@ -85,6 +86,29 @@ const byName = (a: MatchName, b: MatchName): number => a.period - b.period || a.
 const byOrder = (a: Item, b: Item): number => a.order - b.order;
 const valuesOf = (rows: readonly BookRow[]): SharedRow[] => rows.map(({ values }) => values);
 
+/** Yields the matches that reconcile their rows, each with the number of its leaf. */
+function* leavesOf({ matches: { equal, matches } }: PairOutcome): Generator<[number, IndexedMatch]> {
+  let leaf = 0;
+  for (; leaf < equal.first.length; leaf++) yield [leaf, exactMatch(equal, leaf)];
+  for (const match of matches.filter(isReconciling)) yield [leaf++, match];
+}
+
+function* standingMatches(rules: MatchingRules, outcome: PairOutcome): Generator<[string, StandingMatch]> {
+  const { period, day } = outcome;
+  for (const [leaf, match] of leavesOf(outcome)) {
+    const { counterparty, ours, theirs } = pairedRows(rules, outcome, match);
+    const standing = { period, leaf, day, kind: match.kind, pass: match.pass, counterparty, ours, theirs };
+    yield [keyOf(standing), standing];
+  }
+}
+
+/** @param live the open item of each of the outcome's own rows, or null if the row has changed */
+function* closedRows(outcome: PairOutcome, live: readonly (Item | null)[]): Generator<[string, ClosedRow]> {
+  for (const [leaf, match] of leavesOf(outcome))
+    for (const item of match[outcome.side].flatMap((index) => live[index] ?? []))
+      yield [item.id, { item, by: { period: outcome.period, leaf } }];
+}
+
 /**
  * Every live row is either open or closed. A standing match keeps its rows as they were offered, so it may also hold a
  * row that is no longer live. Such a match is due for withdrawal.
@@ -105,7 +129,7 @@ export class PairBook {
     private readonly rules: MatchingRules,
     readonly counterparty: string,
     readonly side: Side,
-    private readonly store: BookStore,
+    store: BookStore,
   ) {
     this.open = store.table(`open/${counterparty}`, 'resident');
     this.matches = store.table(`matches/${counterparty}`);
@@ -219,10 +243,7 @@ export class PairBook {
       this.#due.delete(keyOf(match));
     }
     const findings = this.#findingsOf(outcome, last);
-    if (this.store.lifetime) {
-      this.open.clear();
-      for (const item of findings.flatMap(({ ours }) => ours as Item[])) this.open.set(item.id, item);
-    } else this.#addMatches(outcome);
+    this.#addMatches(outcome);
     const proposals = outcome.matches.proposals.map(({ pass, reason, ...indexes }) => ({
       ...pairedRows(this.rules, outcome, indexes),
       pass,
@@ -235,26 +256,16 @@ export class PairBook {
   }
 
   #addMatches(outcome: PairOutcome): void {
-    const { period, day } = outcome;
-    const reconciling = allMatches(outcome.matches).filter(isReconciling);
-    for (const [leaf, match] of reconciling.entries()) {
-      const { counterparty, ours, theirs } = pairedRows(this.rules, outcome, match);
-      const name = { period, leaf };
-      this.matches.set(keyOf(name), {
-        period,
-        leaf,
-        day,
-        kind: match.kind,
-        pass: match.pass,
-        counterparty,
-        ours,
-        theirs,
-      });
-      // An export or a write-off may have come between the offer and the last signature.
-      const live = this.#stillOpen(ours);
-      for (const item of live) this.#move(item, name);
-      if (live.length < ours.length) this.#withdraw(name, false);
-    }
+    const { period, side, ownRows } = outcome;
+    // An export or a write-off may have come between the offer and the last signature.
+    const live = ownRows.map((row) => this.#openItem(row));
+    for (const [leaf, match] of leavesOf(outcome))
+      for (const index of match[side]) {
+        if (live[index]) this.open.delete(live[index].id);
+        else this.#withdraw({ period, leaf }, false);
+      }
+    this.matches.setAll(standingMatches(this.rules, outcome));
+    this.#closed.setAll(closedRows(outcome, live));
   }
 
   /** Forgets all rows. The caller clears the closed ones. */
@@ -400,14 +411,14 @@ export class PairBook {
     return match.ours.flatMap(({ id }) => this.#closedBy(match, id) ?? []);
   }
 
-  /** Returns the open items that are still as these rows are. */
-  #stillOpen(rows: readonly BookRow[], open = this.open): Item[] {
-    const items: Item[] = [];
-    for (const row of rows) {
-      const item = open.get(row.id);
-      if (item && isSameRow(this.rules, item, row)) items.push(item);
-    }
-    return items;
+  /** Returns the open item that is still as this row is, or null. */
+  #openItem(row: BookRow, open: Pick<Table<Item>, 'get'> = this.open): Item | null {
+    const item = open.get(row.id);
+    return item && isSameRow(this.rules, item, row) ? item : null;
+  }
+
+  #stillOpen(rows: readonly BookRow[], open?: Map<string, Item>): Item[] {
+    return rows.flatMap((row) => this.#openItem(row, open) ?? []);
   }
 
   /** Closes an open row, or with null opens a closed one. */

@@ -1,20 +1,23 @@
-/** One period of bilateral matching in this process, for `concordat match`. */
+/** One period of bilateral matching among simulated nodes, with their keys, messages and signatures. */
 
-import { loadSuite } from '../../consortium/manifest/load-suite.js';
-import { maxFaults } from '../../consortium/manifest/quorum.js';
-import type { Schema } from '../../data/schema/schema.js';
-import { type Consortium, createConsortium, freshBytes, keysFrom } from '../../protocol/local/consortium.js';
-import { dryRunSecrets } from '../../protocol/local/dry-run-secrets.js';
-import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
-import { Random } from '../../protocol/local/random.js';
-import { networkPreset } from '../../sim/network/presets.js';
-import type { Book } from '../core/book/book.js';
-import { unreportedResults } from '../core/pair/chain.js';
+import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
+import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
+import type { Schema } from '../../../src/data/schema/schema.js';
+import type { Book } from '../../../src/matching/core/book/book.js';
+import { unreportedResults } from '../../../src/matching/core/pair/chain.js';
+import {
+  type Consortium,
+  createConsortium,
+  freshBytes,
+  keysFrom,
+} from '../../../src/protocol/local/consortium.js';
+import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { networkPreset } from '../../../src/sim/network/presets.js';
 import { type ByzantineParty, MatchingSimulation } from './simulation.js';
 import type { SimulatedMatching } from './types.js';
 
-/** The number of events between two reports of progress. */
-const PROGRESS_EVERY = 1000;
 /** The time that Byzantine parties get to finish after the honest ones, in Δ. */
 const STRAGGLER_DELTAS = 20;
 
@@ -28,8 +31,6 @@ export interface MatchBooksOptions {
   readonly byzantine?: ReadonlyMap<number, ByzantineParty> | undefined;
   /** Makes the run repeatable, and its keys and salts known to anyone who knows the seed. By default they are random. */
   readonly seed?: number | undefined;
-  /** Called now and then with the number of pairs that have a result, and the number of all pairs. */
-  readonly onProgress?: ((progress: { readonly done: number; readonly pairs: number }) => void) | undefined;
 }
 
 /** Runs the next period of each pair of these books, and returns all results that are not yet reported. */
@@ -49,13 +50,8 @@ export async function runPeriod(
 ): Promise<MatchingSimulation> {
   const simulation = await createSimulation(books, options);
   const { nodes } = simulation;
-  const pairs = (books.length * (books.length - 1)) / 2;
-  let events = 0;
   for (const bank of nodes.keys()) simulation.onReading(bank, day);
-  simulation.runUntil(() => {
-    if (++events % PROGRESS_EVERY === 0) options.onProgress?.({ done: countConfirmed(simulation), pairs });
-    return simulation.isDone;
-  });
+  simulation.runUntil(() => simulation.isDone);
   simulation.runUntil(() => [...nodes.values()].every(({ isDone }) => isDone), STRAGGLER_DELTAS);
   return simulation;
 }

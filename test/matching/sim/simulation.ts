@@ -1,17 +1,17 @@
 /** Bilateral matching on a simulated network. Each party runs the real `MatchingBank` in the common host. */
 
-import type { Suite } from '../../consortium/signing/suite.js';
-import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
-import type { Consortium } from '../../protocol/local/consortium.js';
-import type { Random } from '../../protocol/local/random.js';
-import type { NetworkModel } from '../../virtual/network.js';
-import type { CrashPoint } from '../../virtual/process.js';
-import type { TraceEvent } from '../../virtual/trace.js';
-import { SILENT_NODE, World } from '../../virtual/world.js';
-import type { Book } from '../core/book/book.js';
-import { chainsIn } from '../core/pair/chain.js';
-import { readPairMessage } from '../core/pair/messages.js';
-import { pairResultDigest } from '../core/pair/result.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { equalOrAbsent } from '../../../src/crypto/encoding/bytes.js';
+import type { Book } from '../../../src/matching/core/book/book.js';
+import { chainsIn } from '../../../src/matching/core/pair/chain.js';
+import { readPairMessage } from '../../../src/matching/core/pair/messages.js';
+import { pairResultDigest } from '../../../src/matching/core/pair/result.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import type { Random } from '../../../src/protocol/local/random.js';
+import type { NetworkModel } from '../../../src/virtual/network.js';
+import type { CrashPoint } from '../../../src/virtual/process.js';
+import type { TraceEvent } from '../../../src/virtual/trace.js';
+import { SILENT_NODE, World } from '../../../src/virtual/world.js';
 import { MatchingNode, type StepFilter } from './matching-node.js';
 
 /** All that a Byzantine party knows and can do. */

@@ -1,15 +1,15 @@
 /** The simulated host of one party. Its book's store is all that survives a crash. */
 
-import type { Random } from '../../protocol/local/random.js';
+import { MatchingBank, type MatchingEffects, type MatchingInput } from '../../../src/matching/core/bank.js';
+import type { ChainOptions } from '../../../src/matching/core/pair/chain.js';
+import type { Random } from '../../../src/protocol/local/random.js';
 import {
   type CrashPoint,
   HostedProcess,
   type InputBatch,
   type SimulatedStep,
-} from '../../virtual/process.js';
-import type { NodeEffects } from '../../virtual/world.js';
-import { MatchingBank, type MatchingEffects, type MatchingInput } from '../core/bank.js';
-import type { ChainOptions } from '../core/pair/chain.js';
+} from '../../../src/virtual/process.js';
+import type { NodeEffects } from '../../../src/virtual/world.js';
 
 /** Stands between a host and its `MatchingBank`. An observer calls `step` and looks, and an adversary may do otherwise. */
 export type StepFilter = (input: MatchingInput, step: () => MatchingEffects) => MatchingEffects;

@@ -1,9 +1,9 @@
 /** The result of a simulated period. */
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
-import type { Traffic } from '../../protocol/local/traffic.js';
-import type { Book } from '../core/book/book.js';
-import type { CoSignedPair } from '../core/pair/result.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Book } from '../../../src/matching/core/book/book.js';
+import type { CoSignedPair } from '../../../src/matching/core/pair/result.js';
+import type { Traffic } from '../../../src/protocol/local/traffic.js';
 
 /** One party's view of a simulated period. */
 export interface SimulatedParty {
