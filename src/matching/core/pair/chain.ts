@@ -36,7 +36,7 @@ import {
   isCoSigned,
   pairResultDigest,
 } from './result.js';
-import { DEFAULT_PAIR_LIMITS, type PairLimits, PairSession, type PairSessionOptions } from './session.js';
+import { DEFAULT_PAIR_LIMITS, type PairLimits, PairSession } from './session.js';
 
 /** The most days between the two readings of a period. It allows for holidays, and for a bank that was down. */
 const MAX_DAYS_APART = 14;
@@ -67,7 +67,7 @@ export const PAIR_PROBLEMS = {
 export type PairProblem = keyof typeof PAIR_PROBLEMS;
 
 /** The options of a bank's chains. */
-export interface ChainOptions extends Pick<PairSessionOptions, 'conclusions'> {
+export interface ChainOptions {
   /** The manifest in force, whose schema has the rules of `book`. Chains outlive it, because they go by names. */
   readonly manifest: Manifest;
   /** Earlier manifests, to verify a result that this bank has lost, and that the counterparty shows for a restart. */
@@ -341,7 +341,6 @@ export class PairChain {
         keyedHash('pair-seed', vault, incarnation, utf8(this.counterparty), encode(announcementCodec, ours)),
       ),
       limits,
-      conclusions: this.options.conclusions,
       send: this.effects.send,
     });
     this.#advance(this.#session, this.#early?.attempt === ours.attempt ? this.#early : null);
