@@ -166,6 +166,14 @@ export const BOUNDS: readonly Bound[] = [
     code: { 'src/matching/core/pair/chain.ts': ['MAX_ATTEMPTS', 'PairChain.#dropPrepared'] },
   },
   {
+    resource: 'The search of a text for references',
+    bound: 'At most 35 look-ups for each character, and one mention for each row.',
+    code: {
+      'src/matching/core/matcher/mentions.ts': ['searchFor'],
+      'src/matching/core/pair/messages.ts': ['mentionsCodec'],
+    },
+  },
+  {
     resource: 'Messages of a pair in matching',
     bound: 'At most three wait for their turn, each bounded by the offers. One retransmission in each tick.',
     code: { 'src/matching/core/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#resend'] },

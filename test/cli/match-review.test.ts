@@ -26,7 +26,6 @@ describe('concordat match --review', () => {
     const { folder, run } = copy();
     const schema = JSON.parse(folder.text('nostro.json'));
     schema.fields.information.sensitive = true;
-    delete schema.matching.referenceIn;
     folder.write('nostro.json', schema);
     const { url, child, exited } = await startReview(folder);
     const query = { pair: 0, list: 'proposals', search: '', skip: 0, ticked: [] };

@@ -91,7 +91,9 @@ it('the nostro tutorial finds the breaks that it lists, and the ledger’s true 
   const outputs = await follow('docs/tutorials/match-a-nostro.md');
   expect(outputs.at(-1)).toMatch(/dry run/i);
   const [first, second] = outputs.filter((said) => said.includes('Reconciled'));
-  expect(first).toMatch(/102 exact.*1 grouped.*1 match with differences; 1 row unpaired/s);
+  expect(first).toMatch(
+    /101 exact.*1 within tolerance.*1 grouped.*1 match with differences; 1 row unpaired/s,
+  );
   expect(second).toMatch(/1 row unpaired.*1 earlier match.*1 amended, 1 cancelled/s);
   const rowsOf = (name: string) =>
     folder

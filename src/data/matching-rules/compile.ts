@@ -30,12 +30,13 @@ type MatchingJson = v.InferOutput<typeof matchingShape>;
 type PassJson = v.InferOutput<typeof passShape>;
 type ToleranceJson = v.InferOutput<typeof toleranceShape>;
 /** The rules without their passes, which is all that is needed to compile a pass. */
-type RulesHead = Omit<MatchingRules, 'passes'> & { readonly calendar: BusinessCalendar | null };
+type RulesHead = Omit<MatchingRules, 'passes' | 'needsReference'> & {
+  readonly calendar: BusinessCalendar | null;
+};
 
 const MAX_PASSES = 32;
 const MAX_TIERS = 16;
 const MAX_PASS_NAME = 64;
-const MAX_PATTERN_REPEATS = 4;
 const DEFAULT_MAX_WITHDRAWALS = 10_000;
 
 const compiled = new WeakMap<SchemaBody, MatchingRules>();
@@ -129,8 +130,10 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
       schemaError(`fields.${name}.${setting}`, 'has no effect in matching, where the passes compare fields');
   }
   const roles = compileRoles(fields, json);
+  if (roles.referenceIn !== null && roles.reference === null)
+    refuse('referenceIn', 'needs `matching.reference`');
   const local = (json.local ?? []).map((name, i) => indexOf(fields, name, `local[${i}]`));
-  const unsent = new Set([...local, roles.counterparty, roles.id]);
+  const unsent = new Set([...local, roles.counterparty, roles.id, roles.referenceIn]);
   const shared = [...fields.keys()].filter((index) => !unsent.has(index));
   const layout = { fields, shared };
   for (const role of ['amount', 'currency', 'account', 'date', 'reference'] as const)
@@ -152,7 +155,6 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
     unshared: [...unsent].filter((index) => index !== null),
     ...roles,
     id: [json.id ?? []].flat().map((name) => indexOf(fields, name, 'id')),
-    referenceIn: compileExtraction(fields, json),
     withdrawals: {
       maxPerPeriod: DEFAULT_MAX_WITHDRAWALS,
       maxAgeDays: null,
@@ -165,14 +167,18 @@ function compileRules(fields: readonly Field[], json: MatchingJson): MatchingRul
       cap === undefined ? null : numberIn(cap, scaleOf(fields[roles.amount]!), 'maxToleratedTotal'),
     statuses: json.statuses ?? null,
   };
-  return { ...head, passes: compilePasses(head, json.passes) };
+  const passes = compilePasses(head, json.passes);
+  const needsReference =
+    json.reference !== undefined &&
+    json.passes.every(({ propose, key, equal }) => propose || (key ?? equal)!.includes(json.reference!));
+  return { ...head, passes, needsReference };
 }
 
 /** Finds the fields that have a role in matching, and checks their types. */
 function compileRoles(fields: readonly Field[], json: MatchingJson) {
   const taken = new Map<number, string>();
   const find = (
-    role: 'counterparty' | 'amount' | 'currency' | 'account' | 'date' | 'id' | 'reference',
+    role: 'counterparty' | 'amount' | 'currency' | 'account' | 'date' | 'id' | 'reference' | 'referenceIn',
     types: readonly Field['type'][],
   ): number | null => {
     const name = json[role];
@@ -180,7 +186,8 @@ function compileRoles(fields: readonly Field[], json: MatchingJson) {
     const index = indexOf(fields, name, role);
     const { type, optional } = fields[index]!;
     if (!types.includes(type)) refuse(role, `"${name}" has the type ${type}, not ${types.join(' or ')}`);
-    if (optional && role !== 'id' && role !== 'reference') refuse(role, `"${name}" cannot be optional`);
+    if (optional && !['id', 'reference', 'referenceIn'].includes(role))
+      refuse(role, `"${name}" cannot be optional`);
     if (taken.has(index)) refuse(role, `"${name}" is already the ${taken.get(index)}`);
     taken.set(index, role);
     return index;
@@ -193,32 +200,8 @@ function compileRoles(fields: readonly Field[], json: MatchingJson) {
     date: find('date', ['date']),
     id: find('id', ['string', 'integer']),
     reference: find('reference', ['string']),
+    referenceIn: find('referenceIn', ['string']),
   };
-}
-
-function compileExtraction(
-  fields: readonly Field[],
-  { reference, referenceIn }: MatchingJson,
-): MatchingRules['referenceIn'] {
-  if (!referenceIn) return null;
-  if (reference === undefined) refuse('referenceIn', 'needs `matching.reference`');
-  const field = indexOf(fields, referenceIn.field, 'referenceIn.field');
-  if (fields[field]!.type !== 'string') refuse('referenceIn.field', `"${referenceIn.field}" is not a string`);
-  // Outsiders write the text, so the time to test one of its words must be bounded.
-  const { pattern } = referenceIn;
-  if (
-    pattern.includes('(') ||
-    pattern.split('|').some((each) => each.split(/[*+?{]/).length > MAX_PATTERN_REPEATS + 1)
-  )
-    refuse(
-      'referenceIn.pattern',
-      `may have no groups, and at most ${MAX_PATTERN_REPEATS} repetitions between two "|"`,
-    );
-  try {
-    return { field, pattern: new RegExp(`^(?:${pattern})$`, 'iu') };
-  } catch {
-    return refuse('referenceIn.pattern', 'is not a regular expression');
-  }
 }
 
 function compileCalendar(json: MatchingJson): BusinessCalendar | null {
@@ -328,6 +311,8 @@ function compilePasses(rules: RulesHead, json: readonly PassJson[]): Pass[] {
     for (const member of pass.key ? (['window', 'group'] as const) : (['tolerance', 'ignore'] as const))
       if (pass[member] !== undefined)
         refuse(`${path}.${member}`, `applies only to a pass with \`${pass.key ? 'equal' : 'key'}\``);
+    if (pass.propose === 'unless-same-reference' && (pass.key || rules.reference === null))
+      refuse(`${path}.propose`, `"${pass.propose}" needs \`equal\` and \`matching.reference\``);
     return (pass.key ? compileKeyPass : compileEqualPass)(rules, pass, name, path);
   });
 }

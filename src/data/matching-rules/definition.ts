@@ -54,8 +54,8 @@ export interface PassDefinition {
   readonly window?: Readonly<Record<string, number | ToleranceDefinition>>;
   /** With `equal`: a field whose value joins a party's rows into a group, which counts with its total amount. */
   readonly group?: string;
-  /** Leaves the pass's matches for a person to confirm: all of them, or those whose rows had another candidate. */
-  readonly propose?: 'always' | 'unless-unique';
+  /** Leaves the pass's matches for a person to confirm: all, or with `equal` those whose rows share no reference. */
+  readonly propose?: 'always' | 'unless-same-reference';
 }
 
 /**
@@ -82,8 +82,8 @@ export interface MatchingDefinition {
   readonly id?: string | readonly string[];
   /** The payment's reference. Rows whose references differ are at most proposed, and a reversal offsets its booking. */
   readonly reference?: string;
-  /** A free text that fills an empty reference, if exactly one of its words fits a regular expression in any case. */
-  readonly referenceIn?: { readonly field: string; readonly pattern: string };
+  /** A free text, which is local. Each party searches its own for the references of the other party's open rows. */
+  readonly referenceIn?: string;
   /** The most matches that a party may withdraw in a period (10,000), and the age from which both must (none). */
   readonly withdrawals?: { readonly maxPerPeriod?: number; readonly maxAgeDays?: number };
   /** The fields that never leave the bank. */
@@ -160,7 +160,7 @@ export const passShape = v.strictObject({
   equal: v.optional(names),
   window: v.optional(plainObject),
   group: v.optional(v.string()),
-  propose: v.optional(v.picklist(['always', 'unless-unique'])),
+  propose: v.optional(v.picklist(['always', 'unless-same-reference'])),
 });
 
 /** @internal */
@@ -177,7 +177,7 @@ export const matchingShape = v.strictObject({
     ),
   ),
   reference: v.optional(v.string()),
-  referenceIn: v.optional(v.strictObject({ field: v.string(), pattern: v.string() })),
+  referenceIn: v.optional(v.string()),
   withdrawals: v.optional(
     v.strictObject({
       maxPerPeriod: v.optional(wholeNumber(1, 100_000)),

@@ -30,10 +30,8 @@ export const NOSTRO_RULES = {
     account: 'account',
     date: 'value_date',
     id: 'id',
-    local: ['information'],
     reference: 'owner_reference',
-    // A number such as INV-1001, or a creditor reference of ISO 11649.
-    referenceIn: { field: 'information', pattern: '[A-Z]{2,5}-[0-9]{3,12}|RF[0-9]{2}[A-Z0-9]{1,21}' },
+    referenceIn: 'information',
     maxToleratedTotal: '10',
     withdrawals: { maxAgeDays: 90 },
     mirror: { amount: 'negate' },
@@ -54,7 +52,8 @@ export const NOSTRO_RULES = {
         equal: [],
         group: 'batch',
         window: { value_date: { businessDays: 2 } },
-        propose: 'unless-unique',
+        // Only a batch closes here, against the row that has its name as its reference.
+        propose: 'unless-same-reference',
       },
       { name: 'amount alone', equal: [], group: 'batch', window: LATE, propose: 'always' },
     ],

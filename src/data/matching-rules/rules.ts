@@ -84,7 +84,9 @@ export interface MatchingRules {
   /** The fields of the id. There may be none. */
   readonly id: readonly number[];
   readonly reference: number | null;
-  readonly referenceIn: { readonly field: number; readonly pattern: RegExp } | null;
+  readonly referenceIn: number | null;
+  /** Whether no pass closes rows that lack a reference. Then equal rows without one are only proposed, too. */
+  readonly needsReference: boolean;
   readonly withdrawals: { readonly maxPerPeriod: number; readonly maxAgeDays: number | null };
   /** The mirror of each field, or null if both parties book the same value. */
   readonly mirrors: readonly (Mirror | null)[];

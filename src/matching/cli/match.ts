@@ -80,7 +80,8 @@ An example of a schema (docs/reference/matching-rules.md has the details, and
     "matching": {
       "amount": "amount", "date": "day", "mirror": { "amount": "negate" },
       "passes": [{ "key": ["ref"], "tolerance": { "day": { "days": 2 } } },
-                 { "equal": ["amount"], "window": { "day": 3 } }] } }
+                 { "equal": ["amount"], "window": { "day": 3 },
+                   "propose": "always" }] } }
 With more than two files, "counterparty" names the field that holds the other
 party's name. \`concordat check --help\` explains how to describe a file.
 

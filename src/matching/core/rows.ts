@@ -108,10 +108,11 @@ export class RowLocator {
   /** The indexes of the rows that were taken. */
   readonly taken: BothSides<number[]> = { first: [], second: [] };
   /** The number of rows that were taken from each run of equal rows, by the index at which it starts. */
-  readonly #counts = { first: new Map<number, number>(), second: new Map<number, number>() };
+  readonly #counts = mapSides(() => new Map<number, number>());
 
   constructor(private readonly rows: BothSides<readonly SharedRow[]>) {}
 
+  /** Returns whether one of these rows is there, taken or not. */
   hasAny(wanted: BothSides<readonly SharedRow[]>): boolean {
     return SIDES.some((side) =>
       wanted[side].some((row) => this.#isAt(side, startOf(this.rows[side], row), row)),
@@ -122,26 +123,25 @@ export class RowLocator {
   hasAll(wanted: BothSides<readonly SharedRow[]>): boolean {
     return SIDES.every((side) => {
       const counts = new Map<number, number>();
-      return wanted[side].every((row) => {
-        const start = startOf(this.rows[side], row);
-        const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
-        counts.set(start, before + 1);
-        return this.#isAt(side, start + before, row);
-      });
+      return wanted[side].every((row) => this.#isAt(side, this.#next(side, row, counts), row));
     });
   }
 
-  /** Takes all these rows or none, and returns which. */
-  take(wanted: BothSides<readonly SharedRow[]>): boolean {
-    if (!this.hasAll(wanted)) return false;
+  /** Takes all these rows and returns their indexes, ascending, or takes none and returns null. */
+  take(wanted: BothSides<readonly SharedRow[]>): BothSides<number[]> | null {
+    if (!this.hasAll(wanted)) return null;
+    const found = mapSides((side) => wanted[side].map((row) => this.#next(side, row, this.#counts[side])));
     for (const side of SIDES)
-      for (const row of wanted[side]) {
-        const start = startOf(this.rows[side], row);
-        const before = this.#counts[side].get(start) ?? 0;
-        this.#counts[side].set(start, before + 1);
-        this.taken[side].push(start + before);
-      }
-    return true;
+      for (const index of found[side].sort((a, b) => a - b)) this.taken[side].push(index);
+    return found;
+  }
+
+  /** Returns the index at which the next copy of a row would be, and counts that copy in `counts`. */
+  #next(side: Side, row: SharedRow, counts: Map<number, number>): number {
+    const start = startOf(this.rows[side], row);
+    const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
+    counts.set(start, before + 1);
+    return start + before;
   }
 
   #isAt(side: Side, index: number, row: SharedRow): boolean {

@@ -39,7 +39,7 @@ export const CAMPAIGN_SCHEMA: Schema = parseSchema({
     id: 'id',
     counterparty: 'counterparty',
     reference: 'reference',
-    local: ['memo'],
+    referenceIn: 'memo',
     amount: 'amount',
     currency: 'currency',
     date: 'date',

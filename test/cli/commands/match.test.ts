@@ -170,8 +170,8 @@ describe('runs with --state', () => {
     folder.write('schema.json', readyRules('nostro'));
     const book = (name: string, ...amounts: number[]) =>
       writeCsv(name, [
-        'account,currency,value_date,amount',
-        ...amounts.map((each) => `X,JPY,2025-09-22,${each}`),
+        'account,currency,value_date,amount,owner_reference',
+        ...amounts.map((each) => `X,JPY,2025-09-22,${each},R${Math.abs(each)}`),
       ]);
     const day = (closing: number, ...rest: string[]) =>
       match(...state, '--export', 'b=additions', '--closing-balance', `b=${closing}`, ...rest);
@@ -200,7 +200,9 @@ describe('runs with --state', () => {
     const statement = (day: number, opening: number, ...amounts: number[]) =>
       [
         `:20:S\n:25:X\n:28C:1\n:60F:C25090${day}EUR${opening},`,
-        ...amounts.map((each) => `:61:25090${day}${each < 0 ? 'D' : 'C'}${Math.abs(each)},NTRFNONREF`),
+        ...amounts.map(
+          (each) => `:61:25090${day}${each < 0 ? 'D' : 'C'}${Math.abs(each)},NTRFR${Math.abs(each)}`,
+        ),
         `:62F:C25090${day}EUR${amounts.reduce((sum, each) => sum + each, opening)},\n-\n`,
       ].join('\n');
     const read = (text: string, ...options: string[]) => {
@@ -210,7 +212,11 @@ describe('runs with --state', () => {
     const balance = () => JSON.parse(folder.text('out/b/balances.json')).balances[0];
     beforeEach(async () => {
       folder.write('schema.json', readyRules('nostro'));
-      writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-1', 'X,EUR,2025-09-01,-4']);
+      writeCsv('a.csv', [
+        'account,currency,value_date,amount,owner_reference',
+        'X,EUR,2025-09-01,-1,R1',
+        'X,EUR,2025-09-01,-4,R4',
+      ]);
       await read(statement(1, 100, 1, 2, 4));
     });
 

@@ -59,9 +59,9 @@ describe('a schema with matching rules', () => {
     expect(matching).not.toContain('TARGET');
   });
 
-  it('refuses a pattern with a group, whose time to test a word may have no bound', () => {
-    const matching = { reference: 'reference', referenceIn: { field: 'reference', pattern: '(INV)-1' } };
-    expect(() => schemaWith(matching)).toThrow('referenceIn.pattern: may have no groups');
+  it('keeps the text of `referenceIn` local, although `local` does not name it', () => {
+    const rules = matchingRules(schemaWith({ reference: 'reference', referenceIn: 'note', local: [] }));
+    expect(rules.unshared).toContain(rules.referenceIn);
   });
 
   it('mirrors a row, and back', () => {
@@ -109,6 +109,11 @@ describe('a schema with matching rules', () => {
     [{ passes: [{ key: ['day'], window: { day: 1 } }] }, 'passes[0].window: applies only'],
     [{ passes: [{ equal: ['day'], window: { day: 1 } }] }, 'passes[0].window: "day" is also in'],
     [{ passes: [{ equal: [], window: { day: -1 } }] }, 'passes[0].window.day.days: is not a whole number'],
+    [{ referenceIn: 'note' }, 'referenceIn: needs `matching.reference`'],
+    [
+      { passes: [{ equal: [], propose: 'unless-same-reference' }] },
+      'passes[0].propose: "unless-same-reference" needs',
+    ],
     [{ passes: [{ equal: [], group: 'buyer' }] }, 'passes[0].group: "buyer" is swapped'],
     [keyed({ currency: { ifBothFilled: true } }), 'passes[0].tolerance.currency: "currency" must always'],
     [keyed({ amount: { days: 1 } }), 'passes[0].tolerance.amount: a field of type decimal takes'],

@@ -22,7 +22,7 @@ it('checks additions against closing balances from the second on, and a full exp
 });
 
 it('refuses a repeated id and a cancellation without one, and stays as it was', () => {
-  const banks = new TwoBanks().day('n1,-5 | s1,5');
+  const banks = new TwoBanks().day('n1,-5,A | s1,5,A');
   expect(() => banks.north.read('n2,1; n2,2')).toThrow('has the id of an earlier one');
   expect(() => banks.north.read('n2,1; !,2', { kind: 'additions' })).toThrow('has no id');
   expect(banks.books).toBe('n1=s1');

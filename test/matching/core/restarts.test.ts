@@ -42,7 +42,7 @@ function runHistory(seed: number): number {
     } else if (draw < 86) party.step({ type: 'timer', id: 'tick' });
     else if (draw < 92) {
       const kept = [1, 2, 3].filter(() => random.chance(0.7));
-      party.read(kept.map((i) => (side === 0 ? `n${i},-${i}` : `s${i},${i}`)).join(';'));
+      party.read(kept.map((i) => (side === 0 ? `n${i},-${i},R${i}` : `s${i},${i},R${i}`)).join(';'));
     } else if (draw < 96) party.approve({ type: 'restart' });
     else if (draw < 98) backups[side]!.push(copyOf(party.book));
     else if (draw < 99) party.restart();
@@ -65,8 +65,8 @@ function runHistory(seed: number): number {
   }
   banks.settle().settle();
   for (const party of parties) party.approve({ type: 'restart' });
-  banks.day('n1,-1; n2,-2 | s1,1; s2,2; s3,3').settle();
-  banks.day('n1,-1; n2,-2 | s1,1; s2,2; s3,3').settle();
+  banks.day('n1,-1,R1; n2,-2,R2 | s1,1,R1; s2,2,R2; s3,3,R3').settle();
+  banks.day('n1,-1,R1; n2,-2,R2 | s1,1,R1; s2,2,R2; s3,3,R3').settle();
   expect(banks.status, `seed ${seed}`).toMatch(/^(\d+)( PAIR_NO_ANSWER)?, \1( PAIR_NO_ANSWER)?$/);
   expect(banks.books, `seed ${seed}`).toBe('n1=s1, n2=s2, s3 unpaired');
   expect(parties.map(({ book }) => book.balances()[0]!.matched)).toEqual([-3000n, 3000n]);

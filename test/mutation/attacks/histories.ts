@@ -27,27 +27,20 @@ const DIFFERING = 'n1 with-differences, s1 with-differences';
 const HISTORIES: Readonly<Record<string, History>> = {
   'references that contradict are only proposed': [
     ['n1,-5000,INV-1001; n2,-310,INV-1002 | s1,5000,LOAN-77,1; s2,310,,1'],
-    `n2=s2, ${PROPOSED}`,
+    'n1 proposed, n2 proposed, s1 proposed, s2 proposed',
   ],
   'a batch closes only against its own name': [
     ['n1,-1,A,0,B1; n2,-2,B,0,B1; n3,-4,C,0,B2; n4,-5,D,0,B2 | s1,3,B1; s2,9,LOAN'],
     'n1+n2=s1, n3 proposed, n4 proposed, s2 proposed',
   ],
-  'amount and date close only a unique pair': [
-    ['n1,-5,A; n2,-5,B,1 | s1,5'],
-    'n1 proposed, n2 unpaired, s1 proposed',
-  ],
-  'equal rows without a reference are not unique beside a third': [
+  'amount and date alone close nothing': [['n1,-5,A | s1,5'], PROPOSED],
+  'equal rows without a reference are only proposed': [
     ['n1,-5; n2,-5,B | s1,5'],
     'n1 proposed, n2 unpaired, s1 proposed',
   ],
-  'a pair is not unique beside a row that an earlier pass has left open': [
-    ['n1,-5,A; n2,-5,B | s1,5; s2,900,A'],
-    'n1 with-differences, n2 proposed, s1 proposed, s2 with-differences',
-  ],
-  'batches of both banks with one name are not unique beside a third row': [
-    ['n1,-1,,0,1; n2,-2,,0,1 | s1,3,,2,1; s2,3'],
-    'n1 proposed, n2 proposed, s1 unpaired, s2 proposed',
+  'batches of both banks with one name are only proposed': [
+    ['n1,-1,A,0,1; n2,-2,B,0,1 | s1,3,C,0,1'],
+    'n1 proposed, n2 proposed, s1 proposed',
   ],
   'a batch goes to the row with its name, although another is nearer': [
     ['n1,-1,A,0,B1; n2,-2,B,0,B1 | s1,3,B1,1; s2,3'],
@@ -89,10 +82,6 @@ const HISTORIES: Readonly<Record<string, History>> = {
     'n1=s2, n2=s1',
   ],
   'a text with two references gives none': [['n1,5,INV-1001 | s1,-5,,3,,INV-1001 and INV-1002'], PROPOSED],
-  'another reference in the text is an amendment': [
-    ['n1,5,INV-1001 | s1,-5,,0,,INV-1001', 'n1,5,INV-1001 | s1,-5,,0,,LOAN-777'],
-    PROPOSED,
-  ],
 
   'a window covers a fee and a late day': [
     ['n1,100,,0,B; n2,200,,0,B | s1,-297.50,,1; s2,-299,,79'],

@@ -68,7 +68,7 @@ function isKeptBefore(index: number): boolean {
 
 /** Loses one bank's messages from each point on, lets a fault strike the other, and then runs a day. */
 function* interruptions(strike: (party: Party) => void): Generator<string> {
-  for (let delivered = 0; delivered <= 7; delivered++)
+  for (let delivered = 0; delivered <= 8; delivered++)
     for (const name of ['north', 'south'] as const) {
       const banks = new TwoBanks().read(UNEQUAL);
       let left = delivered;
@@ -194,7 +194,7 @@ export const pairAttacks = (): Attacks => ({
   },
 
   'a counterparty withdraws no more than the cap in one period': () => {
-    const banks = new TwoBanks({ withdrawals: { maxPerPeriod: 1 } }).day('n1,-1; n2,-2 | s1,1; s2,2');
+    const banks = new TwoBanks({ withdrawals: { maxPerPeriod: 1 } }).day('n1,-1,A; n2,-2,B | s1,1,A; s2,2,B');
     const second = [0, 1].map((leaf) => ({ period: 1, leaf, byHand: false }));
     const { withdrawn } = banks.north.pair.offer({
       withdrawals: { first: [], second },

@@ -22,7 +22,7 @@ export const matching = [
     name: 'matching-local-fields-sent',
     fault: 'treats local fields as shared',
     file: 'data/matching-rules/compile.ts',
-    find: 'new Set([...local, roles.counterparty, roles.id])',
+    find: 'new Set([...local, roles.counterparty, roles.id, roles.referenceIn])',
     replace: 'new Set([roles.counterparty, roles.id])',
     campaign: 'matching',
     settings: CALM_MATCHING,

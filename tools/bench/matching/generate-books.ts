@@ -53,8 +53,8 @@ export interface GenerateBooksOptions {
   readonly period?: number;
   /** The share of payments with one of fifteen round amounts. The default is 0.25. */
   readonly roundShare?: number;
-  /** Whether the first bank's rows have references. By default they do. */
-  readonly hasReferences?: boolean;
+  /** The place where the first bank has its references: in their `field` (the default), in its free `text`, or `nowhere`. */
+  readonly references?: 'field' | 'text' | 'nowhere';
   readonly random: Random;
 }
 
@@ -106,7 +106,7 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
     errorRate = 0.2,
     period = 0,
     roundShare = 0.25,
-    hasReferences = true,
+    references = 'field',
     random,
   } = options;
   const days = businessDays((period + 2) * DAYS_PER_PERIOD);
@@ -124,6 +124,7 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
       const counterparty = pair[1 - side]!;
       const id = `row-${period}-${truth.size}`;
       const amount = BigInt(bank === payer ? -cents : cents) * 10n;
+      const place = bank === banks[0] ? references : 'field';
       const values = [
         id,
         counterparty,
@@ -131,9 +132,9 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
         currency,
         days[day]!,
         amount,
-        hasReferences || bank !== banks[0] ? reference : null,
+        place === 'field' ? reference : null,
         batch ?? null,
-        null,
+        place === 'text' ? textAround(reference ?? '', number) : null,
       ];
       books.get(bank)!.push({ id, counterparty, values });
       truth.set(id, { payment, error });
@@ -150,6 +151,14 @@ export function generateBooks(options: GenerateBooksOptions): GeneratedBooks {
     if (error === 'tie') book(0, payments + number, { ...entry, reference: `T${reference}` });
   }
   return { schema: booksSchema(), books, truth };
+}
+
+/** Returns a free text with a reference. One in twenty also names the payment before, which is there to mislead. */
+function textAround(reference: string, number: number): string {
+  if (number % 20 === 0)
+    return `${reference.replace(/\d+$/, (digits) => `${Number(digits) - 1}`)} was paid, now ${reference}`;
+  const texts = [`Invoice ${reference}, thank you`, `REF${reference}CUSTOMER 4711`, reference.toLowerCase()];
+  return texts[number % texts.length]!;
 }
 
 /** Returns the first business days of TARGET from {@link FIRST_DAY} on. */

@@ -6,7 +6,8 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
-import { SIDES, type Side, sharedRow } from '../../../src/matching/core/rows.js';
+import { pick, SIDES, type Side, sharedRow } from '../../../src/matching/core/rows.js';
+import { sortRows } from '../../../src/matching/core/sort-rows.js';
 import { readBook } from '../../../src/sources/book.js';
 import { openSource } from '../../../src/sources/open.js';
 import { processorTime } from '../measure.js';
@@ -54,7 +55,10 @@ async function match(): Promise<void> {
   const read = async (file: string) => (await readBook(schema, await openSource(file))).rows;
   const books = { first: await read(files[0]), second: await read(files[1]) };
   done('read', `${SIDES.map((side) => books[side].length).join(' and ')} rows`);
-  const rowsOf = (side: Side) => books[side].map(({ values }) => sharedRow(rules, values, side));
+  const rowsOf = (side: Side) => {
+    const shared = books[side].map(({ values }) => sharedRow(rules, values, side));
+    return pick(shared, sortRows(shared, rules.shared).order);
+  };
   const rows = { first: rowsOf('first'), second: rowsOf('second') };
   const { equal, matches } = matchRows(rules, rows);
   done('mirror and match', `${equal.first.length + matches.length} matches`);

@@ -102,24 +102,22 @@ function speed(): string[] {
 function accuracy(): string[] {
   const percent = (share: number): string => `${(100 * share).toFixed(2)}%`;
   const lines = [2000, 20_000, 100_000].flatMap((payments) =>
-    [true, false].flatMap((hasReferences) =>
+    (['field', 'text', 'nowhere'] as const).flatMap((references) =>
       [0.25, 0.8].map((roundShare) => {
         const scores = Array.from({ length: SCORED_PAYMENTS / payments }, (_, book) => {
           const random = new Random(1000 + book);
-          return scoreMatcher(
-            generateBooks({ banks: ['a', 'b'], payments, roundShare, hasReferences, random }),
-          );
+          return scoreMatcher(generateBooks({ banks: ['a', 'b'], payments, roundShare, references, random }));
         });
         const figures = (['matchedShare', 'precision', 'coverage'] as const)
           .map((name) => scores.map((score) => score[name]))
           .map((all) => `${percent(all.reduce((a, b) => a + b) / all.length)} (${percent(Math.min(...all))})`)
           .join(' | ');
-        return `| ${grouped(payments)} | ${hasReferences ? 'yes' : 'no'} | ${100 * roundShare}% | ${figures} |`;
+        return `| ${grouped(payments)} | ${references} | ${100 * roundShare}% | ${figures} |`;
       }),
     ),
   );
   return [
-    '| payments, a fifth with an error | shared references | with one of 15 amounts | rows matched | precision | true pairs matched or proposed |',
+    '| payments, a fifth with an error | one bank’s references | with one of 15 amounts | rows matched | precision | true pairs matched or proposed |',
     '|---|---|---|---|---|---|',
     ...lines,
   ];
@@ -142,7 +140,7 @@ try {
     ...speed(),
     '',
     'Accuracy is measured against the known truth of one account over 20 business days. A match is correct if all its',
-    'rows record one payment, or equal such rows in every shared field. Rows without a partner count as not matched.',
+    'rows record one payment, or equal such rows in every shared field and the text. Rows without a partner count as not matched.',
     `Each line is the mean over books with ${grouped(SCORED_PAYMENTS)} payments in all, with the worst book in brackets.`,
     '',
     ...accuracy(),

@@ -4,8 +4,9 @@ import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { canonicalRows } from '../../../src/matching/core/exchange/row-codec.js';
 import { allMatches, isReconciling } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
+import { findMentions } from '../../../src/matching/core/matcher/mentions.js';
 import { findOffsets } from '../../../src/matching/core/matcher/preparation.js';
-import { SIDES, type Side } from '../../../src/matching/core/rows.js';
+import { mapSides, SIDES, type Side } from '../../../src/matching/core/rows.js';
 import type { GeneratedBooks } from './generate-books.js';
 
 /** The quality of the automatic matches. Pairs with differences are breaks, and do not count as matched. */
@@ -20,7 +21,7 @@ export interface MatcherScore {
 }
 
 /**
- * Runs the matcher on the books of two banks. A row that is equal in all shared fields to one of a payment's rows
+ * Runs the matcher on the books of two banks. A row that is equal in all shared fields and its text to one of a payment's rows
  * may stand in for it, since nothing could tell the two apart.
  */
 export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherScore {
@@ -30,7 +31,8 @@ export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherS
     first: canonicalRows(rules, one!, 'first'),
     second: canonicalRows(rules, other!, 'second'),
   };
-  const contents = (side: Side, index: number): string => `${side} ${sides[side].shared[index]}`;
+  const contents = (side: Side, index: number): string =>
+    `${side} ${sides[side].shared[index]} ${sides[side].own[index]!.values[rules.referenceIn!]}`;
   const paymentsWith = new Map<string, number[]>();
   for (const side of SIDES)
     for (const [index, { id }] of sides[side].own.entries()) {
@@ -39,9 +41,12 @@ export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherS
     }
 
   // As in a book, a booking and its reversal are not offered.
-  const offsetsOf = (side: Side) => findOffsets(rules, sides[side].shared).flat();
-  const history = { handOnly: { first: offsetsOf('first'), second: offsetsOf('second') }, withdrawn: [] };
-  const result = matchRows(rules, { first: sides.first.shared, second: sides.second.shared }, [], history);
+  const rows = mapSides((side) => sides[side].shared);
+  const handOnly = mapSides((side) => findOffsets(rules, rows[side]).flat());
+  const mentions = mapSides((side) =>
+    findMentions(rules, rows, side, (index) => sides[side].own[index]!.values),
+  );
+  const result = matchRows(rules, rows, [], { handOnly, mentions });
   const { ambiguous, proposals } = result;
   const paymentsOf = (match: Record<Side, readonly number[]>) =>
     SIDES.flatMap((side) => match[side].map((i) => paymentsWith.get(contents(side, i))!));

@@ -5,7 +5,6 @@
  */
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
 import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
 import { bookError, compareExport, expectConfirmed, isSameRow } from './import.js';
@@ -206,7 +205,7 @@ export class Book {
       const item = {
         id: `${order}`,
         counterparty,
-        values: fillReference(this.rules, values),
+        values,
         line,
         since: source.day,
         order: order++,

@@ -2,7 +2,6 @@
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { fillReference } from '../matcher/preparation.js';
 import { append, rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
 import { BankStatementChanges, type BankStatementDay } from './statements.js';
@@ -68,12 +67,11 @@ function identifyRows(
     return `${name}#${copies.get(name)}`;
   };
   for (const row of rows) {
-    const { counterparty, line, isCancelled } = row;
+    const { counterparty, values, line, isCancelled } = row;
     const place = () => (line === undefined ? 'a row' : `the row in line ${line}`);
     if (isCancelled && kind === 'full') continue;
     if (isCancelled && row.id === null)
       bookError(`${place()} is cancelled, but has no id to say which row it was`);
-    const values = fillReference(rules, row.values);
     const entry = kind === 'additions' ? statements.idOf(row) : undefined;
     if (entry === null) continue;
     const id = row.id ?? entry ?? createId({ counterparty, values });

@@ -25,18 +25,15 @@ export interface Candidate {
 /** The `differences` of all matches that have none. */
 export const NO_DIFFERENCES: readonly number[] = Object.freeze([]);
 
-/** Returns the exact match at a place of `PairMatches.equal`. */
-export const exactMatch = ({ first, second }: PairMatches['equal'], place: number): IndexedMatch => ({
-  kind: 'exact',
-  pass: null,
-  differences: NO_DIFFERENCES,
-  first: [first[place]!],
-  second: [second[place]!],
-});
-
 /** Returns an object for each match, the exact ones first. */
 export const allMatches = ({ equal, matches }: PairMatches): IndexedMatch[] =>
-  Array.from(equal.first, (_, place) => exactMatch(equal, place)).concat(matches);
+  Array.from<number, IndexedMatch>(equal.first, (row, place) => ({
+    kind: 'exact',
+    pass: null,
+    differences: NO_DIFFERENCES,
+    first: [row],
+    second: [equal.second[place]!],
+  })).concat(matches);
 
 /** Returns whether a match closes its rows. */
 export const isReconciling = ({ kind }: IndexedMatch): boolean => kind !== 'with-differences';
@@ -66,8 +63,8 @@ export interface Link {
   readonly ends: readonly Candidate[];
   /** The distances in several fields, of which the earlier decide. */
   readonly distances: readonly bigint[];
-  /** Whether neither end has another candidate, or they share a reference. */
-  readonly isSafe: boolean;
+  /** Whether the ends share a reference. */
+  readonly hasSameReference?: boolean;
 }
 
 function byDistance(a: Link, b: Link): number {
@@ -83,18 +80,15 @@ export class Pairing {
     private readonly pass: number,
     private readonly propose: Pass['propose'],
     private readonly found: Readonly<Record<'matches' | 'proposed', IndexedMatch[]>>,
-    /** The candidates that have another partner among the equal rows. */
-    private readonly rivals?: ReadonlySet<Candidate>,
   ) {}
 
   /** Pairs the rows of two candidates of opposite sides, until one of them has none left. */
-  pair(ends: readonly Candidate[], isSafe: boolean, differences = NO_DIFFERENCES): void {
+  pair(ends: readonly Candidate[], hasSameReference = false, differences = NO_DIFFERENCES): void {
     const first = ends.find(({ side }) => side === 'first')!;
     const second = ends.find(({ side }) => side === 'second')!;
     const reconciled = first.members || second.members ? 'grouped' : 'within-tolerance';
     const kind = differences.length > 0 ? 'with-differences' : reconciled;
-    const isUnique = isSafe && !ends.some((each) => this.rivals?.has(each));
-    const isProposed = this.propose === 'always' || (this.propose === 'unless-unique' && !isUnique);
+    const isProposed = this.propose === 'always' || (this.propose !== undefined && !hasSameReference);
     const list = this.found[isProposed && differences.length === 0 ? 'proposed' : 'matches'];
     while (isOpen(first) && isOpen(second))
       list.push({ kind, pass: this.pass, differences, first: take(first), second: take(second) });
@@ -106,20 +100,14 @@ export class Pairing {
     for (let start = 0, end = 0; start < links.length; start = end) {
       while (end < links.length && byDistance(links[start]!, links[end]!) === 0) end++;
       const nearest = links.slice(start, end).filter(({ ends }) => ends.every(isOpen));
-      const isAlone = aloneAmong(nearest);
+      const counts = new Map<Candidate, number>();
+      for (const { ends } of nearest) for (const each of ends) counts.set(each, (counts.get(each) ?? 0) + 1);
       for (const link of nearest)
-        if (link.ends.length === 2 && isAlone(link)) this.pair(link.ends, link.isSafe);
+        if (link.ends.length === 2 && link.ends.every((each) => counts.get(each) === 1))
+          this.pair(link.ends, link.hasSameReference);
         else tie(link.ends);
     }
   }
-}
-
-/** Returns a test of whether a link shares no end with another. */
-export function aloneAmong(links: readonly Pick<Link, 'ends'>[]): (link: Pick<Link, 'ends'>) => boolean {
-  if (links.length <= 1) return () => true;
-  const counts = new Map<Candidate, number>();
-  for (const { ends } of links) for (const each of ends) counts.set(each, (counts.get(each) ?? 0) + 1);
-  return ({ ends }) => ends.every((each) => counts.get(each) === 1);
 }
 
 /**
@@ -131,10 +119,8 @@ export function bucketsBy<Item extends { readonly values: SharedRow }>(
   fields: readonly number[],
   least = 1,
 ): Item[][] {
-  const { order, isTied } = sortRows(
-    items.map(({ values }) => values),
-    fields,
-  );
+  const rows = items.map(({ values }) => values);
+  const { order, isTied } = sortRows(rows, fields);
   const sorted = pick(items, order);
   const buckets: Item[][] = [];
   for (let start = 0, end = 1; start < sorted.length; end++) {
@@ -146,18 +132,12 @@ export function bucketsBy<Item extends { readonly values: SharedRow }>(
 }
 
 /** Returns the candidates that have a value in each of `fields`. */
-export function filledIn(candidates: readonly Candidate[], fields: readonly number[]): Candidate[] {
-  return candidates.filter(({ values }) => {
-    for (const field of fields) if (values[field] === null) return false;
-    return true;
-  });
-}
+export const filledIn = (candidates: readonly Candidate[], fields: readonly number[]): Candidate[] =>
+  candidates.filter(({ values }) => fields.every((field) => values[field] !== null));
 
 /** Returns whether both parties are among the items. */
-export function hasBothSides(items: readonly { readonly side: Side }[]): boolean {
-  for (const { side } of items) if (side !== items[0]!.side) return true;
-  return false;
-}
+export const hasBothSides = (items: readonly { readonly side: Side }[]): boolean =>
+  items.some(({ side }) => side !== items[0]!.side);
 
 /** Separates the items of the two parties. */
 export const bySide = <Item extends { readonly side: Side }>(items: readonly Item[]): BothSides<Item[]> => ({

@@ -42,7 +42,7 @@ export function runEqualPass(
   const eligible = filledIn(open, [...equal, ...varying]);
   const candidates = group === null ? eligible : joinGroups(rules, pass, group, eligible);
   const fields = varying.includes(rules.amount) ? equal : [...equal, rules.amount];
-  const hasReference = isByReference(rules, pass);
+  const hasReference = rules.reference !== null && equal.includes(rules.reference);
   const pairWithin = (bucket: readonly Candidate[]): void => {
     if (!hasBothSides(bucket)) return;
     if (bucket.length > 2 || !hasReference) pairing.pairNearest(linksIn(rules, pass, bucket));
@@ -95,13 +95,10 @@ function joinGroups(
 
 /** Returns a group, which has the total amount of its rows. */
 function groupOf({ amount }: MatchingRules, members: readonly Candidate[]): Candidate {
-  const indexes: number[] = [];
+  const indexes = members.flatMap((each) => each.indexes.slice(each.taken));
   let total = 0n;
   for (const each of members)
-    for (let at = each.taken; at < each.indexes.length; at++) {
-      indexes.push(each.indexes[at]!);
-      total += each.values[amount] as bigint;
-    }
+    total += (each.values[amount] as bigint) * BigInt(each.indexes.length - each.taken);
   const { side, values } = members[0]!;
   return { side, values: values.with(amount, total), indexes, members, taken: 0, ambiguous: 0 };
 }
@@ -118,8 +115,6 @@ interface Point extends Pick<Candidate, 'side'> {
   references: ReadonlySet<Value> | null;
   /** The distance from which it has not been compared with all that the window holds, if there is one. */
   horizon: bigint | null;
-  /** The number of candidates within its window. */
-  partners: number;
 }
 
 function pointOf({ amount }: MatchingRules, { window }: EqualPass, candidate: Candidate): Point {
@@ -132,7 +127,7 @@ function pointOf({ amount }: MatchingRules, { window }: EqualPass, candidate: Ca
       if (field !== amount && row[field]! > high[field]!) high = high.with(field, row[field]!);
     }
   const place = window[0] ? positionIn(window[0], low) + positionIn(window[0], high) : 0n;
-  return { side, candidate, low, high, place, references: null, horizon: null, partners: 0 };
+  return { side, candidate, low, high, place, references: null, horizon: null };
 }
 
 const positionIn = (comparison: Comparison, row: SharedRow): bigint =>
@@ -176,26 +171,24 @@ function distancesOf(window: readonly Comparison[], a: Point, b: Point): bigint[
   return distances;
 }
 
-/** Returns the rows' references, and with those the name of their batch, which may be the other party's reference. */
-function referencesOf({ reference }: MatchingRules, { group }: EqualPass, point: Point): ReadonlySet<Value> {
-  if (point.references) return point.references;
-  const { values, members } = point.candidate;
-  const references = new Set<Value>();
-  if (reference !== null)
-    for (const each of members ?? [point.candidate]) references.add(each.values[reference]!);
-  references.delete(null);
-  if (references.size > 0 && group !== null && values[group] !== null) references.add(values[group]!);
-  point.references = references;
-  return references;
+/** Returns the references of a point's rows. */
+function referencesOf({ reference }: MatchingRules, point: Point): ReadonlySet<Value> {
+  const members = point.candidate.members ?? [point.candidate];
+  point.references ??= new Set(members.flatMap(({ values }) => values[reference ?? -1] ?? []));
+  return point.references;
 }
 
-/** Returns whether a pass compares only rows with one reference. */
-const isByReference = ({ reference }: MatchingRules, { equal }: EqualPass): boolean =>
-  reference !== null && equal.includes(reference);
-
-/** Returns whether two candidates share a reference, or null if one of them has none. */
-function shareReference(a: ReadonlySet<Value>, b: ReadonlySet<Value>): boolean | null {
-  const [fewer, more] = a.size < b.size ? [a, b] : [b, a];
+/**
+ * Returns whether two points share a reference, or one has the name of the other's batch as its reference. Otherwise it
+ * returns null if one of them has no reference, and false if their references contradict each other.
+ */
+function shareReference(rules: MatchingRules, { group }: EqualPass, a: Point, b: Point): boolean | null {
+  const namesBatchOf = (one: Point, other: Point): boolean =>
+    group !== null && referencesOf(rules, one).has(other.candidate.values[group]!);
+  if (namesBatchOf(a, b) || namesBatchOf(b, a)) return true;
+  const ofA = referencesOf(rules, a);
+  const ofB = referencesOf(rules, b);
+  const [fewer, more] = ofA.size < ofB.size ? [ofA, ofB] : [ofB, ofA];
   return fewer.size === 0 ? null : [...fewer].some((each) => more.has(each));
 }
 
@@ -213,21 +206,14 @@ function linksIn(rules: MatchingRules, pass: EqualPass, bucket: readonly Candida
     const distances = isInSight(b, gap) && distancesOf(window, a, b);
     if (distances && isInSight(b, distances)) found.push({ a, b, distances });
   });
-  const seen = found.filter(({ a, distances }) => isInSight(a, distances));
-  for (const { a, b } of seen) for (const each of [a, b]) each.partners++;
-  const crowded = points.filter(({ horizon }) => horizon !== null);
-  const links: Link[] = crowded.map(({ candidate, horizon }) => ({
-    ends: [candidate],
-    distances: [horizon!],
-    isSafe: false,
-  }));
-  for (const { a, b, distances } of seen) {
-    const isShared =
-      isByReference(rules, pass) ||
-      shareReference(referencesOf(rules, pass, a), referencesOf(rules, pass, b));
-    if (isShared === false && propose !== 'always') continue;
-    const isUnique = a.partners === 1 && b.partners === 1 && crowded.length === 0;
-    links.push({ ends: [a.candidate, b.candidate], distances, isSafe: isUnique || isShared === true });
+  const links: Link[] = points.flatMap(({ candidate, horizon }) =>
+    horizon === null ? [] : { ends: [candidate], distances: [horizon] },
+  );
+  for (const { a, b, distances } of found) {
+    if (!isInSight(a, distances)) continue;
+    const isShared = shareReference(rules, pass, a, b);
+    if (isShared !== false || propose === 'always')
+      links.push({ ends: [a.candidate, b.candidate], distances, hasSameReference: isShared === true });
   }
   return links;
 }

@@ -10,7 +10,6 @@ import {
 import { abs } from '../../../data/schema/integer.js';
 import type { Value } from '../../../data/schema/value.js';
 import {
-  aloneAmong,
   bucketsBy,
   bySide,
   type Candidate,
@@ -43,7 +42,7 @@ export function runKeyPass(
     const rest = bucket.filter(isOpen);
     if (!hasBothSides(rest)) continue;
     if (rest.length > 2) tie(rest);
-    else pairing.pair(rest, bucket.length === 2, differencesOf(pass, rest[0]!, rest[1]!));
+    else pairing.pair(rest, false, differencesOf(pass, rest[0]!, rest[1]!));
   }
 }
 
@@ -64,13 +63,7 @@ function linksIn({ amount, mirrors }: MatchingRules, pass: KeyPass, bucket: read
     if (typeof a !== 'bigint' || typeof b !== 'bigint') return 0n;
     return abs(positionOf(comparison, a) - positionOf(comparison, b));
   };
-  const found = first.flatMap((a) =>
-    second.filter((b) => differencesOf(pass, a, b).length === 0).map((b) => ({ ends: [a, b] })),
-  );
-  const isAlone = aloneAmong(found);
-  return found.map(({ ends }) => ({
-    ends,
-    distances: measured.map((each) => distanceIn(each, ends)),
-    isSafe: isAlone({ ends }),
-  }));
+  return first
+    .flatMap((a) => second.filter((b) => differencesOf(pass, a, b).length === 0).map((b) => [a, b]))
+    .map((ends) => ({ ends, distances: measured.map((each) => distanceIn(each, ends)) }));
 }

@@ -21,84 +21,64 @@ import type {
   PairMatches,
   SharedRow,
 } from '../types.js';
-import {
-  bucketsBy,
-  type Candidate,
-  exactMatch,
-  hasBothSides,
-  isOpen,
-  isReconciling,
-  NO_DIFFERENCES,
-  Pairing,
-} from './candidates.js';
+import { bucketsBy, type Candidate, hasBothSides, isOpen, NO_DIFFERENCES, Pairing } from './candidates.js';
 import { runEqualPass } from './equal-pass.js';
 import { runKeyPass } from './key-pass.js';
+import { type Mention, mentionedReferences } from './mentions.js';
 import { suggestMatches } from './suggest.js';
 
 type PairRows = BothSides<readonly SharedRow[]>;
 type Indexes = BothSides<readonly number[]>;
 type GradedRows = PairRows & Pick<IndexedMatch, 'kind' | 'pass'>;
 
-interface History {
-  /** Whether both lists are already in canonical order. */
-  readonly isSorted?: boolean;
-  readonly handOnly: Indexes;
-  readonly withdrawn: readonly GradedRows[];
+/** All that the matcher uses beside the rows and the manual matches. */
+interface MatchContext {
+  /** The references that each bank has found in its own texts. */
+  readonly mentions?: BothSides<readonly Mention[]>;
+  /** The rows whose match a person has undone, which only a manual match may take. */
+  readonly handOnly?: Indexes;
+  /** The withdrawn matches. A match that is worse than the withdrawn one of any of its rows is only proposed. */
+  readonly withdrawn?: readonly GradedRows[];
 }
 
-/** The history of rows that no earlier run has seen. */
-export const NO_HISTORY: History = { handOnly: { first: [], second: [] }, withdrawn: [] };
+const NONE = { first: [], second: [] } as const;
 
 /**
- * Matches the rows of a pair. Both lists must be in the first bank's orientation. Of rows that are equal in all
- * shared fields, the earlier ones are matched first. Otherwise the order of the lists changes only the indexes.
+ * Matches the rows of a pair. Both lists must be in the first bank's orientation, and in canonical order. Of rows that
+ * are equal in all shared fields, the earlier ones are matched first.
  *
  * Manual matches come first, in the given order. One takes effect if it has rows on both sides, all of them are
  * still open, and they have one currency and account; `takesEffect` lists those.
- *
- * @param history `handOnly` has the rows whose match a person has undone, which only a manual match may take. A match
- * that is worse than the one of `withdrawn` which had one of its rows is only proposed.
  */
 export function matchRows(
   rules: MatchingRules,
   rows: PairRows,
   manual: readonly ManualMatch[] = [],
-  history: History = NO_HISTORY,
+  { mentions = NONE, handOnly = NONE, withdrawn = [] }: MatchContext = {},
 ): PairMatches & { readonly takesEffect: readonly ManualMatch[] } {
   const matches: IndexedMatch[] = [];
-  const order = mapSides((side) =>
-    history.isSorted
-      ? new Uint32Array(rows[side].length).map((_, index) => index)
-      : sortRows(rows[side], rules.shared).order,
-  );
-  const takesEffect = manual.length === 0 ? [] : matchManually(rules, rows, order, manual, matches);
-  const held = mapSides((side) => {
-    const matched = new Set(matches.flatMap((each) => each[side]));
-    return history.handOnly[side].filter((index) => !matched.has(index));
+  const locator = new RowLocator(rows);
+  const takesEffect = manual.filter((action) => {
+    const indexes = isPossible(rules, action) && locator.take(action);
+    return indexes && matches.push({ kind: 'manual', pass: null, differences: NO_DIFFERENCES, ...indexes });
   });
-  let { equal, candidates } = matchEqualRows(rows, order, [...matches, held]);
+  const matched = mapSides((side) => new Set(locator.taken[side]));
+  const held = mapSides((side) => handOnly[side].filter((index) => !matched[side].has(index)));
+  const excluded = mapSides((side) => new Set([...matched[side], ...held[side]]));
+  const mentioned = mentionedReferences(rules, rows, mentions);
+  const { equal, unreferenced, candidates } = matchEqualRows(rules, rows, excluded, mentioned);
   const found = { matches: [] as IndexedMatch[], proposed: [] as IndexedMatch[] };
   let open = candidates;
-  const undecided = (): Indexes[] => [
-    lastRows(candidates, (each) => each.ambiguous),
-    ...found.proposed,
-    ...found.matches.filter((each) => !isReconciling(each)),
-  ];
   for (const [number, pass] of rules.passes.entries()) {
-    const rivals =
-      pass.propose === 'unless-unique' ? findRivals(rules, rows, equal, open, undecided()) : null;
-    if (rivals?.places.size) {
-      for (const place of rivals.places) found.proposed.push({ ...exactMatch(equal, place), pass: number });
-      equal = mapSides((side) => equal[side].filter((_, place) => !rivals.places.has(place)));
-    }
-    if (!hasBothSides(open)) continue;
-    const pairing = new Pairing(number, pass.propose, found, rivals?.candidates);
+    if (!hasBothSides(open)) break;
+    const pairing = new Pairing(number, pass.propose, found);
     if (pass.type === 'key') runKeyPass(rules, pass, open, pairing);
     else runEqualPass(rules, pass, open, pairing);
     open = open.filter(isOpen);
   }
   const proposed = found.proposed.map((each) => proposalOf(rules, rows, each, 'pass'));
-  const isWorse = worseThan(rules, rows, history.withdrawn);
+  for (const each of unreferenced) proposed.push(proposalOf(rules, rows, each, 'same-amount'));
+  const isWorse = worseThan(rules, rows, withdrawn);
   for (const each of found.matches)
     if (isWorse(each)) proposed.push(proposalOf(rules, rows, each, 'worse'));
     else matches.push(each);
@@ -116,44 +96,6 @@ export function matchRows(
     hasAllProposals: isComplete,
     takesEffect,
   };
-}
-
-/**
- * Finds what is not unique by amount and date, although a pass sees no other candidate. Returns the places in `equal` of
- * rows without a reference, which have nothing else in common, and the open candidates.
- * @param undecided the rows that earlier passes have taken without closing them
- */
-function findRivals(
-  rules: MatchingRules,
-  rows: PairRows,
-  equal: PairMatches['equal'],
-  open: readonly Candidate[],
-  undecided: readonly Indexes[],
-) {
-  const { reference, account, currency, amount, date } = rules;
-  const found = { places: new Set<number>(), candidates: new Set<Candidate>() };
-  if (reference === null) return found;
-  const all: { values: SharedRow; place?: number; candidate?: Candidate }[] = [
-    ...open.map((candidate) => ({ candidate, values: candidate.values })),
-    ...undecided.flatMap((each) => Object.values(rowsAt(rows, each)).flat()).map((values) => ({ values })),
-  ];
-  for (let place = 0; place < equal.first.length; place++) {
-    const values = rows.first[equal.first[place]!]!;
-    if (values[reference] === null) all.push({ place, values });
-  }
-  const fields = [amount, date, account, currency].filter((field) => field !== null);
-  for (const bucket of bucketsBy(all, fields, 2)) {
-    if (
-      bucket.every(({ candidate }) => candidate) ||
-      bucket.every(({ values }) => values[reference] === null)
-    )
-      continue;
-    for (const { place, candidate } of bucket) {
-      if (place !== undefined) found.places.add(place);
-      if (candidate) found.candidates.add(candidate);
-    }
-  }
-  return found;
 }
 
 const rowsAt = (rows: PairRows, indexes: Indexes): PairRows =>
@@ -223,47 +165,34 @@ function lastRows(candidates: readonly Candidate[], count: (candidate: Candidate
   return rows;
 }
 
-/** Adds the manual matches that can take effect, and returns them. */
-function matchManually(
-  { currency, account }: MatchingRules,
-  rows: PairRows,
-  order: BothSides<Uint32Array>,
-  manual: readonly ManualMatch[],
-  matches: IndexedMatch[],
-): ManualMatch[] {
-  const locator = new RowLocator(mapSides((side) => pick(rows[side], order[side])));
-  return manual.filter((action) => {
-    if (action.first.length === 0 || action.second.length === 0) return false;
-    const named = [...action.first, ...action.second];
-    for (const field of [currency, account])
-      if (field !== null && named.some((row) => row[field] !== named[0]![field])) return false;
-    if (!locator.take(action)) return false;
-    const found = mapSides((side) =>
-      locator.taken[side]
-        .slice(-action[side].length)
-        .map((place) => order[side][place]!)
-        .sort((a, b) => a - b),
-    );
-    matches.push({ kind: 'manual', pass: null, differences: NO_DIFFERENCES, ...found });
-    return true;
-  });
+/** Returns whether a manual match has rows on both sides, all in one currency and account. */
+function isPossible({ currency, account }: MatchingRules, { first, second }: ManualMatch): boolean {
+  const isUniform = (field: number | null): boolean =>
+    field === null || first.concat(second).every((row) => row[field] === first[0]![field]);
+  return first.length > 0 && second.length > 0 && isUniform(currency) && isUniform(account);
 }
 
-/** Pairs the equal rows that are not excluded. Returns the remaining rows as candidates, in canonical order. */
+/**
+ * Pairs the equal rows that are not excluded, and returns the remaining ones as candidates. Equal rows are `unreferenced`
+ * if they lack a reference and the rules need one. A row with a mention is left to the passes, under the reference that it
+ * names, because an exact match has rows that are equal as they were offered.
+ */
 function matchEqualRows(
+  { reference, needsReference, shared }: MatchingRules,
   rows: PairRows,
-  order: BothSides<Uint32Array>,
-  excluded: readonly Indexes[],
-): Pick<PairMatches, 'equal'> & { candidates: Candidate[] } {
+  excluded: BothSides<ReadonlySet<number>>,
+  mentioned: BothSides<ReadonlyMap<number, string>>,
+) {
   const { first, second } = mapSides((side) => {
-    const taken = new Set(excluded.flatMap((each) => each[side]));
-    return taken.size === 0 ? order[side] : order[side].filter((index) => !taken.has(index));
+    const all = new Uint32Array(rows[side].length).map((_, index) => index);
+    const skipped = new Set([...excluded[side], ...mentioned[side].keys()]);
+    return skipped.size === 0 ? all : all.filter((index) => !skipped.has(index));
   });
   const equal = mapSides(() => new Uint32Array(Math.min(first.length, second.length)));
   let count = 0;
+  const unreferenced: Indexes[] = [];
   const candidates: (Candidate & { indexes: number[] })[] = [];
-  const keep = (side: Side, index: number): void => {
-    const row = rows[side][index]!;
+  const keep = (side: Side, index: number, row = rows[side][index]!): void => {
     const last = candidates.at(-1);
     if (last?.side === side && compareRows(last.values, row) === 0) last.indexes.push(index);
     // Copies lie together in memory, which makes the passes faster.
@@ -279,6 +208,8 @@ function matchEqualRows(
     const comparison = a === b ? 0 : compareRows(a, b);
     if (comparison < 0) keep('first', first[i++]!);
     else if (comparison > 0) keep('second', second[j++]!);
+    else if (needsReference && a[reference!] === null)
+      unreferenced.push({ first: [first[i++]!], second: [second[j++]!] });
     else {
       equal.first[count] = first[i++]!;
       equal.second[count++] = second[j++]!;
@@ -286,27 +217,24 @@ function matchEqualRows(
   }
   while (i < first.length) keep('first', first[i++]!);
   while (j < second.length) keep('second', second[j++]!);
-  return { equal: mapSides((side) => equal[side].subarray(0, count)), candidates };
-}
-
-/** A match in which the rules tolerated a difference of the amounts. */
-interface ToleratedMatch {
-  /** The place of the match in its list. */
-  readonly index: number;
-  /** One of the match's rows, which gives its currency. */
-  readonly values: SharedRow;
-  /** The magnitude of the difference. */
-  readonly size: bigint;
-}
-
-/** Returns the matches whose amounts differ within a tolerance, in one list for each currency. */
-function toleratedByCurrency(rules: MatchingRules, rows: PairRows, matches: readonly IndexedMatch[]) {
-  const tolerated: ToleratedMatch[] = [];
-  for (const [index, match] of matches.entries()) {
-    if (match.kind !== 'within-tolerance' && match.kind !== 'grouped') continue;
-    const size = differenceOf(rules, rowsAt(rows, match));
-    if (size > 0n) tolerated.push({ index, values: rows.first[match.first[0]!]!, size });
+  for (const side of SIDES) {
+    const indexes = [...mentioned[side].keys()].filter((index) => !excluded[side].has(index));
+    const named = indexes.map((index) => rows[side][index]!.with(reference!, mentioned[side].get(index)!));
+    for (const at of sortRows(named, shared).order) keep(side, indexes[at]!, named[at]);
   }
+  return { equal: mapSides((side) => equal[side].subarray(0, count)), unreferenced, candidates };
+}
+
+/**
+ * Returns the matches whose amounts differ within a tolerance, in one list for each currency. Each has its `index` in
+ * `matches`, the `values` of one of its rows, and the `size` of the difference.
+ */
+function toleratedByCurrency(rules: MatchingRules, rows: PairRows, matches: readonly IndexedMatch[]) {
+  const tolerated = matches.flatMap((match, index) => {
+    if (match.kind !== 'within-tolerance' && match.kind !== 'grouped') return [];
+    const size = differenceOf(rules, rowsAt(rows, match));
+    return size > 0n ? { index, values: rows.first[match.first[0]!]!, size } : [];
+  });
   return bucketsBy(tolerated, rules.currency === null ? [] : [rules.currency]);
 }
 
@@ -333,15 +261,12 @@ function enforceCap(rules: MatchingRules, rows: PairRows, matches: IndexedMatch[
   if (cap === null) return;
   for (const tolerated of toleratedByCurrency(rules, rows, matches)) {
     let total = 0n;
-    const firstBeyond = tolerated
-      .sort((a, b) => compareValues(a.size, b.size))
-      .find(({ size }) => {
-        total += size;
-        return total > cap;
-      });
-    if (!firstBeyond) continue;
-    for (const { index, size } of tolerated)
-      if (size >= firstBeyond.size)
+    for (const { size } of tolerated.sort((a, b) => compareValues(a.size, b.size))) {
+      total += size;
+      if (total <= cap) continue;
+      for (const { index } of tolerated.filter((each) => each.size >= size))
         matches[index] = { ...matches[index]!, kind: 'with-differences', differences: [rules.amount] };
+      break;
+    }
   }
 }

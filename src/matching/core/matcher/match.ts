@@ -9,11 +9,12 @@ import { rowLoader } from '../../../data/records/row-loader.js';
 import type { RowInput } from '../../../data/schema/row.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type Value, valueError } from '../../../data/schema/value.js';
-import { pick, type Side, sharedRow } from '../rows.js';
+import { mapSides, pick, type Side, sharedRow } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, MatchKind } from '../types.js';
-import { matchRows, NO_HISTORY, toleratedTotals } from './match-rows.js';
-import { fillReference, findOffsets, repeatedReferences } from './preparation.js';
+import { matchRows, toleratedTotals } from './match-rows.js';
+import { findMentions } from './mentions.js';
+import { findOffsets, repeatedReferences } from './preparation.js';
 
 /**
  * Rows of the two parties.
@@ -49,7 +50,8 @@ export interface Match<R> extends OursAndTheirs<R> {
 export interface MatchProposal<R> extends OursAndTheirs<R> {
   /**
    * `pass`: a pass only proposes them. `typo`: the amounts are equal, and one text differs by one or two edits.
-   * `same-amount`: no other open rows have this amount. `sum`: two to four rows add up to one of the other party.
+   * `same-amount`: the rows are equal but have no reference, or no other open rows have this amount. `sum`: two to four
+   * rows add up to one of the other party.
    */
   readonly reason: 'pass' | 'typo' | 'same-amount' | 'sum';
   /** The shared fields in which the rows differ. Amounts are compared in total. */
@@ -98,7 +100,7 @@ export interface MatchOptions<S extends Schema = Schema> {
  * It does not depend on their order, and the other party gets the same matches from its side.
  *
  * Rows that are equal in all shared fields are interchangeable. If some are left over, they are those whose id and
- * local fields sort last.
+ * local fields sort last. A row whose `referenceIn` text names a reference of the other party counts as having it.
  *
  * @throws `SCHEMA_INVALID` if the schema has no matching rules; `DATASET_ROW_INVALID` for a row that is invalid, or
  * that names another counterparty than the rows before it
@@ -110,13 +112,13 @@ export interface MatchOptions<S extends Schema = Schema> {
  * const rules = defineSchema({
  *   name: 'payments',
  *   version: 1,
- *   fields: { day: { type: 'date' }, amount: { type: 'decimal', scale: 2 } },
- *   matching: { amount: 'amount', mirror: { amount: 'negate' }, passes: [{ equal: [], window: { day: 3 } }] },
+ *   fields: { ref: { type: 'string' }, day: { type: 'date' }, amount: { type: 'decimal', scale: 2 } },
+ *   matching: { amount: 'amount', mirror: { amount: 'negate' }, passes: [{ equal: ['ref'], window: { day: 3 } }] },
  * });
  * const { matches } = match({
  *   rules,
- *   ours: [{ day: '2025-03-03', amount: '-120.00' }],
- *   theirs: [{ day: '2025-03-04', amount: '120.00' }],
+ *   ours: [{ ref: 'INV-1001', day: '2025-03-03', amount: '-120.00' }],
+ *   theirs: [{ ref: 'INV-1001', day: '2025-03-04', amount: '120.00' }],
  * });
  * console.log(matches[0]?.kind); // within-tolerance
  * ```
@@ -131,7 +133,9 @@ export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<R
   const ours = loadRows(schema, 'first', options.ours);
   const theirs = loadRows(schema, 'second', options.theirs);
   const rows = { first: ours.shared, second: theirs.shared };
-  const result = matchRows(rules, rows, [], { ...NO_HISTORY, isSorted: true });
+  const books = { first: ours, second: theirs };
+  const mentions = mapSides((side) => findMentions(rules, rows, side, books[side].booked));
+  const result = matchRows(rules, rows, [], { mentions });
 
   const given = ({ first, second }: BothSides<readonly number[]>) => ({
     ours: ours.given(first),
@@ -185,7 +189,7 @@ function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
   const load = rowLoader(schema, {}, (values) => {
     if (counterparty !== null && values[counterparty] !== (loaded[0] ?? values)[counterparty])
       valueError(schema.fields[counterparty]!.name, 'differs from the rows before: match one pair at a time');
-    loaded.push(fillReference(rules, values));
+    loaded.push(values);
   });
   try {
     for (const row of rows) {
@@ -210,6 +214,7 @@ function loadRows<R>(schema: Schema, side: Side, rows: Iterable<R>) {
     /** Returns the objects at some places of `shared`, in the order of their ids and local fields. */
     given: (places: readonly number[]) =>
       byId(places.map((place) => order[place]!)).map((index) => given[index]!),
+    booked: (place: number) => loaded[order[place]!]!,
     shared: pick(
       oriented.map((values) => sharedRow(rules, values, 'first')),
       order,

@@ -1,27 +1,10 @@
-/** The two steps that a party takes within its own book, before it offers any row. */
+/** Offsets: bookings and their reversals, which a party takes out of its own book before it offers any row. */
 
-import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { type MatchingRules, signedAmount } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
-import { readValue, type Value } from '../../../data/schema/value.js';
+import type { Value } from '../../../data/schema/value.js';
 import { append, rowText } from '../rows.js';
 import type { SharedRow } from '../types.js';
-
-/** The longest word that is tested, which is the length of a reference in ISO 20022. */
-const MAX_WORD = 35;
-const WORD = /[\p{L}\p{N}]+(?:[-_][\p{L}\p{N}]+)*/gu;
-
-/** Fills an empty reference from the free text, if exactly one distinct word there fits the pattern. */
-export function fillReference(rules: MatchingRules, values: readonly Value[]): readonly Value[] {
-  const { reference, referenceIn, fields } = rules;
-  if (reference === null || !referenceIn || values[reference] !== null) return values;
-  const words = (values[referenceIn.field] as string | null)?.match(WORD) ?? [];
-  const hits = words.filter((word) => word.length <= MAX_WORD && referenceIn.pattern.test(word));
-  const [found, ...others] = new Set(
-    hits.map((word) => unlessRefused(() => readValue(fields[reference]!, word))),
-  );
-  return found && others.length === 0 ? values.with(reference, found) : values;
-}
 
 /** The most dates of the open rows under one payment's reference. With more, it is a label, such as RENT. */
 const MAX_DATES = 4;
@@ -33,9 +16,8 @@ export function repeatedReferences({ reference }: MatchingRules, rows: readonly 
   const repeated = new Set<Value>();
   for (const row of rows) if (seen.size === seen.add(row[reference]!).size) repeated.add(row[reference]!);
   repeated.delete(null);
-  return repeated.size === 0
-    ? []
-    : [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
+  if (repeated.size === 0) return [];
+  return [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
 }
 
 /**

@@ -4,24 +4,11 @@ import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import { editDistance } from '../../../data/schema/spelling.js';
 import { otherSide, SIDES, type Side } from '../rows.js';
-import type { BothSides, PairMatches, SharedRow } from '../types.js';
+import type { BothSides, IndexedProposal, PairMatches, SharedRow } from '../types.js';
 import { bucketsBy, bySide, hasBothSides } from './candidates.js';
 
-/** Open rows that may belong together, named by their indexes. A row is in at most one suggestion. */
-export interface IndexedSuggestion extends BothSides<readonly number[]> {
-  /**
-   * `typo`: one text differs by an edit or two. `same-amount`: no other open rows have this amount. `sum`: a few
-   * rows add up to one of the other party.
-   */
-  readonly reason: 'typo' | 'same-amount' | 'sum';
-}
-
-/** The suggestions for one pair. */
-export interface PairSuggestions {
-  readonly suggestions: readonly IndexedSuggestion[];
-  /** False if the search used up its steps, so that there may be more. */
-  readonly isComplete: boolean;
-}
+/** Open rows that may belong together. `MatchProposal` explains the reasons. A row is in at most one suggestion. */
+type Suggestion = Pick<IndexedProposal, 'first' | 'second' | 'reason'>;
 
 /** The steps of each of the two searches. A step compares two characters, or adds one amount. */
 const MAX_STEPS = 4_000_000;
@@ -39,25 +26,21 @@ interface OpenRow {
   readonly side: Side;
   readonly index: number;
   readonly values: SharedRow;
-  readonly isAmbiguous: boolean;
   isSuggested: boolean;
 }
 
-/** Looks for near misses among the unpaired and the ambiguous rows, in a bounded number of steps. */
+/** Looks for near misses among the unpaired and the ambiguous rows. `isComplete` is false if its steps ran out. */
 export function suggestMatches(
   rules: MatchingRules,
   rows: BothSides<readonly SharedRow[]>,
   { unpaired, ambiguous }: Pick<PairMatches, 'unpaired' | 'ambiguous'>,
-): PairSuggestions {
-  const open = SIDES.flatMap((side) =>
-    [...unpaired[side], ...ambiguous[side]].map((index, at) => ({
-      isAmbiguous: at >= unpaired[side].length,
-      side,
-      index,
-      values: rows[side][index]!,
-      isSuggested: false,
-    })),
-  );
+) {
+  const openRows = (indexes: PairMatches['unpaired']): OpenRow[] =>
+    SIDES.flatMap((side) =>
+      indexes[side].map((index) => ({ side, index, values: rows[side][index]!, isSuggested: false })),
+    );
+  const alone = openRows(unpaired);
+  const open = alone.concat(openRows(ambiguous));
   const scope = [rules.currency, rules.account, rules.payer?.field ?? null].filter((field) => field !== null);
   const search = new Search(rules);
   for (const bucket of bucketsBy(open, [...scope, rules.amount]).filter(hasBothSides)) {
@@ -67,25 +50,23 @@ export function suggestMatches(
   const foundAllTypos = search.steps >= 0;
   search.steps = MAX_STEPS;
   // An ambiguous row has candidates of its own amount, so a sum with it is most likely chance.
-  const left = open.filter(({ isSuggested, isAmbiguous }) => !isSuggested && !isAmbiguous);
+  const left = alone.filter(({ isSuggested }) => !isSuggested);
   for (const bucket of bucketsBy(left, scope)) search.findSums(bySide(bucket));
   return { suggestions: search.suggestions, isComplete: foundAllTypos && search.steps >= 0 };
 }
 
 class Search {
-  readonly suggestions: IndexedSuggestion[] = [];
+  readonly suggestions: Suggestion[] = [];
   /** The steps that are left. */
   steps = MAX_STEPS;
-  readonly #rules: MatchingRules;
   readonly #texts: readonly number[];
 
-  constructor(rules: MatchingRules) {
-    this.#rules = rules;
+  constructor(private readonly rules: MatchingRules) {
     this.#texts = rules.shared.filter((field) => rules.fields[field]!.type === 'string');
   }
 
   /** Suggests these rows, unless one of them is in an earlier suggestion. */
-  suggest(reason: IndexedSuggestion['reason'], rows: readonly OpenRow[]): void {
+  suggest(reason: Suggestion['reason'], rows: readonly OpenRow[]): void {
     if (rows.some(({ isSuggested }) => isSuggested)) return;
     for (const row of rows) row.isSuggested = true;
     const indexes = (own: readonly OpenRow[]) => own.map(({ index }) => index).sort((a, b) => a - b);
@@ -130,19 +111,17 @@ class Search {
 
   /** Suggests each row for which exactly one set of the other party's neighbouring rows has its amount. */
   findSums(open: BothSides<OpenRow[]>): void {
-    const { date } = this.#rules;
+    const { date } = this.rules;
     const dayOf = ({ values }: OpenRow) => (date === null ? null : values[date]!);
     for (const side of SIDES) open[side].sort((a, b) => compareValues(dayOf(a), dayOf(b)));
     for (const side of SIDES) {
       const others = open[otherSide(side)];
       let earlier = 0;
-      for (const whole of open[side]) {
+      for (const whole of open[side].filter(({ isSuggested }) => !isSuggested)) {
         if (this.steps < 0) return;
         while (earlier < others.length && compareValues(dayOf(others[earlier]!), dayOf(whole)) < 0) earlier++;
         const start = Math.max(0, Math.min(earlier - MAX_NEIGHBOURS / 2, others.length - MAX_NEIGHBOURS));
-        const sums = whole.isSuggested
-          ? []
-          : this.#partsOf(whole, others.slice(start, start + MAX_NEIGHBOURS));
+        const sums = this.#partsOf(whole, others.slice(start, start + MAX_NEIGHBOURS));
         if (sums.length === 1) this.suggest('sum', [whole, ...sums[0]!]);
       }
     }
@@ -150,7 +129,7 @@ class Search {
 
   /** Returns the sets of two or more rows whose amounts have the sign of `whole` and add up to it. */
   #partsOf(whole: OpenRow, neighbours: readonly OpenRow[]): OpenRow[][] {
-    const { amount } = this.#rules;
+    const { amount } = this.rules;
     const sign = (whole.values[amount] as bigint) < 0n ? -1n : 1n;
     const sizeOf = ({ values }: OpenRow): bigint => sign * (values[amount] as bigint);
     const parts = neighbours.filter((row) => !row.isSuggested && sizeOf(row) > 0n);

@@ -7,6 +7,7 @@ import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled } from '../balance-proof.js';
 import { isReconciling } from '../matcher/candidates.js';
 import { matchRows } from '../matcher/match-rows.js';
+import type { Mention } from '../matcher/mentions.js';
 import { mapSides, otherSide, pick, RowLocator, type Side } from '../rows.js';
 import type { BothSides, ManualMatch, PairInput, PairMatches, PairOutcome, SharedRow } from '../types.js';
 
@@ -16,20 +17,22 @@ export type Conclusion = Pick<PairOutcome, 'rows' | 'matches' | 'manual' | 'diss
 /**
  * Runs the matcher on the rows of a period.
  * @param rows the shared rows of both banks, in canonical order
+ * @param mentions the result of `findMentions` at each bank
  * @param input the input of either bank, because both derive the same history
  * @param common the manual matches that both banks have approved, in the order of their digests
  */
 export function concludePeriod(
   rules: MatchingRules,
   rows: BothSides<readonly SharedRow[]>,
+  mentions: BothSides<readonly Mention[]>,
   input: Pick<PairInput, 'dissolved' | 'agreed'>,
   common: readonly ManualMatch[],
 ): Conclusion {
   const locator = new RowLocator(rows);
   const undone = input.dissolved.filter((match) => match.byHand && locator.take(match));
   const withdrawn = input.dissolved.filter(({ byHand }) => !byHand);
-  const history = { isSorted: true, handOnly: locator.taken, withdrawn };
-  const { takesEffect, ...matches } = matchRows(rules, rows, common, history);
+  const context = { mentions, handOnly: locator.taken, withdrawn };
+  const { takesEffect, ...matches } = matchRows(rules, rows, common, context);
   const { reconciled, open } = divide(rows, matches);
   const agreed = addReconciled(rules, input.agreed, {
     both: pick(rows.first, matches.equal.first),

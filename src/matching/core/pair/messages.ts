@@ -16,6 +16,7 @@ import {
   varint,
 } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
+import type { Mention } from '../matcher/mentions.js';
 import type { Withdrawal } from '../types.js';
 import { MAX_MANUAL_ACTIONS } from './manual.js';
 import { digestCodec, signatureCodec } from './result.js';
@@ -62,12 +63,23 @@ export const revealCodec: Codec<{ seed: Uint8Array; manual: Uint8Array[] }> = st
   manual: list(digestCodec, MAX_MANUAL_ACTIONS, 'manual matches'),
 });
 
+/** Returns the codec of a bank's mentions, given the numbers of rows that it and the other bank have offered. */
+export const mentionsCodec = (rows: number, otherRows: number): Codec<Mention[]> =>
+  restricted(
+    list(struct<Mention>({ row: varint, named: nullable(varint) }), rows, 'mentions'),
+    'mentions',
+    (all) => all.every(({ row, named }, i) => row < (all[i + 1]?.row ?? rows) && (named ?? -1) < otherRows),
+  );
+
 /** An upper bound on the payloads of messages 0 and 1. */
 export const MAX_OPENING_BYTES = 64 + 32 * MAX_MANUAL_ACTIONS;
 
 /** A message within one attempt. */
 export type SessionMessage =
-  /** The sender's messages in order: its commitment, its seed, those of the row exchange, and its result's digest. */
+  /**
+   * The sender's messages in order: its commitment, its seed, those of the row exchange, its mentions if the rules have
+   * `referenceIn`, and its result's digest.
+   */
   | {
       readonly type: 'numbered';
       readonly attempt: number;

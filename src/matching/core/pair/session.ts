@@ -13,12 +13,13 @@ import { hash } from '../../../crypto/hashes/hash.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { canonicalRows, commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';
+import { findMentions, type Mention } from '../matcher/mentions.js';
 import { bothSides, type Side } from '../rows.js';
 import type { BookRow, BothSides, PairInput, SharedRow } from '../types.js';
 import { BODY_SIZE, BodyTree, leafContents } from './body.js';
 import { concludePeriod, outcomeAt } from './conclusion.js';
 import { commonActions, type ListedAction, listActions } from './manual.js';
-import { MAX_OPENING_BYTES, revealCodec, type SessionMessage } from './messages.js';
+import { MAX_OPENING_BYTES, mentionsCodec, revealCodec, type SessionMessage } from './messages.js';
 import {
   balanceDigest,
   balanceSalt,
@@ -95,6 +96,8 @@ export class PairSession {
   /** Both commitments, once the other's is accepted. */
   #commitments: BothSides<RowCommitment> | null = null;
   #exchanging: Exchanging | null = null;
+  /** Handles the other's mentions. It is set once this bank has sent its own. */
+  #onMentions: ((payload: Uint8Array) => SessionFailure | null) | null = null;
   readonly #sent: SessionMessage[] = [];
   /** The payloads of the other's messages that wait for their turn, by index. */
   readonly #inbox = new Map<number, Uint8Array>();
@@ -154,6 +157,7 @@ export class PairSession {
     if (index === 0) return this.#onCommitment(payload);
     if (index === 1) return this.#onReveal(payload);
     if (this.#exchanging) return this.#onExchange(this.#exchanging.exchange.receive(payload));
+    if (!this.computed) return this.#onMentions!(payload);
     this.isAgreed = equalBytes(payload, pairResultDigest(this.computed!.result));
     return this.isAgreed ? null : 'PAIR_RESULT_DIFFERS';
   }
@@ -192,17 +196,34 @@ export class PairSession {
     if (step.type === 'waiting') return null;
     const exchanged = this.#exchanging!;
     this.#exchanging = null;
-    this.computed = this.#conclude(step.rows, exchanged.secret, exchanged.common);
-    this.#sendNext(pairResultDigest(this.computed.result));
+    const { rules, side } = this.options;
+    const { shared, own } = this.#own;
+    const rows = bothSides(side, shared, step.rows);
+    const ours = findMentions(rules, rows, side, (index) => own[index]!.values);
+    const conclude = (theirs: readonly Mention[]): null => {
+      this.computed = this.#conclude(rows, bothSides(side, ours, theirs), exchanged);
+      this.#sendNext(pairResultDigest(this.computed.result));
+      return null;
+    };
+    if (rules.referenceIn === null) return conclude([]);
+    this.#sendNext(encode(mentionsCodec(shared.length, step.rows.length), ours));
+    this.#onMentions = (payload) => {
+      const theirs = unlessRefused(() => decode(mentionsCodec(step.rows.length, shared.length), payload));
+      return theirs ? conclude(theirs) : 'PAIR_MALFORMED';
+    };
     return null;
   }
 
-  /** Runs the matcher, and builds the result. */
-  #conclude(theirs: readonly SharedRow[], secret: Uint8Array, common: readonly ListedAction[]): ComputedPair {
+  /** Runs the matcher, and builds the result. The mentions are bound by the matches that follow from them. */
+  #conclude(
+    rows: BothSides<readonly SharedRow[]>,
+    mentions: BothSides<readonly Mention[]>,
+    { secret, common }: Exchanging,
+  ): ComputedPair {
     const { rules, side, head, input } = this.options;
     const { first, second } = this.#commitments!;
     const actions = common.map(({ action }) => action);
-    const conclusion = concludePeriod(rules, bothSides(side, this.#own.shared, theirs), input, actions);
+    const conclusion = concludePeriod(rules, rows, mentions, input, actions);
     const manual = joinBytes(
       common.flatMap(({ action, digest }) => (conclusion.manual.includes(action) ? [digest] : [])),
     );

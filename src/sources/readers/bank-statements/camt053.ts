@@ -524,7 +524,10 @@ function bookingOf(part: Section, transaction: Section | undefined): Booking {
       creditor_account: account('Cdtr'),
       creditor_reference: detail('RmtInf/Strd/CdtrRefInf/Ref'),
       remittance: detail('RmtInf/Ustrd'),
-      information: part.one('AddtlNtryInf'),
+      // As in field 86 of MT940, this has all of the entry's free text.
+      information: [part.one('AddtlNtryInf'), detail('RmtInf/Ustrd', 'RmtInf/Strd/CdtrRefInf/Ref')]
+        .filter(Boolean)
+        .join(' '),
     },
   };
 }

@@ -9,25 +9,27 @@ import { scoreMatcher } from '../../../../tools/bench/matching/score.js';
 import { describeWithExternalData, externalPath, readExternal } from '../../../external-data.js';
 
 describe('the ready nostro rules on generated books', () => {
-  const scoreOf = (options: object) =>
-    scoreMatcher(
-      generateBooks({ banks: ['a', 'b'], payments: 20_000, random: new Random(20_000), ...options }),
-    );
-
-  it('close nine rows in ten with at most one error in a thousand, and propose most of the rest', () => {
-    const score = scoreOf({});
-    expect(score.matchedShare).toBeGreaterThanOrEqual(0.9);
-    expect(score.precision).toBeGreaterThanOrEqual(0.999);
-    expect(score.coverage).toBeGreaterThanOrEqual(0.95);
-  });
-
-  it('cover nearly as much if most payments have one of fifteen amounts', () => {
-    expect(scoreOf({ roundShare: 0.8 }).coverage).toBeGreaterThanOrEqual(0.965);
-  });
-
-  it.each([{ roundShare: 0.8 }, { hasReferences: false }])('are as precise with %o', (options) => {
-    expect(scoreOf(options).precision).toBeGreaterThanOrEqual(0.999);
-  });
+  // The least coverage is that of rules which closed on a unique amount and date, rounded down. It is higher where the
+  // references are in the text, in which those rules found none of this shape.
+  it.each([
+    ['field', 0.25, 0.87, 0.9841],
+    ['field', 0.8, 0.87, 0.9721],
+    ['text', 0.25, 0.79, 0.96],
+    ['text', 0.8, 0.79, 0.9],
+    ['nowhere', 0.25, 0.005, 0.7505],
+    ['nowhere', 0.8, 0.005, 0.2563],
+  ] as const)(
+    'close at most one match in a thousand wrongly, with references: %s, and round amounts: %d',
+    (references, roundShare, matchedShare, coverage) => {
+      const random = new Random(20_000);
+      const score = scoreMatcher(
+        generateBooks({ banks: ['a', 'b'], payments: 20_000, references, roundShare, random }),
+      );
+      expect(score.precision).toBeGreaterThanOrEqual(0.999);
+      expect(score.matchedShare).toBeGreaterThanOrEqual(matchedShare);
+      expect(score.coverage).toBeGreaterThanOrEqual(coverage);
+    },
+  );
 });
 
 /** Reads lines that begin with a party and its counterparty, into the remaining cells by `party,counterparty`. */
