@@ -5,6 +5,7 @@
 
 import type { Book } from './book/book.js';
 import { canonicalRows } from './exchange/row-codec.js';
+import { findMentions } from './matcher/mentions.js';
 import { concludePeriod, outcomeAt } from './pair/conclusion.js';
 import { commonActions, listActions } from './pair/manual.js';
 import { mapSides, SIDES } from './rows.js';
@@ -43,7 +44,8 @@ function runPair({ first, second }: BothSides<Book>, day: number): BothSides<Pai
   const digests = listed.second.map(({ digest }) => digest);
   const common = commonActions(listed.first, digests).map(({ action }) => action);
   const shared = mapSides((side) => rows[side].shared);
-  const conclusion = concludePeriod(rules, shared, inputs.first, common);
+  const mentions = mapSides((side) => findMentions(rules, shared, side, (i) => rows[side].own[i]!.values));
+  const conclusion = concludePeriod(rules, shared, mentions, inputs.first, common);
   const head = { first: first.bank, second: second.bank, period, days, isRestart };
   return mapSides((side) => {
     const outcome = outcomeAt(side, head, { ...inputs[side], rows: rows[side].own }, conclusion);
