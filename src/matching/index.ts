@@ -18,6 +18,7 @@ export type {
 } from '../data/matching-rules/definition.js';
 export { readyRules } from '../data/matching-rules/ready-rules.js';
 export type { MatchBreakKind } from './core/book/types.js';
+export type { MatchVerdict } from './core/book/verdict.js';
 export {
   type Match,
   type MatchOptions,

@@ -90,7 +90,7 @@ it('the first tutorial gives the files that it shows, and its schema serves to c
 it('the nostro tutorial finds the breaks that it lists, and the ledger’s true balance', async () => {
   const outputs = await follow('docs/tutorials/match-a-nostro.md');
   expect(outputs.at(-1)).toMatch(/dry run/i);
-  const [first, second] = outputs.filter((said) => said.includes('Reconciled'));
+  const [first, second] = outputs.filter((said) => said.includes('Matched'));
   expect(first).toMatch(/102 exact.*1 grouped.*1 match with differences; 1 row unpaired/s);
   expect(second).toMatch(/1 row unpaired.*1 earlier match.*1 amended, 1 cancelled/s);
   const rowsOf = (name: string) =>

@@ -6,6 +6,7 @@ import {
   commandLine,
   type ShareLimit,
   shareLimit,
+  someOf,
   whereOption,
   wholeNumber,
 } from '../../cli/options.js';
@@ -20,10 +21,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import { jsonText } from '../../report/text/formats.js';
-import { label } from '../../report/text/layout.js';
 import { counted, grouped } from '../../report/text/numbers.js';
-import type { Paint } from '../../report/text/paint.js';
-import { printable } from '../../report/text/printable.js';
 import {
   applySelection,
   bankNames,
@@ -38,21 +36,16 @@ import { wallTime } from '../../system/time.js';
 import { Book } from '../core/book/book.js';
 import { MemoryBookStore } from '../core/book/store.js';
 import type { ImportSummary } from '../core/book/types.js';
+import { checkedAccounts, VERDICT_OF } from '../core/book/verdict.js';
 import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
-import { setupHints } from '../report/hints.js';
-import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.js';
-import { maskedAmount, maskedRole } from '../report/party-period.js';
-import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
+import { sumOf } from '../report/counts.js';
+import { PARTY_FILES, partyFiles, signedFiles, UNMASKED_BREAKS } from '../report/party-files.js';
+import { type PartyFindings, partyFindings } from '../report/party-period.js';
+import { PROOFS_FILE } from '../report/proofs-file.js';
+import { type MatchingSummary, matchingSummary, summaryLines } from '../report/summary.js';
 import { matchBooks } from '../sim/simulate-matching.js';
 import type { SimulatedMatching } from '../sim/types.js';
-import {
-  addExportOptions,
-  closingBalances,
-  declarationsOf,
-  type ExportFlags,
-  importFile,
-  type PartyFile,
-} from './exports.js';
+import { addExportOptions, declarationsOf, type ExportFlags, importFile, type PartyFile } from './exports.js';
 
 interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly review?: boolean;
@@ -60,16 +53,13 @@ interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly out: string;
   readonly seed?: number;
   readonly maxBreaks?: ShareLimit;
+  readonly failOn?: readonly 'not-checked'[];
   readonly unmaskedBreaks?: boolean;
+  readonly verbose?: boolean;
 }
 
-/** The files beside the parties' folders, each with the description that the terminal shows. */
-const COMMON_FILES: Readonly<Record<string, string>> = {
-  'manifest.json': 'the parties’ keys, for `concordat verify`',
-};
-
-/** The most notices that the terminal shows. */
-const MAX_NOTICES = 10;
+/** The one file beside the parties' folders. */
+const MANIFEST_FILE = 'manifest.json';
 
 const HELP = `
 An example of a schema (docs/reference/matching-rules.md has the details, and
@@ -83,6 +73,9 @@ An example of a schema (docs/reference/matching-rules.md has the details, and
                  { "equal": ["amount"], "window": { "day": 3 } }] } }
 With more than two files, "counterparty" names the field that holds the other
 party's name. \`concordat check --help\` explains how to describe a file.
+
+The verdict is reconciled, has-breaks, not-checked or does-not-balance. Only the
+last exits with 1, unless --max-breaks or --fail-on asks for more.
 
 With --state, each run goes on from the one before: open rows wait for their
 partners, and a corrected row dissolves its match. The \`breaks\` commands work
@@ -112,7 +105,9 @@ export function define(command: Command): void {
       'exit 1 if more rows than this stay open between the parties; files are still written (default: no limit)',
       shareLimit,
     )
+    .option('--fail-on <what>', 'not-checked: exit 1 unless all was checked', someOf(['not-checked']))
     .option('--unmasked-breaks', `also write ${UNMASKED_BREAKS}, with sensitive values`)
+    .option('--verbose', 'also print the table of the parties, and all reasons and notices')
     .option('--json', 'print the summary as JSON')
     .addHelpText('after', HELP)
     .action(async (files: readonly string[], flags: MatchFlags) => {
@@ -151,15 +146,16 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     if (state && flags.review && period.agreement)
       period = await (await import('./review.js')).review(state, day, period);
     progress.show('writing the result');
+    const findings = findingsOf(schema, parties, period, flags);
     // A failed run writes nothing, so that it cannot replace the files of a successful one.
-    const written: OutputFiles = period.agreement ? outputFiles(schema, parties, period, flags) : new Map();
+    const written: OutputFiles = period.agreement ? outputFiles(findings, period, flags) : new Map();
     if (written.size > 0) {
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, written);
       state?.record(period, day, flags.out);
     }
     progress.clear();
-    printSummary({ parties, imports, period, written: [...written.keys()] }, flags);
+    printSummary({ parties, imports, period, findings, written: [...written.keys()] }, flags);
   } finally {
     await state?.close();
   }
@@ -170,55 +166,49 @@ interface FinishedMatch {
   readonly parties: readonly PartyFile[];
   readonly imports: readonly ImportSummary[];
   readonly period: SimulatedMatching;
+  readonly findings: readonly PartyFindings[];
   readonly written: readonly string[];
 }
 
-function printSummary({ parties, imports, period, written }: FinishedMatch, flags: MatchFlags): void {
-  const { schema } = period.manifest;
-  const results = period.parties.map((party) => ({
-    ...party,
-    outcomes: party.coSigned.map(({ outcome }) => outcome),
-  }));
-  const summary: MatchingSummary = {
-    version: 1,
-    parties: parties.length,
-    agreement: period.agreement,
-    pairs: period.pairs,
-    ...matchingCounts(results),
-    bytes: { total: period.traffic.total.bytes },
-    violations: period.violations,
-    hints: setupHints(matchingRules(schema), results),
-  };
-  const notices = parties.flatMap(({ name, file, exported }) =>
-    exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
-  );
+function printSummary(
+  { parties, imports, period, findings, written }: FinishedMatch,
+  flags: MatchFlags,
+): void {
+  const { agreement, pairs, violations, traffic } = period;
+  const summary = matchingSummary(findings);
   const read = imports.map((each, i) => ({ name: parties[i]!.name, ...each }));
-  const document = { ...summary, read, files: written.map((name) => join(flags.out, name)), notices };
-  printPage(flags, document, (paint) => [
-    ...summaryLines(schema.name, matchingRules(schema), summary, paint),
-    '',
-    ...(flags.state
-      ? [...read.flatMap((each, i) => label(i === 0 ? 'Read' : '', importText(each), paint)), '']
-      : []),
-    ...noticeLines(parties, paint),
-    ...writtenLines(written.length > 0 ? flags.out : null, paint),
-  ]);
-  const failure = period.violations[0] ?? imbalanceOf(period) ?? excessOfBreaks(summary, flags);
-  if (failure === null) return;
+  const document = {
+    version: 1,
+    ...summary,
+    parties: parties.length,
+    agreement,
+    pairs,
+    bytes: { total: traffic.total.bytes },
+    violations,
+    read,
+    files: written.map((name) => join(flags.out, name)),
+    notices: parties.flatMap(({ name, file, exported }) =>
+      exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
+    ),
+  };
+  const files = `${join(flags.out, 'PARTY')}: ${Object.keys(PARTY_FILES).join(', ')}`;
+  const lists = {
+    read: flags.state ? read.map(importText) : [],
+    notices: parties.flatMap(({ exported }) => exported.notices),
+    written: written.length > 0 ? files : 'nothing: existing files are unchanged',
+    verbose: flags.verbose ?? false,
+  };
+  printPage(flags, document, (paint) => summaryLines(findings[0]!, summary, lists, paint));
+  const failure = violations[0] ?? failureOf(summary, flags);
+  if (failure === undefined) return;
   warn(failure);
   process.exitCode = 1;
 }
 
-const importText = ({
-  name,
-  added,
-  amended,
-  cancelled,
-  isRepeat,
-}: ImportSummary & { name: string }): string =>
-  isRepeat
-    ? `${name}: skipped, because this file was read before`
-    : `${name}: ${counted(added, 'new row')}, ${grouped(amended)} amended, ${grouped(cancelled)} cancelled`;
+function importText({ name, added, amended, cancelled, isRepeat }: ImportSummary & { name: string }): string {
+  if (isRepeat) return `${name}: skipped, because this file was read before`;
+  return `${name}: ${counted(added, 'new row')}, ${grouped(amended)} amended, ${grouped(cancelled)} cancelled`;
+}
 
 /** Names the parties after their files. Each name must also be usable for a folder in the result. */
 function partyNames(files: readonly string[]): string[] {
@@ -226,7 +216,7 @@ function partyNames(files: readonly string[]): string[] {
   if (files.length > MAX_BANKS) usageError(`matching takes the files of at most ${MAX_BANKS} parties`);
   const names = bankNames(files);
   for (const [i, name] of names.entries())
-    if (/^\.{0,2}$/.test(name) || Object.hasOwn(COMMON_FILES, name.toLowerCase()))
+    if (/^\.{0,2}$/.test(name) || name.toLowerCase() === MANIFEST_FILE)
       usageError(`${files[i]}: a party cannot be called "${name}", because its folder has its name`);
   return names;
 }
@@ -235,10 +225,10 @@ function expectUsableOutput(names: readonly string[], files: readonly string[], 
   expectDirectory(flags.out);
   expectNoRealManifest(flags.out);
   for (const name of names) expectDirectory(join(flags.out, name));
-  const own = [...Object.keys(PARTY_FILES), UNMASKED_BREAKS];
+  const own = [...Object.keys(PARTY_FILES), PROOFS_FILE, UNMASKED_BREAKS];
   expectNoInput(
     flags.out,
-    [...Object.keys(COMMON_FILES), ...names.flatMap((name) => own.map((file) => join(name, file)))],
+    [MANIFEST_FILE, ...names.flatMap((name) => own.map((file) => join(name, file)))],
     [flags.schema, ...files.map((name) => tryLocate(name)?.from ?? name)],
   );
 }
@@ -295,81 +285,44 @@ function expectPairsWithinLimit(
       usageError(`${file}: more than ${grouped(limit)} rows face ${other}; select fewer with --where`);
 }
 
-function outputFiles(
+function findingsOf(
   schema: Schema,
   parties: readonly PartyFile[],
   period: SimulatedMatching,
-  { out, asOf, unmaskedBreaks }: MatchFlags,
-): OutputFiles {
+  { asOf }: MatchFlags,
+): PartyFindings[] {
   const members = parties.map(({ name }) => name);
-  const balances = parties.map((party, i) => {
-    const { book } = period.parties[i]!;
-    // The balance of an earlier statement would give the other party a wrong expected one.
-    const latest = new Set(book.checks().map(({ closing, provisional }) => (provisional ? null : closing)));
-    return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
+  const accounts = period.parties.flatMap(({ book }) => checkedAccounts(book, members));
+  const common = { schema, members, accounts, period: null, today: parseDay(asOf ?? '') ?? undefined };
+  return period.parties.map(({ book, coSigned }, i) => {
+    const outcomes = coSigned.map(({ outcome }) => outcome);
+    const confirmed = outcomes.map(({ counterparty }) => counterparty);
+    return partyFindings({ ...common, book, outcomes, confirmed, notices: parties[i]!.exported.notices });
   });
+}
+
+function outputFiles(findings: PartyFindings[], period: SimulatedMatching, flags: MatchFlags): OutputFiles {
   const files = new Map<string, string | Iterable<string>>();
-  for (const [i, { name, exported }] of parties.entries()) {
-    const { book, coSigned } = period.parties[i]!;
-    const own = partyFiles(
-      {
-        schema,
-        book,
-        members,
-        period: null,
-        pairs: coSigned,
-        today: parseDay(asOf ?? '') ?? undefined,
-        balances: balances[i],
-        theirBalances: parties.length === 2 ? balances[1 - i] : [],
-        notices: exported.notices,
-      },
-      { unmaskedBreaks },
-    );
+  for (const [i, { name, coSigned }] of period.parties.entries()) {
     // A file left by an earlier run is emptied, because it would be mistaken for this run's.
-    if (!own.has(UNMASKED_BREAKS) && existsSync(join(out, name, UNMASKED_BREAKS)))
-      own.set(UNMASKED_BREAKS, '');
+    if (existsSync(join(flags.out, name, UNMASKED_BREAKS))) files.set(join(name, UNMASKED_BREAKS), '');
+    const own = [...partyFiles(findings[i]!, flags.unmaskedBreaks), ...signedFiles(findings[i]!, coSigned)];
     for (const [file, content] of own) files.set(join(name, file), content);
   }
-  return files.set('manifest.json', jsonText(manifestDocument(period.manifest)));
+  return files.set(MANIFEST_FILE, jsonText(manifestDocument(period.manifest)));
 }
 
-function noticeLines(parties: readonly PartyFile[], paint: Paint): string[] {
-  const notices = parties.flatMap(({ exported }) => exported.notices);
-  const shown = notices.slice(0, MAX_NOTICES);
-  if (shown.length < notices.length)
-    shown.push(`and ${grouped(notices.length - shown.length)} more; --json lists all`);
-  const lines = shown.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint));
-  return lines.length > 0 ? [...lines, ''] : [];
-}
-
-function writtenLines(out: string | null, paint: Paint): string[] {
-  if (out === null) return label('Written', 'nothing: existing files are unchanged', paint);
-  const list = (files: Readonly<Record<string, string>>): string[] =>
-    Object.entries(files).map(([name, purpose]) => `  ${name.padEnd(16)} ${purpose}`);
-  return [
-    join(out, 'PARTY'),
-    ...list({ ...PARTY_FILES, 'pair-….json': 'each co-signed result, for `concordat verify`' }),
-    out,
-    ...list(COMMON_FILES),
-  ].map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`);
-}
-
-function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: MatchFlags): string | null {
-  if (maxBreaks && rows.total > 0 && rows.outsideConsortium === rows.total)
-    return 'no row faces one of the parties, so --max-breaks cannot be met';
-  const total = perParty.reduce((sum, { rows }) => sum + rows, 0);
-  const open = perParty.reduce((sum, { reconciled }) => sum - reconciled, total);
-  if (!maxBreaks?.(open, total)) return null;
-  return `${grouped(open)} of ${counted(total, 'row')} stay open, more than --max-breaks ${maxBreaks.text} allows`;
-}
-
-function imbalanceOf({ parties }: SimulatedMatching): string | null {
-  for (const { name, book } of parties) {
-    const { rules } = book;
-    const check = book.checks().find(({ unexplained }) => unexplained);
-    if (!check) continue;
-    const account = [name, maskedRole(rules, rules.account, check.account)].join(' ').trim();
-    return `the closing balance of ${account} is ${maskedAmount(rules, check.unexplained, check.currency)} off its book: is a statement or a row missing, or counted twice?`;
-  }
-  return null;
+/** Returns the reason for exit code 1, if there is one. */
+function failureOf(summary: MatchingSummary, { maxBreaks, failOn = [] }: MatchFlags): string | undefined {
+  const { verdict, reasons, rows, perParty } = summary;
+  const failing: string[] = ['does-not-balance', ...failOn];
+  const reason = reasons.find(({ kind }) => failing.includes(VERDICT_OF[kind]));
+  if (reason || !maxBreaks) return reason?.text;
+  const total = rows.total - rows.outsideConsortium;
+  if (total === 0 && rows.total > 0) return 'no row faces one of the parties, so --max-breaks cannot be met';
+  const open = total - sumOf(perParty, ({ reconciled }) => reconciled);
+  const excess = `more than --max-breaks ${maxBreaks.text} allows`;
+  if (maxBreaks(open, total)) return `${grouped(open)} of ${counted(total, 'row')} stay open, ${excess}`;
+  // A missing statement or a waiting withdrawal is a break without an open row.
+  return verdict === 'has-breaks' && maxBreaks(1, total) ? `${reasons[0]!.text}, ${excess}` : undefined;
 }

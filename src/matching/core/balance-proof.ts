@@ -8,7 +8,10 @@
 
 import { type MatchingRules, signedAmount } from '../../data/matching-rules/rules.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
-import type { ReconciledTotal, SharedRow } from './types.js';
+import type { Value } from '../../data/schema/value.js';
+import type { ItemBreak } from './book/types.js';
+import { toleratedTotals } from './matcher/match-rows.js';
+import type { PairOutcome, ReconciledTotal, SharedRow } from './types.js';
 
 /** The proof for one account: `ours − theirs = open.ours − open.theirs + accepted`. */
 export interface BalanceProof extends ReconciledTotal {
@@ -34,6 +37,25 @@ export const counterpartySign = ({ payer, mirrors, amount }: MatchingRules): big
 export const totalOf = (rules: MatchingRules, rows: readonly SharedRow[]): bigint =>
   rows.reduce((sum, row) => sum + amountOf(rules, row), 0n);
 
+/** Returns our amounts less theirs, where a payer's is negative, or null if the currencies differ. */
+export function differenceOf(
+  rules: MatchingRules,
+  paired: Pick<ItemBreak, 'ours' | 'theirs' | 'differences'>,
+): bigint | null {
+  if (rules.currency !== null && paired.differences.includes(rules.currency)) return null;
+  const ours = paired.ours.map(({ values }) => values);
+  return totalOf(rules, ours) - totalOf(rules, paired.theirs);
+}
+
+/** Returns the sum of the magnitudes of the differences that tolerances accepted in some results, by currency. */
+export function toleratedSums(rules: MatchingRules, outcomes: readonly PairOutcome[]): Map<Value, bigint> {
+  const sums = new Map<Value, bigint>();
+  for (const { rows, matches } of outcomes)
+    for (const { currency, total } of toleratedTotals(rules, rows, matches.matches))
+      sums.set(currency, (sums.get(currency) ?? 0n) + total);
+  return sums;
+}
+
 /**
  * Adds rows in this bank's orientation to the totals, or takes them out again if `sign` is −1.
  * @returns the totals, sorted by account and currency
@@ -44,35 +66,27 @@ export function addReconciled(
   rows: RowsByParty,
   sign = 1n,
 ): ReconciledTotal[] {
-  type Group = {
-    readonly total: ReconciledTotal;
-    readonly added: [ours: bigint, theirs: bigint, both: bigint];
-  };
-  const groups = new Map<string | null, Map<string | null, Group>>();
-  const create = (total: ReconciledTotal): Group => {
-    const group: Group = { total, added: [0n, 0n, 0n] };
-    groups.set(total.account, (groups.get(total.account) ?? new Map()).set(total.currency, group));
-    return group;
-  };
-  for (const total of earlier) create(total);
-  let group: Group | undefined;
-  for (const [party, list = []] of [rows.ours, rows.theirs, rows.both].entries())
-    for (let at = 0; at < list.length; at++) {
-      const row = list[at]!;
+  // The length keeps apart an account and a currency that would join to the same text.
+  const keyOf = (account: string | null, currency: string | null) =>
+    `${account?.length}:${account}${currency}`;
+  const totals = new Map(earlier.map((each) => [keyOf(each.account, each.currency), { ...each }]));
+  let total: ReturnType<typeof totals.get>;
+  for (const party of ['ours', 'theirs', 'both'] as const)
+    for (const row of rows[party] ?? []) {
       const account = textOf(row, rules.account);
       const currency = textOf(row, rules.currency);
-      if (group?.total.account !== account || group.total.currency !== currency)
-        group = groups.get(account)?.get(currency) ?? create({ account, currency, ours: 0n, theirs: 0n });
-      group.added[party]! += amountOf(rules, row);
+      if (total?.account !== account || total.currency !== currency) {
+        const key = keyOf(account, currency);
+        if (!totals.has(key)) totals.set(key, { account, currency, ours: 0n, theirs: 0n });
+        total = totals.get(key)!;
+      }
+      const amount = sign < 0n ? -amountOf(rules, row) : amountOf(rules, row);
+      if (party !== 'theirs') total.ours += amount;
+      if (party !== 'ours') total.theirs += amount;
     }
-  return [...groups.values()]
-    .flatMap((each) => [...each.values()])
-    .map(({ total, added: [ours, theirs, both] }) => ({
-      ...total,
-      ours: total.ours + sign * (ours + both),
-      theirs: total.theirs + sign * (theirs + both),
-    }))
-    .sort((a, b) => compareValues(a.account, b.account) || compareValues(a.currency, b.currency));
+  return [...totals.values()].sort(
+    (a, b) => compareValues(a.account, b.account) || compareValues(a.currency, b.currency),
+  );
 }
 
 /** Returns the proof for each account and currency of a pair, sorted by these. */

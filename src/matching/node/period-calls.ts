@@ -11,7 +11,7 @@ import { asInput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 import { checkPairResult } from '../core/pair/document.js';
-import { issueMatchReceipt, type MatchReceiptDocument } from '../core/receipt.js';
+import { issueMatchReceipt } from '../core/receipt.js';
 import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
 import type { MatchingJob } from './job.js';
 import { configurationOf, readPeriodSummary } from './period-folder.js';
@@ -50,7 +50,18 @@ export function periodCalls(bank: HandleContext): PeriodCalls {
       const job = expectPeriods();
       expectNumberOf('period', period, 1, 'a period');
       expectNumberOf('match', match, 1, 'a match');
-      return periodReceipt(bank.setup(), job.consortium, period, match);
+      const { config, suite } = bank.setup();
+      const folder = epochFolder(config.results, period);
+      if (!existsSync(folder))
+        throw bankError(
+          { code: 'RESULT_UNAVAILABLE', epoch: period },
+          `this bank has no result of period ${period}`,
+        );
+      const file = join(folder, PROOFS_FILE);
+      const found = asInput(file, () => findMatch(readInput(file, MAX_PROOFS_BYTES), match));
+      if (typeof found === 'number') usageError(`period ${period} has no match ${match}, but only ${found}`);
+      const manifests = manifestsOf(job.consortium);
+      return asInput(folder, () => issueMatchReceipt(manifests, found.source, found.leaf, suite));
     },
   };
 }
@@ -67,7 +78,7 @@ function nextPeriod(
   const folder = epochFolders(config.results).find((path) => Number(basename(path)) >= (wanted ?? 0));
   if (folder === undefined) return null;
   const summary = readPeriodSummary(folder);
-  const { period, confirmed, unconfirmed } = summary;
+  const { period, verdict, confirmed, unconfirmed } = summary;
   if (wanted !== null && period > Math.max(1, wanted))
     throw bankError(
       { code: 'RESULT_PRUNED', epoch: period - 1, next: period },
@@ -77,27 +88,5 @@ function nextPeriod(
   const lists = readRows(manifest.schema, folder);
   for (const result of lists.results)
     asInput(folder, () => checkPairResult(manifestsOf(latest), result, suite));
-  return { period, manifest: manifestDocument(manifest), confirmed, unconfirmed, ...lists };
-}
-
-/**
- * Returns the receipt for a match of a period, after verifying it as its reader will.
- * @throws `RESULT_UNAVAILABLE`, `USAGE_INVALID`, `INPUT_UNREADABLE`
- */
-function periodReceipt(
-  { config, suite }: NodeSetup,
-  latest: ConsortiumConfiguration,
-  period: number,
-  match: number,
-): MatchReceiptDocument {
-  const folder = epochFolder(config.results, period);
-  if (!existsSync(folder))
-    throw bankError(
-      { code: 'RESULT_UNAVAILABLE', epoch: period },
-      `this bank has no result of period ${period}`,
-    );
-  const file = join(folder, PROOFS_FILE);
-  const found = asInput(file, () => findMatch(readInput(file, MAX_PROOFS_BYTES), match));
-  if (typeof found === 'number') usageError(`period ${period} has no match ${match}, but only ${found}`);
-  return asInput(folder, () => issueMatchReceipt(manifestsOf(latest), found.source, found.leaf, suite));
+  return { period, verdict, manifest: manifestDocument(manifest), confirmed, unconfirmed, ...lists };
 }

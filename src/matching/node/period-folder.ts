@@ -16,10 +16,13 @@ import { inputError } from '../../system/errors.js';
 import type { OutputFiles } from '../../system/output.js';
 import { wallTime } from '../../system/time.js';
 import type { Book } from '../core/book/book.js';
-import { reconcilingMatches } from '../core/pair/body.js';
+import { VERDICTS } from '../core/book/verdict.js';
 import type { PairStatus } from '../core/pair/chain.js';
+import { pairResultDocument } from '../core/pair/document.js';
 import type { CoSignedPair } from '../core/pair/result.js';
-import { partyFiles } from '../report/party-files.js';
+import { OPEN } from '../report/counts.js';
+import { partyFiles, signedFiles } from '../report/party-files.js';
+import { partyFindings } from '../report/party-period.js';
 import { periodLedgerFiles } from './period-breaks.js';
 import { ROWS_FILE, rowLines } from './rows-file.js';
 import type { Reading } from './store.js';
@@ -35,6 +38,7 @@ const summaryShape = v.object({
   /** The number of the reading. Each pair counts its own periods. */
   period: naturalNumber,
   bank: v.string(),
+  verdict: v.picklist(VERDICTS),
   written: v.pipe(v.string(), v.isoTimestamp()),
   /** The numbers of rows that the bank read and skipped, and of those that changed its book. */
   read: v.object({
@@ -102,52 +106,41 @@ export function readingFiles(
   style: { readonly unmaskedBreaks: boolean; readonly directory: string },
 ): OutputFiles {
   const { manifest, chain } = consortium;
-  const { number: period, rows, skipped, added, amended, cancelled, answered } = reading;
+  const { number: period, day, rows, skipped, added, amended, cancelled, answered, notices } = reading;
   const members = manifest.banks.map(({ id }) => id);
   const signed = book.isOutdated ? [] : unreported;
   // A late result may have been signed under an earlier manifest, with other passes.
-  const rulesOf = ({ result }: CoSignedPair) =>
-    matchingRules(
-      configurationOf(consortium, { consortiumId: toHex(result.consortiumId) }, style.directory).manifest
-        .schema,
-    );
-  const reconciled = signed.flatMap(({ outcome }) =>
-    reconcilingMatches(outcome).map((match) => match[outcome.side].length),
-  );
+  const outcomes = signed.map(({ result, outcome }) => {
+    const consortiumId = toHex(result.consortiumId);
+    const { schema } = configurationOf(consortium, { consortiumId }, style.directory).manifest;
+    return { ...outcome, rules: matchingRules(schema) };
+  });
+  const scope = { members, confirmed: answered, skipped, today: BigInt(day), notices };
+  const findings = partyFindings({ ...scope, schema: manifest.schema, book, period, outcomes });
   const unconfirmed = pairs
     .filter(({ counterparty }) => !answered.includes(counterparty))
     .map(({ counterparty, problem }) => ({ counterparty, reason: problem ?? 'PAIR_NO_ANSWER' }));
-  const breaks = book.breaks(members);
   const summary: PeriodSummary = {
     version: 1,
     consortiumId: toHex(manifest.consortiumId),
     manifest: chain.epoch,
     period,
     bank: book.bank,
+    verdict: findings.verdict,
     written: new Date(wallTime()).toJSON(),
     read: { rows, skipped, added, amended, cancelled },
-    results: signed.map(({ outcome }) => ({ counterparty: outcome.counterparty, period: outcome.period })),
+    results: outcomes.map(({ counterparty, period }) => ({ counterparty, period })),
     confirmed: answered.toSorted(),
     unconfirmed,
-    reconciled: reconciled.reduce((sum, count) => sum + count, 0),
-    open: breaks.reduce((sum, { match, ours }) => sum + (match ? 0 : ours.length), 0),
+    reconciled: findings.counts.rows.sum('reconciled'),
+    open: findings.counts.rows.sum(...OPEN, 'outside'),
   };
-  const files = partyFiles(
-    {
-      schema: manifest.schema,
-      book,
-      members,
-      period,
-      pairs: signed,
-      rulesOf,
-      today: BigInt(reading.day),
-      balances: book.checks().some(({ provisional }) => provisional) ? [] : reading.balances,
-      notices: reading.notices,
-    },
-    style,
-  );
-  for (const [name, text] of periodLedgerFiles({ book, manifest, period, day: reading.day, results: signed }))
-    files.set(name, text);
-  files.set(ROWS_FILE, rowLines(book, signed, rulesOf, breaks));
-  return files.set(PERIOD_FILE, jsonText(summary));
+  const documents = signed.map((pair, i) => pairResultDocument(outcomes[i]!.rules, pair));
+  return new Map([
+    ...partyFiles(findings, style.unmaskedBreaks),
+    ...signedFiles(findings, signed),
+    ...periodLedgerFiles({ book, manifest, period, day, results: signed }),
+    [ROWS_FILE, rowLines(findings, documents)],
+    [PERIOD_FILE, jsonText(summary)],
+  ]);
 }

@@ -4,6 +4,7 @@ import type { ManifestDocument } from '../../consortium/manifest/documents.js';
 import type { Row } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { MatchBreakKind } from '../core/book/types.js';
+import type { MatchVerdict } from '../core/book/verdict.js';
 import type { PairResultDocument } from '../core/pair/document.js';
 import type { MatchReceiptDocument } from '../core/receipt.js';
 import type { MatchKind } from '../core/types.js';
@@ -65,6 +66,8 @@ export interface PeriodBreak<S extends Schema = Schema> extends PeriodRows<S> {
 export interface PeriodResult<S extends Schema = Schema> {
   /** The number of the reading, from 1. Pass it as `after` to resume with the next one. */
   readonly period: number;
+  /** The verdict on this bank's book. It says nothing of the counterparties' own balances, which nodes do not exchange. */
+  readonly verdict: MatchVerdict;
   /** The results that were co-signed since the reading before, for `verifyPairResult`. A restart dissolves all earlier matches of its pair. */
   readonly results: readonly PairResultDocument[];
   /** The manifest in force, for `verifyPairResult` and `verifyMatchReceipt`. A late result may name its predecessor. */

@@ -19,6 +19,8 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
 import { existsSync } from '../../system/files.js';
 import { PAIR_PROBLEMS, type PairStatus } from '../core/pair/chain.js';
+import { PARTY_FILES } from '../report/party-files.js';
+import { VERDICT_WORDS } from '../report/verdict-words.js';
 import { readPeriodSummary } from './period-folder.js';
 import type { NodePeriods } from './periods.js';
 
@@ -49,15 +51,12 @@ const PERIOD_PHASES: Readonly<Record<NodePeriods['phase'], string>> = {
   matching: 'the pairs are matching their rows',
 };
 
+/** The files that are the result itself, and mask nothing. */
+const UNMASKED = ['matched.csv', 'balances.json'];
+
 /** Returns the files of a folder that are served. The token alone must not show values that any schema calls sensitive. */
-export const periodFiles = (schemas: readonly Schema[]): string[] => [
-  'report.html',
-  ...(schemas.some(hasSensitive) ? [] : ['matched.csv', 'balances.json']),
-  'breaks.csv',
-  'proposals.csv',
-  'withdrawn.csv',
-  'cleared.csv',
-];
+export const periodFiles = (schemas: readonly Schema[]): string[] =>
+  Object.keys(PARTY_FILES).filter((file) => !(UNMASKED.includes(file) && schemas.some(hasSensitive)));
 
 const servedFiles = ({ consortium }: JobStatus): string[] =>
   periodFiles(configurationsUpTo(consortium).map(({ manifest }) => manifest.schema));
@@ -95,35 +94,20 @@ const pairsTable = (pairs: readonly PairStatus[]): Html =>
     })),
   );
 
-function periodRow(results: ResultReader, period: number, served: readonly string[]): PageRow {
+function periodRow(results: ResultReader, period: number, job: JobStatus): PageRow {
   const id = `period-${period}`;
   const name = html`<b>${period}</b>`;
   try {
-    const { written, confirmed, unconfirmed, reconciled, open } = readPeriodSummary(results.path(period));
-    const state =
-      unconfirmed.length === 0
-        ? badge('good', 'all confirmed')
-        : badge('odd', `${confirmed.length} of ${confirmed.length + unconfirmed.length} confirmed`);
+    const { verdict, written, unconfirmed, reconciled, open } = readPeriodSummary(results.path(period));
+    const state = badge(VERDICT_WORDS[verdict].tone, VERDICT_WORDS[verdict].title);
     const missing = unconfirmed.map(({ counterparty, reason }) => `${counterparty} (${reason})`).join(', ');
-    const files = served.filter((file) => existsSync(results.path(period, file)));
+    const files = servedFiles(job).filter((file) => existsSync(results.path(period, file)));
     const links = html`${files.map((file) => fileButton(period, file, file, 'period'))}`;
-    return {
-      id,
-      cells: [name, state, time(new Date(written)), grouped(reconciled), grouped(open), missing, links],
-    };
+    const figures = [time(new Date(written)), grouped(reconciled), grouped(open)];
+    return { id, cells: [name, state, ...figures, missing, links] };
   } catch (error) {
     return { id, cells: [name, badge('bad', 'unreadable'), failureLine(error)] };
   }
-}
-
-/** Renders a table of past readings. */
-function periodsTable(results: ResultReader, periods: readonly number[], served: readonly string[]): Html {
-  if (periods.length === 0) return remark('No results are here yet.');
-  return table(
-    'Readings and our rows in them',
-    ['Reading', 'Pairs', 'Written', ['Reconciled'], ['Left open'], 'Not confirmed', 'Show'],
-    periods.map((period) => periodRow(results, period, served)),
-  );
 }
 
 function periodsContent(
@@ -132,7 +116,11 @@ function periodsContent(
   { results, all, first, ledgerSections }: Listing,
 ): PageContent {
   const last = status.periods?.last;
-  const past = periodsTable(results, all.slice(first, first + EPOCHS_PER_PAGE), servedFiles(status));
+  const verdict = last ? VERDICT_WORDS[last.verdict] : undefined;
+  const unconfirmed = last?.unconfirmed.length;
+  const rows = all.slice(first, first + EPOCHS_PER_PAGE).map((period) => periodRow(results, period, status));
+  const heads = ['Reading', 'Verdict', 'Written', ['Reconciled'], ['Open'], 'Not confirmed', 'Show'] as const;
+  const past = rows.length > 0 ? table('Our rows in each reading', heads, rows) : remark('No results yet.');
   return {
     kind: 'bilateral matching',
     sections: [
@@ -143,12 +131,8 @@ function periodsContent(
       ...ledgerSections,
     ],
     tiles: [
-      tile(last ? `Reading ${last.period}` : 'None', 'last ended'),
-      tile(
-        last?.unconfirmed.length ?? '–',
-        'of our pairs not confirmed',
-        Boolean(last?.unconfirmed.length) && 'odd',
-      ),
+      tile(verdict?.title ?? 'None', last ? `after reading ${last.period}` : 'ended yet', verdict?.tone),
+      tile(unconfirmed ?? '–', 'of our pairs not confirmed', Boolean(unconfirmed) && 'odd'),
       tile(last ? grouped(last.open) : '–', 'of our rows open'),
     ],
     progress: describePeriod(status),
@@ -164,24 +148,15 @@ function measurePeriods({ single, labelled }: Scrape, { epoch, periods }: Period
     : [];
   single('concordat_period', 'The current reading, or the next.', epoch);
   labelled('concordat_period_phase', '1 for the phase of the current reading.', 'phase', phases);
-  single(
-    'concordat_last_period_timestamp_seconds',
-    'Time of the newest result.',
-    unixSeconds(last && new Date(last.written)),
-  );
-  const byPeer = (value: (pair: PairStatus) => number | boolean) =>
-    (periods?.pairs ?? []).map((pair) => [pair.counterparty, value(pair)] as const);
-  labelled(
-    'concordat_pair_period',
-    'The last co-signed period of each pair.',
-    'peer',
-    byPeer(({ period }) => period),
-  );
+  const written = unixSeconds(last && new Date(last.written));
+  single('concordat_last_period_timestamp_seconds', 'Time of the newest result.', written);
+  const numbers = (periods?.pairs ?? []).map(({ counterparty, period }) => [counterparty, period] as const);
+  labelled('concordat_pair_period', 'The last co-signed period of each pair.', 'peer', numbers);
   labelled(
     'concordat_pair_overdue',
     '1 if the latest reading should have a result with this peer by now.',
     'peer',
-    byPeer(({ isBusy, problem }) => !isBusy && problem !== null),
+    (periods?.pairs ?? []).map((pair) => [pair.counterparty, !pair.isBusy && pair.problem !== null] as const),
   );
   labelled('concordat_last_period_pairs', "This bank's pairs in the newest result.", 'state', pairs);
   single(

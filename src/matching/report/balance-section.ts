@@ -1,150 +1,83 @@
-/** The balance proof on a party's page. */
+/** The balance proof on a party's page. The book has computed all of its figures. */
 
-import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { ClosingBalance } from '../../data/matching-rules/statements.js';
-import type { Value } from '../../data/schema/value.js';
 import { type Html, html } from '../../report/html/html.js';
-import { type ColumnHead, dataTable, decimalCell } from '../../report/html/table.js';
+import { dataTable, decimalCell } from '../../report/html/table.js';
 import { grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
-import { counterpartySign } from '../core/balance-proof.js';
-import { toleratedTotals } from '../core/matcher/match-rows.js';
+import type { BookBalance } from '../core/book/types.js';
 import { maskedAmount, maskedRole, type PartyFindings } from './party-period.js';
 
-/** The most accounts, and currencies, that are listed. A counterparty can invent any number of them. */
+/** The most accounts that a table lists. A counterparty can invent any number of them. */
 const MAX_LISTED = 500;
 const MAX_NAME = 40;
 
-type Proof = PartyFindings['proofs'][number];
+/** A cell: an amount, a word in its place, or an amount with a word after it. */
+type Cell = bigint | null | string | readonly [amount: bigint, word: string];
 
-/** Renders a cell with an amount, or an empty one for null. */
-export const amountCell = (rules: MatchingRules, amount: bigint | null, currency: Value): Html =>
-  decimalCell(maskedAmount(rules, amount, currency));
-
-/** Returns the sum of the magnitudes of this period's tolerated differences, as one text for each currency. */
-export function toleratedSums({ rules, outcomes }: PartyFindings): string[] {
-  const sums = new Map<string, bigint>();
-  for (const { rows, matches } of outcomes)
-    for (const { currency, total } of toleratedTotals(rules, rows, matches.matches))
-      sums.set(String(currency ?? ''), (sums.get(String(currency ?? '')) ?? 0n) + total);
-  return [...sums].slice(0, MAX_LISTED).map(([currency, total]) => {
-    const unit = clipped(maskedRole(rules, rules.currency, currency), MAX_NAME);
-    return `${groupedText(maskedAmount(rules, total, currency || null))} ${unit}`.trim();
-  });
-}
-
-/** Renders the proof for each account, and the closing balances that follow from a statement's. */
-export function balanceSection(findings: PartyFindings): Html {
-  const { rules, proofs } = findings;
-  if (proofs.length === 0) return html`<p>None: no confirmed pair has rows.</p>${checksTable(findings)}`;
-  const rows = proofs.slice(0, MAX_LISTED).map((proof) => {
-    const { ours, theirs, open, accepted } = proof;
-    const amounts = [ours, open.ours, open.theirs, accepted, theirs];
-    return html`<tr>${accountCell(rules, proof)}${amounts.map((amount) => amountCell(rules, amount, proof.currency))}</tr>`;
-  });
-  const heads: ColumnHead[] = [
-    'Account',
-    ['Our total'],
-    ['− our open'],
-    ['+ their open'],
-    ['− accepted'],
-    ['= their total'],
-  ];
-  const rest = proofs.length - rows.length;
-  const sums = toleratedSums(findings);
-  const tolerated =
-    sums.length === 0
-      ? ''
-      : ` Without regard to sign, tolerances accepted ${sums.join(', ')} in this period.`;
-  return html`${dataTable(heads, rows, 'The balance proof of each account', { stacks: true, isLong: rows.length > 12 })}${closingTable(findings)}
-<p class="soft">${rest > 0 ? `${grouped(rest)} more accounts are not shown. ` : ''}A total is the sum of a party’s matched and open rows, with our signs. The totals differ by the open rows and by the differences that matches accepted.${tolerated}</p>${checksTable(findings)}`;
-}
-
-/** Renders the comparison of the whole book with its export. */
-function checksTable({ rules, book, checks }: PartyFindings): Html {
-  if (checks.length === 0) return html``;
-  const rows = checks.slice(0, MAX_LISTED).map((check) => {
-    const { opening, live, total, closing, unexplained, currency } = check;
-    const cells = [opening, live, total, closing].map((amount) => amountCell(rules, amount, currency));
-    const verdict =
-      unexplained === null
-        ? html`<td class="number soft">unchecked</td>`
-        : amountCell(rules, unexplained, currency);
-    return html`<tr>${accountCell(rules, { ...check, counterparty: book.bank })}${cells}${verdict}</tr>`;
-  });
-  const heads: ColumnHead[] = [
-    'Account',
-    ['Opening balance'],
-    ['Our book'],
-    ['Total of the export'],
-    ['Closing balance'],
-    ['Unexplained'],
-  ];
-  return html`${dataTable(heads, rows, 'Our book against our export', { stacks: true, isLong: rows.length > 12 })}
-<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance without the entries of intraday reports. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
-}
-
-function accountCell(
-  rules: MatchingRules,
-  { counterparty, account, currency }: Pick<Proof, 'counterparty' | 'account' | 'currency'>,
-): Html {
-  const [name, ...more] = [
-    maskedRole(rules, rules.counterparty, counterparty),
-    maskedRole(rules, rules.account, account),
-    maskedRole(rules, rules.currency, currency),
-  ].map((text) => clipped(text, MAX_NAME));
-  return html`<td class="wide"><b>${name!}</b> ${more.join(' ')}</td>`;
-}
-
-const isOf = (proof: Proof, { account, currency }: ClosingBalance): boolean =>
-  (proof.account ?? account) === account && (proof.currency ?? currency) === currency;
-
-/** Returns the stated balance of a proof's account, unless that account has rows that the proof lacks. */
-function statedBalance(
-  findings: PartyFindings,
-  proof: Proof,
-  balances: readonly ClosingBalance[] = [],
-): bigint | null {
-  const { rules, proofs, breaks } = findings;
-  const [balance, second] = balances.filter((each) => isOf(proof, each));
-  if (!balance || second || proofs.some((other) => other !== proof && isOf(other, balance))) return null;
-  const lacksRows = breaks.some(
-    ({ kind, ours }) =>
-      (kind === 'outside' || kind === 'unconfirmed') &&
-      (rules.account === null || String(ours[0]?.values[rules.account]) === balance.account),
+/** Renders the closing balances of both parties, the proof of their difference, and the book against its export. */
+export function balanceSection({ rules, book, proofs, closings, checks }: PartyFindings): Html {
+  function table<Row extends Pick<BookBalance, 'account' | 'currency'> & { readonly counterparty?: string }>(
+    caption: string,
+    all: readonly Row[],
+    columns: Readonly<Record<string, (row: Row) => Cell>>,
+    note: string,
+  ): Html {
+    if (all.length === 0) return html``;
+    const rows = all.slice(0, MAX_LISTED).map((row) => {
+      const [name, ...more] = [
+        maskedRole(rules, rules.counterparty, row.counterparty ?? book.bank),
+        maskedRole(rules, rules.account, row.account),
+        maskedRole(rules, rules.currency, row.currency),
+      ].map((text) => clipped(text, MAX_NAME));
+      const cells = Object.values(columns).map((column) => {
+        const cell = column(row);
+        if (typeof cell === 'string') return html`<td class="number soft">${cell}</td>`;
+        if (typeof cell === 'bigint' || cell === null)
+          return decimalCell(maskedAmount(rules, cell, row.currency));
+        return html`<td class="number">${groupedText(maskedAmount(rules, cell[0], row.currency))} <span class="soft">${cell[1]}</span></td>`;
+      });
+      return html`<tr><td class="wide"><b>${name!}</b> ${more.join(' ')}</td>${cells}</tr>`;
+    });
+    const heads = Object.keys(columns).map((title) => [title] as const);
+    const rest = all.length - rows.length;
+    return html`${dataTable(['Account', ...heads], rows, caption, { stacks: true, isLong: rows.length > 12 })}
+<p class="soft">${rest > 0 ? `${grouped(rest)} more accounts are not shown. ` : ''}${note}</p>`;
+  }
+  const closingTable = table(
+    'The closing balances of each account',
+    closings,
+    {
+      'Our closing balance': ({ ours, isStated }) => [ours, isStated.ours ? 'stated' : 'expected'],
+      'Their closing balance': ({ theirs, isStated }) => [theirs, isStated.theirs ? 'stated' : 'expected'],
+      'Open, accepted and written off': ({ explained }) => explained,
+      Unexplained: ({ unexplained }) => unexplained ?? 'unknown',
+    },
+    'An expected balance follows from the rows and the opening balance. A party that has given none is taken to begin where the other does.',
   );
-  return lacksRows ? null : balance.amount;
-}
-
-function closingTable(findings: PartyFindings): Html {
-  const { rules, proofs } = findings;
-  const balances = findings.book.balances();
-  const theirSign = counterpartySign(rules);
-  const rows = proofs.slice(0, MAX_LISTED).flatMap((proof) => {
-    const ours = statedBalance(findings, proof, findings.balances);
-    const stated = statedBalance(findings, proof, findings.theirBalances);
-    const theirs = stated === null ? null : theirSign * stated;
-    if (ours === null && theirs === null) return [];
-    const own = balances.find((each) =>
-      (['counterparty', 'account', 'currency'] as const).every((key) => each[key] === proof[key]),
-    );
-    const explained = proof.ours - proof.theirs + (own ? own.writtenOff - own.outdated : 0n);
-    const cell = (amount: bigint | null, implied: () => bigint): Html =>
-      html`<td class="number">${groupedText(maskedAmount(rules, amount ?? implied(), proof.currency))} <span class="soft">${amount === null ? 'expected' : 'stated'}</span></td>`;
-    const unexplained =
-      ours === null || theirs === null
-        ? html`<td class="number soft">unknown</td>`
-        : amountCell(rules, ours - theirs - explained, proof.currency);
-    return html`<tr>${accountCell(rules, proof)}${cell(ours, () => theirs! + explained)}${cell(theirs, () => ours! - explained)}${amountCell(rules, explained, proof.currency)}${unexplained}</tr>`;
-  });
-  if (rows.length === 0) return html``;
-  const heads: ColumnHead[] = [
-    'Account',
-    ['Our closing balance'],
-    ['Their closing balance'],
-    ['Open, accepted and written off'],
-    ['Unexplained'],
-  ];
-  return html`${dataTable(heads, rows, 'The closing balances of each account', { stacks: true })}
-<p class="soft">A stated balance is that of the bank statement. An expected balance is what the other book must show if both began with the same balance.</p>`;
+  const proofTable = table(
+    'The balance proof of each account',
+    proofs,
+    {
+      'Our total': ({ ours }) => ours,
+      '− our open': ({ open }) => open.ours,
+      '+ their open': ({ open }) => open.theirs,
+      '− accepted': ({ accepted }) => accepted,
+      '= their total': ({ theirs }) => theirs,
+    },
+    'A total is the sum of a party’s matched and open rows, with our signs. The totals differ by the open rows and by the differences that matches accepted.',
+  );
+  const checkTable = table(
+    'Our book against our export',
+    checks,
+    {
+      'Opening balance': ({ opening }) => opening,
+      'Our book': ({ live }) => live,
+      'Closing balance': ({ closing }) => closing,
+      Unexplained: ({ unexplained }) => unexplained ?? 'unchecked',
+    },
+    'The book is our matched, open, offset and written-off rows. It must equal the total of a full export, or lead from the opening to the closing balance. Unless a statement gives the opening balance, it follows from the first closing balance.',
+  );
+  return checks.length + proofs.length === 0
+    ? html`<p>None.</p>`
+    : html`${closingTable}${proofTable}${checkTable}`;
 }

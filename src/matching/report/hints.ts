@@ -5,34 +5,24 @@ import { fewNames } from '../../report/text/findings.js';
 import { isReconciling } from '../core/matcher/candidates.js';
 import type { Side } from '../core/rows.js';
 import type { PairOutcome } from '../core/types.js';
-import type { PartyResults } from './summary.js';
+import type { PartyFindings } from './party-period.js';
 
 /** The number of rows of each side of a pair that are examined. */
 const MAX_EXAMINED = 100_000;
 
-/** Returns a sentence for each mistake that the results suggest. */
-export function setupHints(rules: MatchingRules, parties: readonly PartyResults[]): string[] {
-  const names = new Set(parties.map(({ name }) => name));
-  const inverted = parties.flatMap(({ name, outcomes }) =>
-    outcomes
-      .filter((outcome) => outcome.side === 'first' && hasInvertedSigns(rules, outcome))
-      .map(({ counterparty }) => `${name} and ${counterparty}`),
-  );
-  const strangers = parties.filter(({ book }) => {
+/** Yields a sentence for each mistake that the results suggest. */
+export function* setupHints(parties: readonly PartyFindings[]): Generator<string> {
+  const { rules, members } = parties[0]!;
+  const isInverted = (outcome: PairOutcome) => outcome.side === 'first' && hasInvertedSigns(rules, outcome);
+  const inverted = parties.find(({ outcomes }) => outcomes.some(isInverted));
+  if (inverted)
+    yield `Many amounts of ${inverted.book.bank} and ${inverted.outcomes.find(isInverted)!.counterparty} would be equal if one party's signs were inverted. Check "mirror" in the rules, or add "negate": ["${rules.fields[rules.amount]!.name}"] to one dialect.`;
+  const strangers = parties.flatMap(({ book }) => {
     const faced = book.balances().map(({ counterparty }) => counterparty);
-    return faced.length > 0 && !faced.some((name) => names.has(name));
+    return faced.length > 0 && !faced.some((name) => members.includes(name)) ? book.bank : [];
   });
-  const hints: string[] = [];
-  const amount = rules.fields[rules.amount]!.name;
-  if (inverted.length > 0)
-    hints.push(
-      `Many amounts of ${inverted[0]} would be equal if one party's signs were inverted. Check "mirror" in the rules, or add "negate": ["${amount}"] to one dialect.`,
-    );
   if (strangers.length > 0)
-    hints.push(
-      `No row of ${fewNames(strangers.map(({ name }) => name))} names a party as its counterparty. Parties are named after their files, without the extension, and capitals matter.`,
-    );
-  return hints;
+    yield `No row of ${fewNames(strangers)} names a party as its counterparty. Parties are named after their files, without the extension, and capitals matter.`;
 }
 
 /** Returns whether few rows are reconciled, and many amounts have their opposite, but not their equal, on the other side. */

@@ -2,38 +2,30 @@
 
 import { formatAmount, formatCell } from '../../data/matching-rules/amounts.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
 import { redactValue } from '../../data/schema/redaction.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
-import { type BalanceProof, totalOf } from '../core/balance-proof.js';
+import { differenceOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
-import type { BalanceCheck } from '../core/book/checks.js';
-import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
-import type { CoSignedPair } from '../core/pair/result.js';
-import type { IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
+import { BREAK_KINDS, type ItemBreak } from '../core/book/types.js';
+import type { VerdictScope } from '../core/book/verdict.js';
+import { otherSide, sharedRow } from '../core/rows.js';
+import type { MatchName, PairOutcome, SharedRow } from '../core/types.js';
+import { countParty, type RuledOutcome } from './counts.js';
 
 /** One reading of a party's export, with its results. */
-export interface PartyPeriod {
+export interface PartyPeriod extends VerdictScope {
   readonly schema: Schema;
   /** The party's book, in which the results have taken effect. */
   readonly book: Book;
-  /** The names of all members, with this party. */
-  readonly members: readonly string[];
   /** The number of a node's reading, or null for a dry run. */
   readonly period: number | null;
-  /** The results since the party's last report. */
-  readonly pairs: readonly CoSignedPair[];
-  /** Returns the rules under which a result was signed. By default they are the book's. */
-  readonly rulesOf?: (pair: CoSignedPair) => MatchingRules;
+  /** The outcomes since the party's last report, those of each pair in order. By default they have the book's rules. */
+  readonly outcomes: readonly (PairOutcome | RuledOutcome)[];
   /** The day on which ages are taken, in days since 1970-01-01. By default it is the latest date of a row. */
   readonly today?: bigint | undefined;
-  /** The closing balances that the party's source states. */
-  readonly balances?: readonly ClosingBalance[] | undefined;
-  /** Those of the counterparty, with its signs, if two parties' files were read together. */
-  readonly theirBalances?: readonly ClosingBalance[] | undefined;
   /** The notices from reading the party's source. */
   readonly notices?: readonly string[] | undefined;
 }
@@ -41,94 +33,79 @@ export interface PartyPeriod {
 /** Rows of both parties that are shown side by side, in this party's orientation. */
 export type PairedRows = Pick<ItemBreak, 'counterparty' | 'ours' | 'theirs' | 'differences'>;
 
-/** A break, with the figures by which breaks are sorted. */
-export interface AgedBreak extends Omit<ItemBreak, 'since'> {
-  /** The days since the earliest date of its rows, or null if the rules have no date that may be shown. */
-  readonly age: number | null;
-  /** The magnitude of the difference in amount. */
-  readonly size: bigint;
-}
+/** A party's period with its findings. Everything that shows the period reads them, and counts nothing itself. */
+export type PartyFindings = ReturnType<typeof partyFindings>;
 
-/** A party's period with its findings. */
-export interface PartyFindings extends PartyPeriod {
-  readonly rules: MatchingRules;
-  readonly today: bigint;
-  /** The outcome of each of `pairs`, with its rules. */
-  readonly outcomes: readonly (PairOutcome & { readonly rules: MatchingRules })[];
-  /** The breaks by kind, and within a kind the oldest and then the largest first. */
-  readonly breaks: readonly AgedBreak[];
-  readonly proposals: readonly Proposal[];
-  readonly proofs: readonly (BalanceProof & { readonly counterparty: string })[];
-  readonly checks: readonly BalanceCheck[];
-}
-
-/** Lists a party's breaks, proposals and balance proofs. */
-export function partyFindings(period: PartyPeriod): PartyFindings {
-  const { book, members, pairs, rulesOf } = period;
+/** Adds the book's verdict, breaks, proposals and balance proofs to a period. */
+export function partyFindings(period: PartyPeriod) {
+  const { book } = period;
   const { rules } = book;
-  const outcomes = pairs.map((pair) => ({ ...pair.outcome, rules: rulesOf?.(pair) ?? rules }));
-  const breaks = book.breaks(members);
+  const outcomes = period.outcomes.map((outcome): RuledOutcome => ({ rules, ...outcome }));
+  const { breaks, ...verdict } = book.verdict(period);
   const today = period.today ?? latestDay(rules, outcomes, breaks);
   return {
     ...period,
+    ...verdict,
     rules,
     today,
     outcomes,
-    breaks: breaks.map((each) => withFigures(rules, each, today)).sort(compareBreaks),
+    counts: countParty(book, outcomes, breaks),
+    breaks: agedBreaks(rules, breaks, today),
     proposals: book.proposals(),
     proofs: book.pairs.flatMap((pair) =>
       (pair.proofs() ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
     ),
-    checks: book.checks(),
   };
 }
 
-type Break = Omit<ItemBreak, 'since'>;
-
 /** Returns the latest date of the party's own rows, so that a counterparty cannot age them with a false date. */
-function latestDay(
-  { date }: MatchingRules,
-  outcomes: readonly PairOutcome[],
-  breaks: readonly Break[],
-): bigint {
+function latestDay({ date }: MatchingRules, outcomes: PairOutcome[], breaks: readonly ItemBreak[]): bigint {
   if (date === null) return 0n;
-  const latestOf = (lists: readonly (readonly SharedRow[])[]): bigint | null => {
-    let latest: bigint | null = null;
-    for (const rows of lists)
-      for (let at = 0; at < rows.length; at++) {
-        const day = rows[at]![date] as bigint;
-        if (latest === null || day > latest) latest = day;
-      }
-    return latest;
-  };
+  const later = (day: bigint | null, row: SharedRow) =>
+    day !== null && day >= (row[date] as bigint) ? day : (row[date] as bigint);
+  const latestOf = (lists: (readonly SharedRow[])[]) =>
+    lists.reduce<bigint | null>((day, rows) => rows.reduce(later, day), null);
   const own = [breaks.flatMap(valuesOf), ...outcomes.map(({ rows, side }) => rows[side])];
   return latestOf(own) ?? latestOf(breaks.map(({ theirs }) => theirs)) ?? 0n;
 }
 
 const valuesOf = ({ ours }: PairedRows): SharedRow[] => ours.map(({ values }) => values);
 
-/** Returns our amounts less theirs, where a payer's is negative, or null if the currencies differ. */
-export function differenceOf(rules: MatchingRules, paired: PairedRows): bigint | null {
-  if (rules.currency !== null && paired.differences.includes(rules.currency)) return null;
-  return totalOf(rules, valuesOf(paired)) - totalOf(rules, paired.theirs);
+/** Returns the names of the fields in which some rows differ. */
+export const differingFields = ({ fields }: MatchingRules, { differences }: PairedRows): string[] =>
+  differences.map((field) => fields[field]!.name);
+
+/** Returns the id by which a party's files name a match. */
+export const matchId = (counterparty: string, { period, leaf }: MatchName): string =>
+  `${counterparty}/${period}/${leaf}`;
+
+/** Returns the matches that a result has withdrawn, with their shared fields as this party would book them. */
+export function withdrawnRows({ rules, counterparty, side, withdrawn }: RuledOutcome) {
+  const asBooked = (rows: readonly SharedRow[]) => rows.map((row) => sharedRow(rules, row, side));
+  return withdrawn.map((match) => {
+    const ours = asBooked(match[side]).map((values) => ({ id: '', counterparty, values }));
+    const theirs = asBooked(match[otherSide(side)]);
+    return { ...match, id: matchId(counterparty, match), counterparty, ours, theirs, differences: [] };
+  });
 }
 
 /** Returns whether ages may be shown: they would reveal a sensitive date. */
 export const hasAges = ({ date, fields }: MatchingRules): boolean =>
   date !== null && !fields[date]!.sensitive;
 
-function withFigures(rules: MatchingRules, each: Break, today: bigint): AgedBreak {
+/**
+ * Sorts breaks by kind, and within a kind the oldest and then the largest first. `age` is the days since the earliest
+ * date of a break's rows, or null if the rules have no date that may be shown.
+ */
+function agedBreaks(rules: MatchingRules, breaks: readonly ItemBreak[], today: bigint) {
   const ageOf = (row: SharedRow): number => Number(today - (row[rules.date!] as bigint));
-  const rows = [...valuesOf(each), ...each.theirs];
-  const age = hasAges(rules) ? rows.reduce((most, row) => Math.max(most, ageOf(row)), 0) : null;
-  const difference = differenceOf(rules, each) ?? 0n;
-  return { ...each, age, size: abs(difference) };
+  const aged = breaks.map((each) => {
+    const rows = [...valuesOf(each), ...each.theirs];
+    const age = hasAges(rules) ? rows.reduce((most, row) => Math.max(most, ageOf(row)), 0) : null;
+    return { ...each, age, rank: BREAK_KINDS.indexOf(each.kind), size: abs(differenceOf(rules, each) ?? 0n) };
+  });
+  return aged.sort((a, b) => a.rank - b.rank || (b.age ?? 0) - (a.age ?? 0) || compareValues(b.size, a.size));
 }
-
-const compareBreaks = (a: AgedBreak, b: AgedBreak): number =>
-  BREAK_KINDS.indexOf(a.kind) - BREAK_KINDS.indexOf(b.kind) ||
-  (b.age ?? 0) - (a.age ?? 0) ||
-  compareValues(b.size, a.size);
 
 /** Formats a field of a row, or the placeholder if the field is sensitive. */
 export const maskedCell = (rules: MatchingRules, row: SharedRow, field: number): string =>
@@ -142,22 +119,19 @@ export function maskedAmount(rules: MatchingRules, amount: bigint | null, curren
   return redactValue(rules.fields[rules.amount], amount === null ? '' : formatAmount(rules, amount, shown));
 }
 
-/** Returns the currency of the first of some rows, or null if the rules have none. */
-export const currencyOf = ({ currency }: MatchingRules, { ours, theirs }: PairedRows): Value =>
-  currency === null ? null : (ours[0]?.values ?? theirs[0]!)[currency]!;
+/** Formats our amounts less theirs, or returns an empty text if the currencies differ. */
+export function differenceText(rules: MatchingRules, paired: PairedRows, isMasked = true): string {
+  const amount = differenceOf(rules, paired);
+  const currency = (paired.ours[0]?.values ?? paired.theirs[0]!)[rules.currency ?? -1] ?? null;
+  return amount === null ? '' : (isMasked ? maskedAmount : formatAmount)(rules, amount, currency);
+}
 
 /** Masks a text that comes from the field with a role, such as the account. The rules may have no such field. */
 export const maskedRole = ({ fields }: MatchingRules, field: number | null, text: string | null): string =>
   redactValue(fields[field ?? -1], text ?? '');
 
 /** Returns the status that the rules give a kind of break. It is empty for rows that were not offered for pairing. */
-export function breakStatus({ statuses }: MatchingRules, kind: AgedBreak['kind']): string {
+export function breakStatus({ statuses }: MatchingRules, kind: ItemBreak['kind']): string {
   if (statuses === null || kind === 'outside' || kind.startsWith('withdraw')) return '';
   return kind === 'with-differences' ? statuses.withDifferences : statuses.unpaired;
 }
-
-/** Returns the name of the pass that found a match. */
-export const passName = (
-  { passes }: MatchingRules,
-  { kind, pass }: Pick<IndexedMatch, 'kind' | 'pass'>,
-): string => (pass === null ? kind : passes[pass]!.name);

@@ -1,211 +1,124 @@
 /** The summary of a period among all parties, as `concordat match` prints it. */
 
-import type { MatchingRules } from '../../data/matching-rules/rules.js';
+import { type Fact, labelledLines } from '../../report/text/facts.js';
 import { drawTable, label, PAGE_WIDTH } from '../../report/text/layout.js';
-import { byteSize, counted, grouped } from '../../report/text/numbers.js';
+import { counted, grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
 import { printable } from '../../report/text/printable.js';
-import type { Book } from '../core/book/book.js';
-import { isReconciling } from '../core/matcher/candidates.js';
-import { bothSides } from '../core/rows.js';
-import type { MatchKind, PairOutcome } from '../core/types.js';
-import { rateText } from './rates.js';
+import { weighReasons } from '../core/book/verdict.js';
+import type { MatchKind } from '../core/types.js';
+import { FACING, rateText, sumOf } from './counts.js';
+import { setupHints } from './hints.js';
+import type { PartyFindings } from './party-period.js';
+import { MARKS, reasonText, VERDICT_WORDS } from './verdict-words.js';
 
-/** The most parties that the terminal lists. */
-const MAX_LISTED = 12;
+/** The most lines that a list takes without `--verbose`. Three lists and the other facts then fit into 40. */
+const MAX_LIST_LINES = 8;
 
-/** A party's book, and its results of this run. */
-export interface PartyResults {
-  readonly name: string;
-  readonly book: Book;
-  readonly outcomes: readonly PairOutcome[];
-}
-
-/** The counts of a period. Each match counts once, and each row in one place. */
-export interface MatchingCounts {
-  readonly matches: Readonly<
-    Record<
-      'exact' | 'withinTolerance' | 'withDifferences' | 'grouped' | 'manual' | 'proposed' | 'withdrawn',
-      number
-    >
-  >;
-  /** `total` has the newly matched and the open rows. */
-  readonly rows: Readonly<Record<'total' | 'unpaired' | 'ambiguous' | 'outsideConsortium', number>>;
-  /** The number of each party's rows that face a member, and of those that are reconciled. */
-  readonly perParty: readonly {
-    readonly name: string;
-    readonly rows: number;
-    readonly reconciled: number;
-  }[];
-}
-
-type Counted = MatchKind | 'proposed' | 'withdrawn';
-
-/** Counts the matches and rows of all parties. A pair counts once. */
-export function matchingCounts(parties: readonly PartyResults[]): MatchingCounts {
-  const perParty = new Map(parties.map(({ name }) => [name, { name, rows: 0, reconciled: 0 }]));
-  const kinds = new Map<Counted, number>();
-  const add = (kind: Counted, count: number) => kinds.set(kind, (kinds.get(kind) ?? 0) + count);
-  const rows = { total: 0, unpaired: 0, ambiguous: 0, outsideConsortium: 0 };
-  /** The counterparties with which each party's pair has been counted. */
-  const counted = new Map(parties.map(({ name }) => [name, new Set<string>()]));
-  for (const { name, book, outcomes } of parties)
-    for (const [i, outcome] of outcomes.entries()) {
-      const { counterparty, side, matches } = outcome;
-      if (counted.get(name)!.has(counterparty)) continue;
-      const { first, second } = bothSides(side, perParty.get(name)!, perParty.get(counterparty)!);
-      const pair = book.pairWith(counterparty);
-      // A review has several results, and a later one may withdraw a match of an earlier one.
-      const isLast = outcomes[i + 1]?.counterparty !== counterparty;
-      add('withdrawn', outcome.withdrawn.length);
-      const stands = (leaf: number) => isLast || pair.match({ period: outcome.period, leaf });
-      const equal = matches.equal.first;
-      const exact = (isLast ? equal : equal.filter((_, leaf) => stands(leaf))).length;
-      add('exact', exact);
-      for (const party of [first, second]) party.reconciled += exact;
-      for (const [at, match] of matches.matches.filter(isReconciling).entries()) {
-        if (!stands(equal.length + at)) continue;
-        add(match.kind, 1);
-        first.reconciled += match.first.length;
-        second.reconciled += match.second.length;
-      }
-      if (!isLast) continue;
-      counted.get(name)!.add(counterparty);
-      counted.get(counterparty)!.add(name);
-      const differing = matches.matches.filter(({ kind }) => kind === 'with-differences');
-      add('with-differences', differing.length);
-      add('proposed', pair.proposals().length);
-      for (const open of [...differing, matches.unpaired, matches.ambiguous]) {
-        first.rows += open.first.length;
-        second.rows += open.second.length;
-      }
-      for (const kind of ['unpaired', 'ambiguous'] as const)
-        rows[kind] += matches[kind].first.length + matches[kind].second.length;
-    }
-  for (const { name, book, outcomes } of parties) {
-    const own = perParty.get(name)!;
-    own.rows += own.reconciled;
-    for (const { counterparty, open } of book.pairs.filter(
-      (pair) => !counted.get(name)!.has(pair.counterparty),
-    )) {
-      const { length } = outcomes.find((each) => each.counterparty === counterparty)?.ownRows ?? [
-        ...open.values(),
-      ];
-      const isOutside = counterparty === name || !perParty.has(counterparty);
-      rows[isOutside ? 'outsideConsortium' : 'unpaired'] += length;
-      if (!isOutside) own.rows += length;
-    }
-    rows.total += own.rows;
-  }
-  rows.total += rows.outsideConsortium;
-  const count = (kind: Counted): number => kinds.get(kind) ?? 0;
+/** Returns the verdict and the counts of all parties. Each match and each reason is there once, and each row in one place. */
+export function matchingSummary(parties: readonly PartyFindings[]) {
+  const matches = (kind: MatchKind | 'withdrawn') => sumOf(parties, ({ counts }) => counts.matches.sum(kind));
+  const rows = (...fates: typeof FACING) => sumOf(parties, ({ counts }) => counts.rows.sum(...fates));
+  const proposed = ({ book, proposals }: PartyFindings) =>
+    proposals.filter(({ counterparty }) => book.bank < counterparty).length;
+  const own = parties.flatMap(({ book, reasons }) => reasons.filter(({ party }) => party === book.bank));
+  const { verdict, reasons } = weighReasons(own);
+  const { rules } = parties[0]!;
   return {
+    verdict,
+    reasons: reasons.map((each) => ({ kind: each.kind, text: reasonText(rules, each) })),
     matches: {
-      exact: count('exact'),
-      withinTolerance: count('within-tolerance'),
-      withDifferences: count('with-differences'),
-      grouped: count('grouped'),
-      manual: count('manual'),
-      proposed: count('proposed'),
-      withdrawn: count('withdrawn'),
+      exact: matches('exact'),
+      withinTolerance: matches('within-tolerance'),
+      withDifferences: matches('with-differences'),
+      grouped: matches('grouped'),
+      manual: matches('manual'),
+      proposed: sumOf(parties, proposed),
+      withdrawn: matches('withdrawn'),
     },
-    rows,
-    perParty: [...perParty.values()],
+    rows: {
+      total: rows(...FACING, 'outside'),
+      unpaired: rows('unpaired', 'unconfirmed'),
+      ambiguous: rows('ambiguous'),
+      outsideConsortium: rows('outside'),
+    },
+    perParty: parties.map(({ book, verdict, counts }) => ({
+      name: book.bank,
+      verdict,
+      rows: counts.rows.sum(...FACING),
+      reconciled: counts.rows.sum('reconciled'),
+    })),
+    hints: [...setupHints(parties)],
   };
 }
 
-/** The JSON document of `concordat match`, without its files and notices. */
-export interface MatchingSummary extends MatchingCounts {
-  readonly version: 1;
-  readonly parties: number;
-  readonly agreement: boolean;
-  readonly pairs: { readonly confirmed: number; readonly unconfirmed: number };
-  readonly bytes: { readonly total: number };
-  readonly violations: readonly string[];
-  /** Guesses at mistakes in the rules or the files. */
-  readonly hints: readonly string[];
-}
+/** The part of the JSON document of `concordat match` that comes from the books. */
+export type MatchingSummary = ReturnType<typeof matchingSummary>;
 
-function statusCounts(
-  statuses: NonNullable<MatchingRules['statuses']>,
-  { matches, rows }: MatchingCounts,
-): string {
-  const reconciled = matches.exact + matches.withinTolerance + matches.grouped + matches.manual;
-  return [
-    `${statuses.reconciled}: ${counted(reconciled, 'match', 'matches')}`,
-    `${statuses.withDifferences}: ${counted(matches.withDifferences, 'match', 'matches')}`,
-    `${statuses.unpaired}: ${counted(rows.unpaired + rows.ambiguous, 'row')}`,
-  ].join('; ');
-}
-
-/** Returns the lines of the summary for a terminal. Parties with the most open rows come first. */
+/**
+ * Returns the lines of the summary for a terminal.
+ * @param run `read` describes the imports, and `written` the files
+ */
 export function summaryLines(
-  title: string,
-  { statuses }: MatchingRules,
-  summary: MatchingSummary,
+  { schema, rules: { statuses } }: PartyFindings,
+  { verdict, reasons, matches, rows, perParty, hints }: MatchingSummary,
+  run: { read: readonly string[]; notices: readonly string[]; written: string; verbose: boolean },
   paint: Paint,
 ): string[] {
-  const { matches, rows, pairs, violations } = summary;
-  const isSound = summary.agreement && violations.length === 0;
-  const verdict = isSound
-    ? paint.green(
-        `✔ Co-signed: ${grouped(pairs.confirmed)} of ${counted(pairs.confirmed + pairs.unconfirmed, 'pair')}`,
-      )
-    : paint.red('✘ A pair of honest parties has no common result');
-  const heading = ['', `  ${paint.bold(printable(title))}, ${summary.parties} parties`, `  ${verdict}`, ''];
-  if (!isSound) return [...heading, ...violations.flatMap((text) => label('Violation', text, paint))];
-  const openOf = (party: MatchingCounts['perParty'][number]): number => party.rows - party.reconciled;
-  const listed = [...summary.perParty].sort((a, b) => openOf(b) - openOf(a)).slice(0, MAX_LISTED);
+  const list = (name: string, texts: readonly string[]): string[] => {
+    const entries = texts.map((text, i) => label(i === 0 ? name : '', text, paint));
+    let lines = 0;
+    const shown = entries.filter(({ length }) => {
+      lines += length;
+      return run.verbose || lines < MAX_LIST_LINES;
+    });
+    const more = `${grouped(entries.length - shown.length)} more: see --verbose`;
+    if (shown.length < entries.length) shown.push(label(shown.length === 0 ? name : '', more, paint));
+    return shown.flat();
+  };
+  const inMatches = (count: number): string => counted(count, 'match', 'matches');
+  const { exact, withinTolerance, withDifferences, manual, proposed, withdrawn } = matches;
+  const { title, tone } = VERDICT_WORDS[verdict];
   const table = drawTable(
     [
       { title: 'party', align: 'left', shrinks: true },
+      { title: 'verdict', align: 'left' },
       ...['rows', 'reconciled', 'open', 'match rate'].map((title) => ({ title, align: 'right' as const })),
     ],
-    listed.map((party) =>
-      [
-        party.name,
-        ...[party.rows, party.reconciled, openOf(party)].map(grouped),
-        rateText(party.reconciled, party.rows),
-      ].map((text) => ({ text })),
-    ),
+    perParty.map(({ name, verdict, rows, reconciled }) => {
+      const figures = [rows, reconciled, rows - reconciled].map(grouped);
+      return [name, verdict, ...figures, rateText(reconciled, rows)].map((text) => ({ text }));
+    }),
     PAGE_WIDTH - 2,
     paint,
   );
-  const rest = summary.parties - listed.length;
+  const kinds = { exact, 'within tolerance': withinTolerance, grouped: matches.grouped, 'by hand': manual };
+  const matched = Object.entries(kinds).filter(([, count]) => count > 0);
+  const alone = `${counted(rows.unpaired, 'row')} unpaired, ${grouped(rows.ambiguous)} ambiguous`;
+  const byStatus = statuses && [
+    `${statuses.reconciled}: ${inMatches(sumOf(matched, ([, count]) => count))}`,
+    `${statuses.withDifferences}: ${inMatches(withDifferences)}`,
+    `${statuses.unpaired}: ${counted(rows.unpaired + rows.ambiguous, 'row')}`,
+  ];
+  const facts: Fact[] = [
+    ['Matched', matched.map(([kind, count]) => `${grouped(count)} ${kind}`).join(', ') || 'nothing new'],
+    ['Open', `${inMatches(withDifferences)} with differences; ${alone}`],
+    ['Proposed', proposed > 0 ? `${inMatches(proposed)}, to confirm with --state and --review` : null],
+    ['Withdrawn', withdrawn > 0 ? counted(withdrawn, 'earlier match', 'earlier matches') : null],
+    ['Statuses', byStatus?.join('; ')],
+  ];
+  // The line "Open" has the breaks already.
+  const why = reasons.flatMap(({ kind, text }) => (kind === 'breaks' ? [] : text));
   return [
-    ...heading,
-    ...label(
-      'Reconciled',
-      `${grouped(matches.exact)} exact, ${grouped(matches.withinTolerance)} within tolerance, ${grouped(matches.grouped)} grouped${matches.manual > 0 ? `, ${grouped(matches.manual)} by hand` : ''}`,
-      paint,
-    ),
-    ...label(
-      'Open',
-      `${counted(matches.withDifferences, 'match', 'matches')} with differences; ${counted(rows.unpaired, 'row')} unpaired, ${grouped(rows.ambiguous)} ambiguous`,
-      paint,
-    ),
-    ...(matches.proposed > 0
-      ? label(
-          'Proposed',
-          `${counted(matches.proposed, 'match', 'matches')}, to confirm with --state and --review`,
-          paint,
-        )
-      : []),
-    ...(matches.withdrawn > 0
-      ? label('Withdrawn', counted(matches.withdrawn, 'earlier match', 'earlier matches'), paint)
-      : []),
-    ...(statuses ? label('Statuses', statusCounts(statuses, summary), paint) : []),
-    ...(rows.outsideConsortium > 0
-      ? label(
-          'Outside',
-          `${counted(rows.outsideConsortium, 'row')} whose counterparty is not one of the other parties`,
-          paint,
-        )
-      : []),
-    ...label('Sent', byteSize(summary.bytes.total), paint),
-    ...summary.hints.flatMap((hint) => label('Hint', hint, paint)),
     '',
-    ...table.map((line) => `  ${line}`),
-    ...(rest > 0 ? [`  and ${grouped(rest)} more with fewer open rows; --json lists all`] : []),
+    `  ${paint.bold(printable(schema.name))}, ${perParty.length} parties`,
+    `  ${{ good: paint.green, odd: paint.yellow, bad: paint.red }[tone](`${MARKS[tone]} ${title}`)}`,
+    '',
+    ...list('Why', why),
+    ...labelledLines(facts, paint),
+    ...list('Read', run.read),
+    ...(run.verbose ? ['', ...table.map((line) => `  ${line}`), ''] : []),
+    ...list('Notices', [...hints, ...run.notices]),
+    ...label('Written', run.written, paint),
   ];
 }

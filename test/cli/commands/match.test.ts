@@ -273,7 +273,6 @@ describe('runs with --state', () => {
   ])('report %s', async (_, statements) => {
     folder.write('schema.json', readyRules('nostro'));
     writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-100']);
-    let latest = 0;
     for (const statement of statements.split('; ')) {
       const [account, day, opening, closing, gap] = statement.split(' ');
       const amount = Number(closing) - Number(opening);
@@ -285,8 +284,7 @@ describe('runs with --state', () => {
       folder.write('b.sta', lines.join('\n'));
       const { code, stderr } = await match(...state, '--export', 'b=additions', 'a.csv', 'b.sta');
       expect([code, stderr]).toEqual(gap ? [1, expect.stringContaining(`b X is ${gap} off`)] : [0, '']);
-      latest = Math.max(latest, Number(day));
-      expect(folder.text('out/a/report.html').includes('>expected<')).toBe(Number(day) === latest);
+      expect(folder.text('out/a/report.html').includes('Does not balance')).toBe(Boolean(gap));
     }
   });
 });

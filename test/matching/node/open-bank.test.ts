@@ -10,7 +10,7 @@ describe('readings', () => {
     banks.books.b = [received('A'), received('B', 6)];
     const [first] = await banks.read();
     expectTypeOf(first!.matches[0]!.ours[0]!.amount).toEqualTypeOf<bigint>();
-    expect(first).toMatchObject({ period: 1, confirmed: ['b'], unconfirmed: [] });
+    expect(first).toMatchObject({ period: 1, verdict: 'has-breaks', confirmed: ['b'], unconfirmed: [] });
     expect(first!.matches).toEqual([
       {
         number: 1,
@@ -80,7 +80,7 @@ describe('readings', () => {
     await banks.node('c').start();
     const [late] = await banks.read('c');
     expect([matchedRefs(late!), late!.results.map(({ period }) => period)]).toEqual([['C'], [1, 1]]);
-    expect((await banks.read('b'))[0]!.confirmed).toEqual([]);
+    expect((await banks.read('b'))[0]).toMatchObject({ confirmed: [], verdict: 'not-checked' });
     expect(matchedRefs((await banks.read('a'))[0]!)).toEqual(['C']);
   });
 

@@ -1,13 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Value } from '../../../src/data/schema/value.js';
+import { checkedAccounts } from '../../../src/matching/core/book/verdict.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
-import { type PartyPeriod, partyFiles } from '../../../src/matching/report/party-files.js';
+import { partyFiles } from '../../../src/matching/report/party-files.js';
+import { type PartyPeriod, partyFindings } from '../../../src/matching/report/party-period.js';
 import { type MatchBooksOptions, matchBooks } from '../../../src/matching/sim/simulate-matching.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { Adversary } from '../../campaign/matching/adversaries.js';
 
 const TEXT = { type: 'string', maxLength: 4000 };
+const MEMBERS = ['a', 'b'];
 const DAY = 20_000n;
 type Row = readonly [ref: string, age: number, cents: number, from?: string, to?: string];
 
@@ -54,17 +57,26 @@ async function periodOf(
     ]),
   );
   const { parties } = await matchBooks(books, 0, { schema, seed: 1, byzantine });
-  const own = parties.find(({ name }) => name === party)!;
-  return { schema, book: own.book, members: ['a', 'b'], period: null, pairs: own.coSigned, today: DAY };
+  const { book: own, coSigned } = parties.find(({ name }) => name === party)!;
+  const outcomes = coSigned.map(({ outcome }) => outcome);
+  const confirmed = outcomes.map(({ counterparty }) => counterparty);
+  const accounts = books.flatMap((each) => checkedAccounts(each, MEMBERS));
+  return { schema, book: own, members: MEMBERS, confirmed, accounts, period: null, outcomes, today: DAY };
 }
 
-const textsOf = (...args: Parameters<typeof partyFiles>): Record<string, string> =>
+const textsOf = (period: PartyPeriod, unmaskedBreaks = false): Record<string, string> =>
   Object.fromEntries(
-    [...partyFiles(...args)].map(([name, text]) => [
+    [...partyFiles(partyFindings(period), unmaskedBreaks)].map(([name, text]) => [
       name,
       typeof text === 'string' ? text : [...text].join(''),
     ]),
   );
+/** Gives the account of each party the closing balance at which its rows end. */
+const closingAt = (accounts: PartyPeriod['accounts'], ...balances: (bigint | null)[]) =>
+  accounts!.map((each, i) => {
+    const closing = balances[i]!;
+    return { ...each, closing, opening: closing === null ? null : closing - each.live };
+  });
 const linesOf = (text = ''): string[] => text.trimEnd().split('\n').slice(1);
 /** Returns the words of a section of a page. */
 const sectionOf = (page = '', id: string): string =>
@@ -104,16 +116,14 @@ describe('the files of a party', () => {
   it('leave all rows open, and name the counterparty, if it has prevented a result', async () => {
     const files = textsOf(await periodOf('a', A, B, [], new Map([[1, new Adversary('change-rows')]])));
     expect(files['breaks.csv']!.match(/,unconfirmed,/g)).toHaveLength(A.length);
-    expect(files['report.html']).toContain('No result is confirmed with b');
+    expect(files['report.html']).toContain('no result of a with b');
   });
 
   it('have the rates, ages, tolerated sum and balance proof', async () => {
-    const balance = (amount: bigint) => [{ account: 'any', currency: 'EUR', amount }];
-    const page = textsOf({
-      ...(await periodOf('a', A, B)),
-      balances: balance(18_205n),
-      theirBalances: balance(-12_950n),
-    })['report.html'];
+    const period = await periodOf('a', A, B);
+    const page = textsOf({ ...period, accounts: closingAt(period.accounts, 18_205n, -12_950n) })[
+      'report.html'
+    ];
     expect(sectionOf(page, 'passes')).toContain('exact 1 20.0 % pass 1 2 40.0 % still open 2 40.0 %');
     expect(sectionOf(page, 'ages')).toContain(
       '0 to 7 days 1 1 8 to 30 days 0 1 31 to 90 days 0 0 over 90 days 1 0',
@@ -121,7 +131,7 @@ describe('the files of a party', () => {
     const proof = sectionOf(page, 'balances');
     expect(proof).toContain('b 82.05 57.00 4.50 0.02 29.53');
     expect(proof).toContain('182.05 stated 129.50 stated 52.52 0.03');
-    expect(proof).toContain('tolerances accepted 0.04');
+    expect(page).toContain('in tolerated differences</dt><dd>0.04');
   });
 
   it('turn the sign of the counterparty’s closing balance also if a field marks the payer', async () => {
@@ -140,30 +150,29 @@ describe('the files of a party', () => {
       ['a', [{ id: '1', counterparty: 'b', values: [5n, 'in'] }]],
       ['b', [{ id: '1', counterparty: 'a', values: [5n, 'out'] }]],
     ]);
-    const { book, coSigned } = (await matchBooks(booksOf(schema, books), 0, { schema, seed: 1 })).parties[0]!;
-    const theirBalances = [{ account: '', currency: '', amount: -5n }];
-    const texts = textsOf({
-      schema,
-      book,
-      members: ['a', 'b'],
-      period: null,
-      pairs: coSigned,
-      theirBalances,
-    });
+    const both = booksOf(schema, books);
+    await matchBooks(both, 0, { schema, seed: 1 });
+    const accounts = closingAt(
+      both.flatMap((book) => checkedAccounts(book, MEMBERS)),
+      null,
+      -5n,
+    );
+    const scope = { members: MEMBERS, confirmed: MEMBERS, accounts };
+    const texts = textsOf({ ...scope, schema, book: both[0]!, period: null, outcomes: [] });
     expect(sectionOf(texts['report.html'], 'balances')).toContain('b 5 expected 5 stated');
   });
 
   it('mask sensitive values, and the totals and ages that would show them', async () => {
-    const texts = textsOf(await periodOf('a', A, B, ['ref', 'amount', 'day']), { unmaskedBreaks: true });
+    const period = await periodOf('a', A, B, ['ref', 'amount', 'day']);
+    const texts = textsOf({ ...period, accounts: closingAt(period.accounts, 18_205n, -1295n) }, true);
+    expect(texts['report.html']).toContain('Does not balance');
     const shown =
       texts['breaks.csv']! +
       texts['proposals.csv'] +
       texts['report.html']!.split('<script')[0]!.split('</style>')[1];
-    expect(shown).not.toMatch(/OLD|FEE|50\.00|82\.05|0\.04|2024-|,100,/);
+    expect(shown).not.toMatch(/OLD|FEE|116\.58|50\.00|82\.05|0\.04|2024-|,100,/);
     expect(texts['breaks-unmasked.csv']).toContain('OLD,2024-06-26,50.00');
-    expect(Object.keys(textsOf(await periodOf('a', A, B), { unmaskedBreaks: true }))).not.toContain(
-      'breaks-unmasked.csv',
-    );
+    expect(Object.keys(textsOf(await periodOf('a', A, B), true))).not.toContain('breaks-unmasked.csv');
   });
 
   it('keep a hostile counterparty’s rows as text, and the page small', async () => {

@@ -22,6 +22,7 @@ import type {
   Proposal,
   Revocation,
 } from './types.js';
+import { type BookVerdict, judgeBook, type VerdictScope } from './verdict.js';
 
 interface Head {
   readonly bank: string;
@@ -176,6 +177,11 @@ export class Book {
   breaks(members: readonly string[]): ItemBreak[] {
     const others = new Set(members.filter((member) => member !== this.bank));
     return this.pairs.flatMap((pair) => pair.breaks(others.has(pair.counterparty)));
+  }
+
+  /** Returns the verdict on the book after a period, with its reasons. */
+  verdict(scope: VerdictScope): BookVerdict {
+    return judgeBook(this, scope);
   }
 
   proposals(): Proposal[] {
