@@ -40,22 +40,22 @@ export function balanceSection({ rules, book, proofs, closings, checks }: PartyF
     });
     const heads = Object.keys(columns).map((title) => [title] as const);
     const rest = all.length - rows.length;
-    return html`${dataTable(['Account', ...heads], rows, caption, { stacks: true, isLong: rows.length > 12 })}
+    return html`<h3>${caption}</h3>${dataTable(['Account', ...heads], rows, caption, { stacks: true, isLong: rows.length > 12 })}
 <p class="soft">${rest > 0 ? `${grouped(rest)} more accounts are not shown. ` : ''}${note}</p>`;
   }
   const closingTable = table(
-    'The closing balances of each account',
+    'Closing balances',
     closings,
     {
-      'Our closing balance': ({ ours, isStated }) => [ours, isStated.ours ? 'stated' : 'expected'],
-      'Their closing balance': ({ theirs, isStated }) => [theirs, isStated.theirs ? 'stated' : 'expected'],
-      'Open, accepted and written off': ({ explained }) => explained,
+      Ours: ({ ours, isStated }) => [ours, isStated.ours ? 'stated' : 'expected'],
+      Theirs: ({ theirs, isStated }) => [theirs, isStated.theirs ? 'stated' : 'expected'],
+      Explained: ({ explained }) => explained,
       Unexplained: ({ unexplained }) => unexplained ?? 'unknown',
     },
-    'An expected balance follows from the rows and the opening balance. A party that has given none is taken to begin where the other does.',
+    'Open rows, write-offs, gaps and accepted differences are explained. An expected balance follows from the rows and the opening balance. A party that has given none is taken to begin where the other does.',
   );
   const proofTable = table(
-    'The balance proof of each account',
+    'From our total to theirs',
     proofs,
     {
       'Our total': ({ ours }) => ours,

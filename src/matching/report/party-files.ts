@@ -3,6 +3,7 @@
 import { formatAmount, formatCell } from '../../data/matching-rules/amounts.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
+import type { Value } from '../../data/schema/value.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
 import { isReconciling } from '../core/matcher/candidates.js';
 import { pairResultDocument } from '../core/pair/document.js';
@@ -66,33 +67,38 @@ export function signedFiles(
   return files;
 }
 
+/** The number of exact matches whose rows are fetched together. */
+const MATCHES_AT_ONCE = 128;
+
 /** A match, break or proposal: its rows, the cells that describe it, and its id if the table has that column. */
 type Entry = readonly [rows: PairedRows, labels: string[], id?: string];
 
 /** Returns the cell of the `status` column, or no cell if the rules name no statuses. */
 const statusCell = ({ statuses }: MatchingRules, text = ''): string[] => (statuses ? [text] : []);
 
-function matchedCsv({ rules, outcomes }: PartyFindings): Content {
+function* matchedCsv({ rules, outcomes }: PartyFindings): Generator<string> {
   const status = statusCell(rules, rules.statuses?.reconciled);
-  function* entries(): Generator<Entry> {
-    for (const outcome of outcomes) {
-      const { counterparty, period, side, ownRows, matches } = outcome;
-      const exact = ['exact', ...status, 'exact'];
-      let leaf = 0;
-      const nextId = () => matchId(counterparty, { period, leaf: leaf++ });
-      // In an exact match, the counterparty's row reads like ours.
-      for (const row of pick(ownRows, matches.equal[side]))
-        yield [{ counterparty, ours: [row], theirs: [row.values], differences: [] }, exact, nextId()];
-      for (const match of matches.matches.filter(isReconciling))
-        yield [
-          pairedRows(rules, outcome, match),
-          [match.kind, ...status, passName(outcome.rules, match)],
-          nextId(),
-        ];
+  const heads = ['match', 'kind', ...statusCell(rules, 'status'), 'pass'];
+  const table = sideBySide(rules, heads, { isMasked: false, hasIds: true });
+  yield table.header;
+  for (const outcome of outcomes) {
+    const { counterparty, period, side, ownRows, matches } = outcome;
+    const idOf = (leaf: number): string => matchId(counterparty, { period, leaf });
+    const isPlain = textCell(idOf(0)) === idOf(0);
+    const labels = ['exact', ...status, 'exact', counterparty].map(textCell).join();
+    const equal = matches.equal[side];
+    for (let start = 0; start < equal.length; start += MATCHES_AT_ONCE) {
+      // The rows are scattered in memory. In short loops, the processor fetches many of them at the same time.
+      const own = pick(ownRows, equal.subarray(start, start + MATCHES_AT_ONCE));
+      const values = own.map((row) => row.values).map((row) => row.slice());
+      const idCell = (i: number): string => (isPlain ? idOf(start + i) : textCell(idOf(start + i)));
+      yield own.map(({ line }, i) => table.lineOfEqual(labels, line, values[i]!, idCell(i))).join('');
+    }
+    for (const [at, match] of matches.matches.filter(isReconciling).entries()) {
+      const cells = [match.kind, ...status, passName(outcome.rules, match)];
+      yield table.lines([pairedRows(rules, outcome, match), cells, idOf(equal.length + at)]);
     }
   }
-  const heads = ['match', 'kind', ...statusCell(rules, 'status'), 'pass'];
-  return sideBySide(rules, heads, entries(), { isMasked: false, hasIds: true });
 }
 
 function breaksCsv({ rules, breaks }: PartyFindings, isMasked = true): Content {
@@ -101,21 +107,21 @@ function breaksCsv({ rules, breaks }: PartyFindings, isMasked = true): Content {
     return [each, [each.kind, ...status, String(each.age ?? ''), joinedNames(differingFields(rules, each))]];
   });
   const heads = ['break', 'kind', ...statusCell(rules, 'status'), 'age_days', 'fields'];
-  return sideBySide(rules, heads, entries, { isMasked });
+  return sideBySide(rules, heads, { isMasked }).all(entries);
 }
 
 function proposalsCsv({ rules, proposals }: PartyFindings): Content {
   const entries = proposals.map(
     (each): Entry => [each, [each.reason, joinedNames(differingFields(rules, each))]],
   );
-  return sideBySide(rules, ['proposal', 'reason', 'fields'], entries);
+  return sideBySide(rules, ['proposal', 'reason', 'fields']).all(entries);
 }
 
 function withdrawnCsv({ rules, outcomes }: PartyFindings): Content {
   const entries = outcomes
     .flatMap(withdrawnRows)
     .map((each): Entry => [each, [each.by, each.byHand ? 'unmatched' : 'changed'], each.id]);
-  return sideBySide(rules, ['withdrawal', 'by', 'reason'], entries, { hasIds: true });
+  return sideBySide(rules, ['withdrawal', 'by', 'reason'], { hasIds: true }).all(entries);
 }
 
 const CLEARINGS = { offset: 'offset', writtenOff: 'written-off' };
@@ -125,7 +131,7 @@ function clearedCsv({ rules, book }: PartyFindings): Content {
     .flatMap(({ clearings }) => [...clearings.values()])
     .sort((a, b) => a.ours[0]!.order - b.ours[0]!.order)
     .map(({ kind, ...rows }): Entry => [{ ...rows, theirs: [], differences: [] }, [CLEARINGS[kind]]]);
-  return sideBySide(rules, ['clearing', 'kind'], entries);
+  return sideBySide(rules, ['clearing', 'kind']).all(entries);
 }
 
 function balancesJson({ rules, book, verdict, checks, closings }: PartyFindings): string {
@@ -147,51 +153,61 @@ const textCell = (text: string): string => csvCell(neutralise(text));
  * Formats a table with our row and theirs on one line. Entries are numbered from 1 in the first column. A group takes as
  * many lines as its longer side, and has its difference only in the first, so every column can be summed.
  */
-function* sideBySide(
-  rules: MatchingRules,
-  heads: readonly string[],
-  entries: Iterable<Entry>,
-  { isMasked = true, hasIds = false } = {},
-): Generator<string> {
+function sideBySide(rules: MatchingRules, heads: string[], { isMasked = true, hasIds = false } = {}) {
   const { fields, shared } = rules;
   const own = [...fields.keys()].filter((field) => field !== rules.counterparty);
-  const named = (prefix: string, columns: readonly number[]) =>
-    columns.map((at) => prefix + fields[at]!.name);
+  const named = (prefix: string, list: readonly number[]) => list.map((at) => prefix + fields[at]!.name);
   const columns = [...named('our_', own), ...named('their_', shared), ...(hasIds ? ['id'] : [])];
-  yield csvLine([...heads, 'counterparty', 'difference', 'line', ...columns]);
+  const header = csvLine([...heads, 'counterparty', 'difference', 'line', ...columns]);
   const cellsOf = rowFormatter(rules, own, isMasked ? maskedCell : formatCell);
-  const nameCell = (text: string) => textCell(isMasked ? maskedRole(rules, rules.counterparty, text) : text);
+  const nameOf = (text: string): string => (isMasked ? maskedRole(rules, rules.counterparty, text) : text);
+  const zeros = new Map<Value, string>();
   let number = 0;
-  let last: string[] = [];
-  let described = '';
-  for (const [paired, labels, id] of entries) {
+
+  function lines([paired, labels, id = '']: Entry): string {
     const { counterparty, ours, theirs } = paired;
-    // The exact matches with one counterparty, which are nearly all entries, share one list of labels.
-    if (labels !== last) described = [...labels.map(textCell), nameCell(counterparty)].join();
-    last = labels;
-    const start = `${++number},${described},`;
-    const end = id === undefined ? '\n' : `,${nameCell(id)}\n`;
+    const start = `${++number},${[...labels, nameOf(counterparty)].map(textCell).join()},`;
+    const end = hasIds ? `,${textCell(nameOf(id))}\n` : '\n';
+    let text = '';
     for (let i = 0; i < Math.max(ours.length, theirs.length); i++) {
-      const difference = i === 0 ? differenceText(rules, paired, isMasked) : '';
       const cells = cellsOf(ours[i]?.values, own) + cellsOf(theirs[i], shared);
-      yield `${start}${difference},${ours[i]?.line ?? ''}${cells}${end}`;
+      text += `${start}${i === 0 ? differenceText(rules, paired, isMasked) : ''},${ours[i]?.line ?? ''}${cells}${end}`;
     }
+    return text;
   }
+
+  /** Returns the line of an exact match, in which the counterparty's row reads like ours. Nearly all lines are such. */
+  function lineOfEqual(labels: string, line: number | undefined, row: SharedRow, id: string): string {
+    const currency = rules.currency === null ? null : row[rules.currency]!;
+    if (!zeros.has(currency)) zeros.set(currency, formatAmount(rules, 0n, currency));
+    return `${++number},${labels},${zeros.get(currency)},${line ?? ''}${cellsOf(row, own)}${cellsOf(row, shared)},${id}\n`;
+  }
+
+  function* all(entries: readonly Entry[]): Generator<string> {
+    yield header;
+    for (const entry of entries) yield lines(entry);
+  }
+  return { header, lines, lineOfEqual, all };
 }
 
 /** Returns a function that formats some of a row's `fields`. It keeps the last row's cells, since sorted rows share many. */
 function rowFormatter(rules: MatchingRules, fields: readonly number[], format: typeof formatCell) {
   const cells = rules.fields.map(() => '');
   let last: SharedRow = [];
-  return (row: SharedRow | undefined, columns: readonly number[]): string => {
-    if (!row) return ','.repeat(columns.length);
+  function update(row: SharedRow): void {
     const isOtherCurrency = rules.currency !== null && row[rules.currency] !== last[rules.currency];
-    for (const field of row === last ? [] : fields) {
+    for (const field of fields) {
       if (row[field] === last[field] && !isOtherCurrency) continue;
       const text = format(rules, row, field);
       cells[field] = `,${typeof row[field] === 'string' ? textCell(text) : text}`;
     }
     last = row;
-    return columns.reduce((text, field) => text + cells[field], '');
+  }
+  return (row: SharedRow | undefined, columns: readonly number[]): string => {
+    if (!row) return ','.repeat(columns.length);
+    if (row !== last) update(row);
+    let text = '';
+    for (const field of columns) text += cells[field];
+    return text;
   };
 }
