@@ -104,10 +104,7 @@ export interface PartyFile extends Declaration {
 }
 
 /** Returns the closing balances of a file, or the one that the options give. */
-export function closingBalances(
-  book: Book,
-  { name, closing, exported }: PartyFile,
-): readonly ClosingBalance[] {
+function closingBalances(book: Book, { name, closing, exported }: PartyFile): readonly ClosingBalance[] {
   if (closing === undefined) return exported.balances;
   const { rules } = book;
   const scale = scaleOf(rules.fields[rules.amount]!);

@@ -3,12 +3,13 @@
  * verdict among the reasons that are found here, and `reconciled` only if there is no reason at all.
  */
 
+import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { abs } from '../../../data/schema/integer.js';
 import { addReconciled, counterpartySign } from '../balance-proof.js';
 import { append, rowText } from '../rows.js';
-import type { Book } from './book.js';
 import type { BalanceCheck } from './checks.js';
-import type { Item } from './types.js';
+import type { PairBook } from './pair-book.js';
+import type { BookBalance, Item, ItemBreak } from './types.js';
 
 /**
  * The state of a bank's book after a period of bilateral matching. The first value that applies holds.
@@ -51,6 +52,16 @@ export const VERDICT_OF = {
   empty: 'not-checked',
 } as const satisfies Record<string, MatchVerdict>;
 
+/** The part of a `Book` that a verdict reads. */
+interface JudgedBook {
+  readonly bank: string;
+  readonly rules: MatchingRules;
+  breaks(members: readonly string[]): ItemBreak[];
+  balances(): BookBalance[];
+  checks(): BalanceCheck[];
+  pairWith(counterparty: string): PairBook;
+}
+
 type Account = Pick<BalanceCheck, 'account' | 'currency'>;
 
 /** A fact about the book of `party` that keeps a verdict from being `reconciled`. */
@@ -67,7 +78,7 @@ export interface VerdictReason extends Partial<Account> {
 export interface CheckedAccount
   extends Account,
     Pick<BalanceCheck, 'opening' | 'live' | 'closing' | 'unexplained'> {
-  readonly book: Book;
+  readonly book: JudgedBook;
   readonly faced: readonly string[];
   readonly gaps: readonly bigint[];
 }
@@ -98,7 +109,7 @@ const isSame = (a: Account, b: Account): boolean => a.account === b.account && a
 const facesOne = ({ faced }: CheckedAccount): boolean => faced.length === 1;
 
 /** Returns a book's accounts. One without rows faces all other members. */
-export function checkedAccounts(book: Book, members: readonly string[]): CheckedAccount[] {
+export function checkedAccounts(book: JudgedBook, members: readonly string[]): CheckedAccount[] {
   const faced = new Map<string, string[]>();
   for (const each of book.balances()) append(faced, keyOf(book.bank, each), each.counterparty);
   const others = members.filter((member) => member !== book.bank);
@@ -111,7 +122,7 @@ export function checkedAccounts(book: Book, members: readonly string[]): Checked
 }
 
 /** Implements `Book.verdict`. */
-export function judgeBook(book: Book, scope: VerdictScope) {
+export function judgeBook(book: JudgedBook, scope: VerdictScope) {
   const { members, confirmed, skipped = 0, accounts = checkedAccounts(book, members) } = scope;
   const party = book.bank;
   const breaks = book.breaks(members);
