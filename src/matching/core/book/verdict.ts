@@ -197,9 +197,11 @@ function compareClosings(own: CheckedAccount, other: CheckedAccount | undefined,
   const explained = turnover(own) - theirTurnover - carried;
   const unexplained = opening === null || theirOpening === null ? null : ours - theirs - explained;
   // Both parties name the pair in the same order, so that a summary of all has the reason once.
-  const [party, counterparty] = [book.bank, name.counterparty].sort() as [string, string];
-  if (unexplained)
-    reasons.push({ kind: 'balances-differ', ...name, party, counterparty, amount: abs(unexplained) });
+  const pair =
+    book.bank < name.counterparty
+      ? { party: book.bank }
+      : { party: name.counterparty, counterparty: book.bank };
+  if (unexplained) reasons.push({ kind: 'balances-differ', ...name, ...pair, amount: abs(unexplained) });
   const isStated = { ours: own.closing === ours, theirs: other?.closing === sign * theirs };
   return { ...name, ours, theirs, isStated, explained, unexplained };
 }
