@@ -1,18 +1,21 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { asOfOption, commandLine, type ShareLimit, shareLimit, whereOption } from '../../cli/options.js';
+import {
+  asOfOption,
+  commandLine,
+  type ShareLimit,
+  shareLimit,
+  someOf,
+  whereOption,
+} from '../../cli/options.js';
 import { type JsonFlag, printPage, warn } from '../../cli/output.js';
 import { type Progress, progressOn } from '../../cli/progress.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import { parseDay } from '../../data/schema/date.js';
-import type { Schema } from '../../data/schema/schema.js';
 import { expectReadable, readBookFiles } from '../../node/datasets/tables.js';
-import { label } from '../../report/text/layout.js';
 import { counted, grouped } from '../../report/text/numbers.js';
-import type { Paint } from '../../report/text/paint.js';
-import { printable } from '../../report/text/printable.js';
 import {
   applySelection,
   bankNames,
@@ -26,31 +29,24 @@ import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from
 import { wallTime } from '../../system/time.js';
 import { Book } from '../core/book/book.js';
 import type { ImportSummary } from '../core/book/types.js';
+import { checkedAccounts, VERDICT_OF } from '../core/book/verdict.js';
 import { runLocalPeriod } from '../core/local-period.js';
 import type { PairOutcome } from '../core/types.js';
-import { setupHints } from '../report/hints.js';
+import { sumOf } from '../report/counts.js';
 import { PARTY_FILES, partyFiles, UNMASKED_BREAKS } from '../report/party-files.js';
-import { maskedAmount, maskedRole } from '../report/party-period.js';
-import { type MatchingSummary, matchingCounts, type PartyResults, summaryLines } from '../report/summary.js';
-import {
-  addExportOptions,
-  closingBalances,
-  declarationsOf,
-  type ExportFlags,
-  importFile,
-  type PartyFile,
-} from './exports.js';
+import { type PartyFindings, partyFindings } from '../report/party-period.js';
+import { type MatchingSummary, matchingSummary, summaryLines } from '../report/summary.js';
+import { addExportOptions, declarationsOf, type ExportFlags, importFile, type PartyFile } from './exports.js';
 
 interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly review?: boolean;
   readonly schema: string;
   readonly out: string;
   readonly maxBreaks?: ShareLimit;
+  readonly failOn?: readonly 'not-checked'[];
   readonly unmaskedBreaks?: boolean;
+  readonly verbose?: boolean;
 }
-
-/** The most notices that the terminal shows. */
-const MAX_NOTICES = 10;
 
 const HELP = `
 An example of a schema (docs/reference/matching-rules.md has the details, and
@@ -65,6 +61,9 @@ An example of a schema (docs/reference/matching-rules.md has the details, and
                    "propose": "always" }] } }
 With more than two files, "counterparty" names the field that holds the other
 party's name. \`concordat check --help\` explains how to describe a file.
+
+The verdict is reconciled, has-breaks, not-checked or does-not-balance. Only the
+last exits with 1, unless --max-breaks or --fail-on asks for more.
 
 With --state, each run goes on from the one before: open rows wait for their
 partners, and a corrected row dissolves its match. The \`breaks\` commands work
@@ -94,7 +93,9 @@ export function define(command: Command): void {
       'exit 1 if more rows than this stay open between the parties; files are still written (default: no limit)',
       shareLimit,
     )
+    .option('--fail-on <what>', 'not-checked: exit 1 unless all was checked', someOf(['not-checked']))
     .option('--unmasked-breaks', `also write ${UNMASKED_BREAKS}, with sensitive values`)
+    .option('--verbose', 'also print the table of the parties, and all reasons and notices')
     .option('--json', 'print the summary as JSON')
     .addHelpText('after', HELP)
     .action(async (files: readonly string[], flags: MatchFlags) => {
@@ -118,19 +119,24 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     if (flags.review && (await state?.usedLedgers())?.some(({ journal }) => journal.people.length > 0))
       usageError('--review: this folder has a policy, so decisions take two people: use `concordat breaks`');
     const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
-    const results = books.map((book) => ({ name: book.bank, book, outcomes: [] as PairOutcome[] }));
+    const outcomes = books.map((): PairOutcome[] => []);
     let imports: ImportSummary[] | undefined;
-    let written: string[] = [];
+    let finished!: FinishedMatch;
     // The files are written before the books are committed, so that no failure loses the report of a match.
     const runPeriod = (): void => {
       imports ??= parties.map((party, i) => importFile(books[i]!, party, day, flags));
       progress.show('matching');
-      for (const [i, outcomes] of runLocalPeriod(books, day).entries())
-        results[i]!.outcomes.push(...outcomes);
+      for (const [i, each] of runLocalPeriod(books, day).entries()) outcomes[i]!.push(...each);
       progress.show('writing the result');
-      const output = outputFiles(schema, parties, results, flags);
+      const accounts = books.flatMap((book) => checkedAccounts(book, names));
+      const today = parseDay(flags.asOf ?? '') ?? undefined;
+      const common = { schema, members: names, confirmed: names, accounts, period: null, today };
+      const findings = books.map((book, i) =>
+        partyFindings({ ...common, book, outcomes: outcomes[i]!, notices: parties[i]!.exported.notices }),
+      );
+      const output = outputFiles(findings, flags);
       writeDirectory(flags.out, output);
-      written = [...output.keys()];
+      finished = { parties, imports, findings, written: [...output.keys()] };
       progress.clear();
     };
     await (state ? state.update(day, runPeriod) : runPeriod());
@@ -138,7 +144,7 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
       await (await import('./review.js')).review(state);
       await state.update(day, runPeriod);
     }
-    printSummary({ schema, parties, imports: imports!, results, written }, flags);
+    printSummary(finished, flags);
   } finally {
     await state?.close();
   }
@@ -146,53 +152,43 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
 
 /** A finished run. */
 interface FinishedMatch {
-  readonly schema: Schema;
   readonly parties: readonly PartyFile[];
   readonly imports: readonly ImportSummary[];
-  readonly results: readonly PartyResults[];
+  readonly findings: readonly PartyFindings[];
   readonly written: readonly string[];
 }
 
-function printSummary(
-  { schema, parties, imports, results, written }: FinishedMatch,
-  flags: MatchFlags,
-): void {
-  const summary: MatchingSummary = {
-    version: 1,
-    parties: parties.length,
-    ...matchingCounts(results),
-    hints: setupHints(matchingRules(schema), results),
-  };
-  const notices = parties.flatMap(({ name, file, exported }) =>
-    exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
-  );
+function printSummary({ parties, imports, findings, written }: FinishedMatch, flags: MatchFlags): void {
+  const summary = matchingSummary(findings);
   const read = imports.map((each, i) => ({ name: parties[i]!.name, ...each }));
-  const document = { ...summary, read, files: written.map((name) => join(flags.out, name)), notices };
-  printPage(flags, document, (paint) => [
-    ...summaryLines(schema.name, matchingRules(schema), summary, paint),
-    '',
-    ...(flags.state
-      ? [...read.flatMap((each, i) => label(i === 0 ? 'Read' : '', importText(each), paint)), '']
-      : []),
-    ...noticeLines(parties, paint),
-    ...writtenLines(flags.out, paint),
-  ]);
-  const failure = imbalanceOf(results) ?? excessOfBreaks(summary, flags);
-  if (failure === null) return;
+  const document = {
+    version: 1,
+    ...summary,
+    parties: parties.length,
+    read,
+    files: written.map((name) => join(flags.out, name)),
+    notices: parties.flatMap(({ name, file, exported }) =>
+      exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
+    ),
+  };
+  const files = `${join(flags.out, 'PARTY')}: ${Object.keys(PARTY_FILES).join(', ')}`;
+  const lists = {
+    read: flags.state ? read.map(importText) : [],
+    notices: parties.flatMap(({ exported }) => exported.notices),
+    written: files,
+    verbose: flags.verbose ?? false,
+  };
+  printPage(flags, document, (paint) => summaryLines(findings[0]!, summary, lists, paint));
+  const failure = failureOf(summary, flags);
+  if (failure === undefined) return;
   warn(failure);
   process.exitCode = 1;
 }
 
-const importText = ({
-  name,
-  added,
-  amended,
-  cancelled,
-  isRepeat,
-}: ImportSummary & { name: string }): string =>
-  isRepeat
-    ? `${name}: skipped, because this file was read before`
-    : `${name}: ${counted(added, 'new row')}, ${grouped(amended)} amended, ${grouped(cancelled)} cancelled`;
+function importText({ name, added, amended, cancelled, isRepeat }: ImportSummary & { name: string }): string {
+  if (isRepeat) return `${name}: skipped, because this file was read before`;
+  return `${name}: ${counted(added, 'new row')}, ${grouped(amended)} amended, ${grouped(cancelled)} cancelled`;
+}
 
 /** Names the parties after their files. Each name must also be usable for a folder in the result. */
 function partyNames(files: readonly string[]): string[] {
@@ -254,36 +250,11 @@ async function readParties(
   }));
 }
 
-function outputFiles(
-  schema: Schema,
-  parties: readonly PartyFile[],
-  results: readonly PartyResults[],
-  { out, asOf, unmaskedBreaks }: MatchFlags,
-): OutputFiles {
-  const members = parties.map(({ name }) => name);
-  const balances = parties.map((party, i) => {
-    const { book } = results[i]!;
-    // The balance of an earlier statement would give the other party a wrong expected one.
-    const latest = new Set(book.checks().map(({ closing, provisional }) => (provisional ? null : closing)));
-    return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
-  });
+function outputFiles(parties: readonly PartyFindings[], { out, unmaskedBreaks }: MatchFlags): OutputFiles {
   const files = new Map<string, string | Iterable<string>>();
-  for (const [i, { name, exported }] of parties.entries()) {
-    const { book, outcomes } = results[i]!;
-    const own = partyFiles(
-      {
-        schema,
-        book,
-        members,
-        period: null,
-        outcomes: outcomes.map((outcome) => ({ ...outcome, rules: book.rules })),
-        today: parseDay(asOf ?? '') ?? undefined,
-        balances: balances[i],
-        theirBalances: parties.length === 2 ? balances[1 - i] : [],
-        notices: exported.notices,
-      },
-      { unmaskedBreaks },
-    );
+  for (const findings of parties) {
+    const name = findings.book.bank;
+    const own = partyFiles(findings, unmaskedBreaks);
     // A file left by an earlier run is emptied, because it would be mistaken for this run's.
     if (!own.has(UNMASKED_BREAKS) && existsSync(join(out, name, UNMASKED_BREAKS)))
       own.set(UNMASKED_BREAKS, '');
@@ -292,38 +263,17 @@ function outputFiles(
   return files;
 }
 
-function noticeLines(parties: readonly PartyFile[], paint: Paint): string[] {
-  const notices = parties.flatMap(({ exported }) => exported.notices);
-  const shown = notices.slice(0, MAX_NOTICES);
-  if (shown.length < notices.length)
-    shown.push(`and ${grouped(notices.length - shown.length)} more; --json lists all`);
-  const lines = shown.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint));
-  return lines.length > 0 ? [...lines, ''] : [];
-}
-
-function writtenLines(out: string, paint: Paint): string[] {
-  const files = Object.entries(PARTY_FILES).map(([name, purpose]) => `  ${name.padEnd(16)} ${purpose}`);
-  return [join(out, 'PARTY'), ...files].map(
-    (line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`,
-  );
-}
-
-function excessOfBreaks({ perParty, rows }: MatchingSummary, { maxBreaks }: MatchFlags): string | null {
-  if (maxBreaks && rows.total > 0 && rows.outsideConsortium === rows.total)
-    return 'no row faces one of the parties, so --max-breaks cannot be met';
-  const total = perParty.reduce((sum, { rows }) => sum + rows, 0);
-  const open = perParty.reduce((sum, { reconciled }) => sum - reconciled, total);
-  if (!maxBreaks?.(open, total)) return null;
-  return `${grouped(open)} of ${counted(total, 'row')} stay open, more than --max-breaks ${maxBreaks.text} allows`;
-}
-
-function imbalanceOf(parties: readonly PartyResults[]): string | null {
-  for (const { name, book } of parties) {
-    const { rules } = book;
-    const check = book.checks().find(({ unexplained }) => unexplained);
-    if (!check) continue;
-    const account = [name, maskedRole(rules, rules.account, check.account)].join(' ').trim();
-    return `the closing balance of ${account} is ${maskedAmount(rules, check.unexplained, check.currency)} off its book: is a statement or a row missing, or counted twice?`;
-  }
-  return null;
+/** Returns the reason for exit code 1, if there is one. */
+function failureOf(summary: MatchingSummary, { maxBreaks, failOn = [] }: MatchFlags): string | undefined {
+  const { verdict, reasons, rows, perParty } = summary;
+  const failing: string[] = ['does-not-balance', ...failOn];
+  const reason = reasons.find(({ kind }) => failing.includes(VERDICT_OF[kind]));
+  if (reason || !maxBreaks) return reason?.text;
+  const total = rows.total - rows.outsideConsortium;
+  if (total === 0 && rows.total > 0) return 'no row faces one of the parties, so --max-breaks cannot be met';
+  const open = total - sumOf(perParty, ({ reconciled }) => reconciled);
+  const excess = `more than --max-breaks ${maxBreaks.text} allows`;
+  if (maxBreaks(open, total)) return `${grouped(open)} of ${counted(total, 'row')} stay open, ${excess}`;
+  // A missing statement or a waiting withdrawal is a break without an open row.
+  return verdict === 'has-breaks' && maxBreaks(1, total) ? `${reasons[0]!.text}, ${excess}` : undefined;
 }

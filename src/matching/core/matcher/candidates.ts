@@ -25,15 +25,18 @@ export interface Candidate {
 /** The `differences` of all matches that have none. */
 export const NO_DIFFERENCES: readonly number[] = Object.freeze([]);
 
+/** Returns the exact match at a place of `PairMatches.equal`. */
+export const exactMatch = ({ first, second }: PairMatches['equal'], place: number): IndexedMatch => ({
+  kind: 'exact',
+  pass: null,
+  differences: NO_DIFFERENCES,
+  first: [first[place]!],
+  second: [second[place]!],
+});
+
 /** Returns an object for each match, the exact ones first. */
 export const allMatches = ({ equal, matches }: PairMatches): IndexedMatch[] =>
-  Array.from<number, IndexedMatch>(equal.first, (row, place) => ({
-    kind: 'exact',
-    pass: null,
-    differences: NO_DIFFERENCES,
-    first: [row],
-    second: [equal.second[place]!],
-  })).concat(matches);
+  Array.from(equal.first, (_, place) => exactMatch(equal, place)).concat(matches);
 
 /** Returns whether a match closes its rows. */
 export const isReconciling = ({ kind }: IndexedMatch): boolean => kind !== 'with-differences';
