@@ -1,9 +1,9 @@
 import { toHex, utf8 } from '../crypto/encoding/bytes.js';
+import { unlessRefused } from '../crypto/encoding/error.js';
 import { hash } from '../crypto/hashes/hash.js';
 import { matchingRules } from '../data/matching-rules/compile.js';
 import type { MatchingRules } from '../data/matching-rules/rules.js';
-import type { BankStatementHead, ClosingBalance } from '../data/matching-rules/statements.js';
-import { compareValues } from '../data/resolve/field-claims.js';
+import type { BankStatementHead } from '../data/matching-rules/statements.js';
 import { scaleOf } from '../data/schema/field.js';
 import { columnKey } from '../data/schema/normalise.js';
 import type { Schema } from '../data/schema/schema.js';
@@ -18,23 +18,25 @@ import { type TableFindings, TableLoader } from './table/table-loader.js';
 /** The maximum number of rows of a book. All of them are held in memory. */
 const MAX_ROWS = 5_000_000;
 
+type Statements = readonly (BankStatementHead | null)[];
+
 /** A party's rows under a schema with matching rules. */
 export interface ExportedBook extends TableFindings {
   /** The rows in file order. Equal rows are all kept. */
   readonly rows: ExportedRow[];
   /** Returns a digest of the rows, as 32 hexadecimal digits. */
   digest(): string;
-  /** The closing balances that a bank statement states, in the unit and with the sign of the rules' amount. */
-  readonly balances: readonly ClosingBalance[];
-  readonly statements: readonly BankStatementHead[];
+  /** The statement of each page, in the terms of the rows, if the source has bank statements. */
+  readonly statements: Statements | undefined;
 }
 
 /**
  * Reads a source for bilateral matching, and always closes it. Headers, cells, dialects and errors are those of
  * `readSource`. A row whose `id` an earlier row has is a bad row.
  *
- * @param options `counterparty` is the other party of all rows if the source has no column for it, and
- * `cancelledWhere` has the conditions that a row must all meet to count as cancelled
+ * @param options `counterparty` is the other party of all rows if the source has no column for it,
+ * `cancelledWhere` has the conditions that a row must all meet to count as cancelled, and `hasState` says that the book
+ * lasts, so that it must not take entries which the bank may never book
  * @throws `SCHEMA_INVALID` if the schema has no matching rules, and the errors of `readSource`
  */
 export async function readBook(
@@ -43,6 +45,7 @@ export async function readBook(
   options: {
     readonly skipBadRows?: boolean | undefined;
     readonly counterparty?: string | undefined;
+    readonly hasState?: boolean | undefined;
     readonly cancelledWhere?: readonly string[] | undefined;
   } = {},
 ): Promise<ExportedBook> {
@@ -51,27 +54,26 @@ export async function readBook(
     const dialect = withCounterparty(rules, source, options.counterparty);
     const book = new BookBuilder(rules, options.counterparty ?? '');
     const table = new TableLoader(schema, source, dialect, options.skipBadRows ?? false, book);
+    const filterOf = (where: readonly string[]) =>
+      new RowFilter(schema, table.mapping, source.name, { ...dialect, where }, table.peekField.bind(table));
     const where = options.cancelledWhere ?? [];
-    const marks = new RowFilter(
-      schema,
-      table.mapping,
-      source.name,
-      { ...dialect, where },
-      (field, row) => table.peek(row)![field]!,
-    );
+    const marks = filterOf(where);
     if (where.length > 0) book.isCancelled = (row) => marks.keeps(row);
     for await (const rows of source.batches(new Set([...table.wanted, ...marks.columns]))) {
       table.add(rows);
       if (book.rows.length > MAX_ROWS)
         sourceError('SOURCE_TOO_LARGE', source.name, `more than ${MAX_ROWS} rows cannot be matched at once`);
     }
-    const balances = closingBalances(rules, source, dialect);
-    const { statements = [] } = source;
+    const { notices, ...findings } = table.endBook(book);
+    const accounts = filterOf(dialect.where.filter((text) => /^\s*(account|currency)\b/i.test(text)));
+    const statements = convertHeads(rules, source, book.rows, table, accounts);
+    const rows = statements ? bookedRows(book.rows, statements, options.hasState) : book.rows;
+    const skipped = `${source.name}: entries of notifications or reports without booked balances are skipped (${book.rows.length - rows.length}), because the bank may never book them: read the statement`;
     return {
-      ...table.endBook(book),
-      rows: book.rows,
-      digest: digestOf.bind(null, book.rows, statements),
-      balances,
+      ...findings,
+      notices: rows.length < book.rows.length ? [...notices, skipped] : notices,
+      rows,
+      digest: digestOf.bind(null, rows, statements),
       statements,
     };
   } finally {
@@ -83,19 +85,12 @@ export async function readBook(
 const DIGEST_ROWS = 1024;
 
 /** Returns the digest of an export's rows, as 32 hexadecimal digits. */
-export function digestOf(
-  rows: readonly ExportedRow[],
-  statements: readonly BankStatementHead[] = [],
-): string {
-  let digest = hash('book-export', utf8(statements.map(Object.values).join('\n')));
+export function digestOf(rows: readonly ExportedRow[], statements: Statements = []): string {
+  let digest = hash('book-export', utf8(statements.map((head) => Object.values(head ?? {})).join('\n')));
   for (let at = 0; at < rows.length; at += DIGEST_ROWS) {
     const texts = rows
       .slice(at, at + DIGEST_ROWS)
-      .map(({ values, entry, isCancelled }) => [
-        values.map((value) => `${value ?? ''}`),
-        entry?.text,
-        isCancelled,
-      ]);
+      .map(({ values, page, isCancelled }) => [values.map((value) => `${value ?? ''}`), page, isCancelled]);
     digest = hash('book-export', digest, utf8(JSON.stringify(texts)));
   }
   return toHex(digest.subarray(0, 16));
@@ -111,27 +106,51 @@ function withCounterparty(rules: MatchingRules, source: Source, counterparty: st
   return { ...dialect, constants: { [name]: counterparty, ...dialect.constants } };
 }
 
-/** Converts a statement's balances. There are none if rows were filtered, because the rest would not add up to them. */
-function closingBalances(rules: MatchingRules, source: Source, dialect: Dialect): ClosingBalance[] {
+/**
+ * Converts a source's statements to the terms of its rows: the same names of accounts, and the same unit and sign.
+ * @param accounts leaves out the statements of accounts that the dialect excludes
+ */
+function convertHeads(
+  rules: MatchingRules,
+  { name, header, statements, dialect = PLAIN_DIALECT }: Source,
+  rows: readonly ExportedRow[],
+  table: TableLoader<Schema>,
+  accounts: RowFilter,
+): Statements | undefined {
+  if (!statements) return undefined;
   const field = rules.fields[rules.amount]!;
-  const isBankStatementAmount = field.columns.some((column) => columnKey(column) === 'amount');
-  if (!isBankStatementAmount || dialect.where.length > 0) return [];
-  const sign = dialect.negate.includes(field.name) ? -1n : 1n;
-  const multiplier = sign * 10n ** BigInt(scaleOf(field));
+  const multiplier = (dialect.negate.includes(field.name) ? -1n : 1n) * 10n ** BigInt(scaleOf(field));
   const divisor = 10n ** BigInt(AMOUNT_SCALE);
-  const converted = (amount: bigint | null): bigint | null =>
-    amount === null || (amount * multiplier) % divisor !== 0n ? null : (amount * multiplier) / divisor;
-  const ends = new Map<string, [first: BankStatementHead, last: BankStatementHead]>();
-  const inOrder = (a: BankStatementHead, b: BankStatementHead) =>
-    compareValues(a.day, b.day) || Number(a.name) - Number(b.name) || 0;
-  for (const each of (source.statements ?? []).toSorted(inOrder)) {
-    const key = `${each.currency} ${each.account}`;
-    ends.set(key, [ends.get(key)?.[0] ?? each, each]);
-  }
-  return [...ends.values()].flatMap(([first, { account, currency, day, closing, isReport }]) => {
-    const amount = converted(closing);
-    const start = converted(first.opening);
-    const opening = start === null ? undefined : { amount: start, day: first.day };
-    return amount === null ? [] : { account, currency, amount, day, opening, isReport };
-  });
+  const inUnit = (amount: bigint): bigint =>
+    (amount * multiplier) % divisor === 0n
+      ? (amount * multiplier) / divisor
+      : sourceError(
+          'SOURCE_INVALID',
+          name,
+          `a balance has more decimals than "${field.name}": raise its scale`,
+        );
+  const totals = new Map<BankStatementHead | null | undefined, bigint>();
+  for (const { page, values } of rows)
+    totals.set(statements[page!], (totals.get(statements[page!]) ?? 0n) + (values[rules.amount] as bigint));
+  const convert = (head: BankStatementHead): BankStatementHead | null => {
+    const cells = header.cells.map((column) =>
+      column === 'account' || column === 'currency' ? head[column] : '',
+    );
+    const row = { line: head.line, cells };
+    if (!accounts.keeps(row)) return null;
+    const [account, currency] = (['account', 'currency'] as const).map(
+      (role) =>
+        `${(rules[role] === null ? null : unlessRefused(() => table.peekField(rules[role]!, row))) ?? head[role]}`,
+    );
+    const opening = inUnit(head.opening);
+    const closing = inUnit(head.closing);
+    const isFiltered = dialect.where.length > 0 && opening + (totals.get(head) ?? 0n) !== closing;
+    return { ...head, account: account!, currency: currency!, opening, closing, isFiltered };
+  };
+  const converted = new Map([...new Set(statements)].map((head) => [head, head && convert(head)]));
+  return statements.map((head) => converted.get(head)!);
 }
+
+/** Leaves out the entries without booked balances, unless the book will not last and the source has no others. */
+const bookedRows = (rows: ExportedRow[], statements: Statements, hasState = false): ExportedRow[] =>
+  hasState || statements.some(Boolean) ? rows.filter(({ page }) => statements[page!]) : rows;

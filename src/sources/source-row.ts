@@ -1,4 +1,4 @@
-import type { BankStatementEntry, BankStatementHead } from '../data/matching-rules/statements.js';
+import type { BankStatementHead } from '../data/matching-rules/statements.js';
 
 /** The way a float is stored: in 32 bits, in 64 bits, or in 64 bits as every number of a sheet is. */
 export type FloatKind = 'single' | 'double' | 'spreadsheet';
@@ -17,8 +17,8 @@ export interface SourceRow {
   readonly line: number;
   /** @internal The member of an archive that `line` refers to. */
   readonly member?: string | undefined;
-  /** @internal Set for an entry of a bank statement. */
-  readonly entry?: BankStatementEntry;
+  /** @internal For an entry of a bank statement, its index in the table's `statements`. */
+  readonly page?: number;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */
@@ -62,8 +62,8 @@ export interface TableInfo {
   readonly notices: readonly string[];
   /** @internal The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
-  /** @internal The statement of each page, if the source has bank statements. */
-  readonly statements?: readonly BankStatementHead[];
+  /** @internal The statement of each page, if the source has bank statements, or null for one without booked balances. */
+  readonly statements?: readonly (BankStatementHead | null)[];
   /** @internal Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

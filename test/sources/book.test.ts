@@ -1,6 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
-import { readyRules } from '../../src/data/matching-rules/ready-rules.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { readBook } from '../../src/sources/book.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
@@ -63,14 +62,6 @@ describe('readBook', () => {
     await expect(readBook(schema, await open(`${text}a,1,6,live\n`))).rejects.toThrow('same "ref" and "leg"');
   });
 
-  it('tells equal entries of a statement apart by their position', async () => {
-    const { rows } = await readBook(
-      parseSchema(readyRules('nostro')),
-      await openSource('examples/statements/owner.sta'),
-    );
-    expect(new Set(rows.map(({ entry }) => entry)).size).toBe(5);
-  });
-
   it('takes the given counterparty only if the source names none', async () => {
     const schema = schemaWith({ with: { type: 'string' } }, { counterparty: 'with' });
     const named = async (text: string, dialect = {}) =>
@@ -80,15 +71,16 @@ describe('readBook', () => {
     expect(await named('amount\n1\n', { constants: { with: 'west' } })).toBe('west');
   });
 
-  it('gives the last closing balance of a statement, unless rows are filtered', async () => {
-    const day = (n: number, from: string, to: string) =>
-      `:20:S${n}\n:25:ACC\n:28C:${n}/1\n:60F:C25090${n}EUR${from}\n:61:25090${n}C1,50NTRFR${n}\n:62F:C25090${n}EUR${to}\n-\n`;
-    const text = day(1, '10,', '11,50') + day(2, '11,50', '13,');
-    const balances = async (dialect: object) =>
-      (await readBook(schemaWith({}), await open(text, dialect, 'a.sta'))).balances;
-    expect(await balances({})).toMatchObject([{ account: 'ACC', currency: 'EUR', amount: 1300n }]);
-    expect(await balances({ negate: ['amount'] })).toMatchObject([{ amount: -1300n }]);
-    expect(await balances({ where: ['reference != R1'] })).toEqual([]);
+  it('gives the balances of a statement in the unit and with the sign of the rows', async () => {
+    const text =
+      ':20:S\n:25:ACC\n:28C:1\n:60F:C250901EUR10,\n:61:250901C1,50NTRFR\n:62F:C250901EUR11,50\n-\n';
+    const read = async (file: string, dialect = {}) =>
+      readBook(schemaWith({}), await open(file, dialect, 'a.sta'));
+    expect((await read(text)).statements).toMatchObject([{ account: 'ACC', opening: 1000n, closing: 1150n }]);
+    expect((await read(text, { negate: ['amount'] })).statements).toMatchObject([{ closing: -1150n }]);
+    await expect(read(text.replace('10,', '10,001').replace('11,50', '11,501'))).rejects.toThrow(
+      'raise its scale',
+    );
   });
 });
 

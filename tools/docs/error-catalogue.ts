@@ -442,9 +442,9 @@ const PROOFS: Area = {
 const MATCHING: Area = {
   title: 'Matching',
   codes: {
-    BOOK_INVALID: 'Correct the export, or use the state folder of this bank.',
+    BOOK_INVALID: 'Correct the export as the message says, or use the state folder of this bank.',
     EXPORT_UNCONFIRMED:
-      'Check that the export is complete. Then give its digest to `concordat node confirm`, or to `concordat match --confirm`.',
+      'Check that the export is complete and right. Then give its digest to `concordat node confirm`, or to `concordat match --confirm`.',
   },
 };
 

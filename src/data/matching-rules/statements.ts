@@ -1,41 +1,29 @@
 /** The facts about bank statements that a reader passes to a book. Days count from 1970-01-01. */
 
-/** A bank statement over all its pages, without its entries. */
-export interface BankStatementHead {
-  readonly account: string;
-  readonly currency: string;
-  /** The statement's sequence number, or else its identifier. Other statements may have the same. */
-  readonly name: string;
-  /** The date of the closing balance, if the file gives it. */
-  readonly day: bigint | null;
-  /** The balances in the reader's unit, or null if a report or a notification does not state them. */
-  readonly opening: bigint | null;
-  readonly closing: bigint | null;
-  /** The total of the entries of each booking day, in the same unit. */
-  readonly totals: ReadonlyMap<bigint, bigint>;
-  /** Whether it is an intraday report or a notification, which the day's statement repeats. */
-  readonly isReport: boolean;
-}
-
-/** An entry of a bank statement. */
-export interface BankStatementEntry {
-  /** The index of its page among those of the file. */
-  readonly statement: number;
-  readonly booked: bigint;
-  /** A text that is the same in each report of the entry. Other entries may have it too. */
-  readonly text: string;
-  /** Whether that text has a reference that the bank has given to the entry. */
-  readonly hasReference: boolean;
-}
-
-/** The last closing balance of one account in an export, in the unit and with the sign of the rules' amount. */
+/** A booked balance of one account. */
 export interface ClosingBalance {
   readonly account: string;
   readonly currency: string;
   readonly amount: bigint;
-  readonly day?: bigint | null | undefined;
-  /** Whether the balance is that of an intraday report. */
-  readonly isReport?: boolean;
-  /** The opening balance of the account's first statement there, with the day on which that statement closes. */
-  readonly opening?: { readonly amount: bigint; readonly day: bigint | null } | undefined;
+}
+
+/**
+ * A bank statement or intraday report with booked balances, over all its pages and without its entries. A reader gives
+ * the account and the balances as the file has them, and `readBook` converts them as it converts the rows.
+ */
+export interface BankStatementHead extends Pick<ClosingBalance, 'account' | 'currency'> {
+  /** The line of its opening balance. */
+  readonly line: number;
+  /** The sequence number, or 0 if there is none. A report has none, because people rarely fetch all reports. */
+  readonly number: number;
+  /** The format, if it has numbers. A bank may number each format in its own way. */
+  readonly format?: string | undefined;
+  /** The period: from the earliest booking day of an entry to the date of the closing balance. */
+  readonly firstDay: bigint;
+  readonly day: bigint;
+  readonly opening: bigint;
+  readonly closing: bigint;
+  readonly isReport: boolean;
+  /** Whether conditions have left out entries, so that the rows do not lead to the closing balance. */
+  readonly isFiltered?: boolean;
 }

@@ -4,7 +4,6 @@ import type { Command } from 'commander';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
-import { parseDay } from '../../data/schema/date.js';
 import { scaleOf } from '../../data/schema/field.js';
 import { parseDecimal } from '../../data/schema/value.js';
 import type { ExportedBook } from '../../sources/book.js';
@@ -16,7 +15,6 @@ import type { BookExport, ImportSummary } from '../core/book/types.js';
 export interface ExportFlags {
   readonly state?: string;
   readonly export?: readonly string[];
-  readonly from?: string;
   readonly confirm?: readonly string[];
   readonly cancelledWhere?: readonly string[];
   readonly closingBalance?: readonly string[];
@@ -31,7 +29,6 @@ export function addExportOptions(command: Command): void {
       'required with --state: "full" if a file has all live rows, "additions" if it has new and amended ones',
       collect,
     )
-    .option('--from <day>', 'the first date that full exports cover; earlier rows stay as they are')
     .option(
       '--cancelled-where <condition>',
       'marks rows as cancelled, such as "State = void"; begin with "PARTY:" for one file',
@@ -39,7 +36,7 @@ export function addExportOptions(command: Command): void {
     )
     .option(
       '--confirm <digest>',
-      'take in an export that is empty, cancels many rows, or corrects a statement',
+      'take in an export that is held back, such as a corrected statement or one after a gap',
       collect,
     )
     .option(
@@ -50,7 +47,8 @@ export function addExportOptions(command: Command): void {
 }
 
 /** The options for one party's file. */
-export interface Declaration extends Pick<BookExport, 'kind' | 'from'> {
+export interface Declaration extends Pick<BookExport, 'kind'> {
+  readonly hasState: boolean;
   readonly cancelledWhere: readonly string[];
   readonly closing: string | undefined;
 }
@@ -69,12 +67,6 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
   for (const text of flags.closingBalance ?? [])
     if (!isNamed(text, '='))
       usageError(`--closing-balance: "${text}" is not PARTY=AMOUNT for one of ${listedNames(names)}`);
-  for (const option of ['from', 'confirm'] as const)
-    if (flags[option] && !flags.state) usageError(`--${option} needs --state`);
-  const from =
-    flags.from === undefined
-      ? null
-      : (parseDay(flags.from) ?? usageError('--from is not a day as yyyy-mm-dd'));
   return names.map((name) => {
     const kinds = textsFor(name, '=', flags.export);
     for (const kind of kinds)
@@ -86,10 +78,9 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
       usageError(
         `--state needs to know what the file of ${name} is: add --export ${name}=full or --export ${name}=additions`,
       );
-    const kind = (kinds.at(-1) ?? 'full') as BookExport['kind'];
     return {
-      kind,
-      from: kind === 'full' ? from : null,
+      kind: (kinds.at(-1) ?? 'full') as BookExport['kind'],
+      hasState: flags.state !== undefined,
       cancelledWhere: textsFor(name, ':', flags.cancelledWhere),
       closing: textsFor(name, '=', flags.closingBalance).at(-1),
     };
@@ -103,21 +94,16 @@ export interface PartyFile extends Declaration {
   readonly exported: ExportedBook;
 }
 
-/** Returns the closing balances of a file, or the one that the options give. */
-export function closingBalances(
-  book: Book,
-  { name, closing, exported }: PartyFile,
-): readonly ClosingBalance[] {
-  if (closing === undefined) return exported.balances;
+/** Returns the closing balance that the options give, if any. */
+function closingBalances(book: Book, { name, closing, exported }: PartyFile): ClosingBalance[] {
+  if (closing === undefined) return [];
   const { rules } = book;
   const scale = scaleOf(rules.fields[rules.amount]!);
   const amount =
     parseDecimal(closing, scale) ??
     usageError(`--closing-balance: "${closing}" is not a number with at most ${scale} decimals`);
   const known = book.checks().map((each) => ({ ...each, ours: 0n, theirs: 0n }));
-  const accounts = addReconciled(rules, known, {
-    ours: exported.rows.map(({ values }) => values),
-  });
+  const accounts = addReconciled(rules, known, { ours: exported.rows.map(({ values }) => values) });
   if (accounts.length !== 1)
     usageError(`--closing-balance needs one account in one currency, and ${name} has ${accounts.length}`);
   return [{ account: accounts[0]!.account ?? '', currency: accounts[0]!.currency ?? '', amount }];
@@ -131,23 +117,17 @@ export function importFile(
   book: Book,
   party: PartyFile,
   day: number,
-  { state, confirm = [] }: ExportFlags,
+  { confirm }: ExportFlags,
 ): ImportSummary {
-  const { kind, from, exported, file } = party;
+  const { kind, hasState, exported, file } = party;
+  const { statements } = exported;
   const balances = closingBalances(book, party);
-  if (!state) return book.import({ kind: 'full', rows: exported.rows.splice(0), balances, digest: '', day });
-  const digest = exported.digest();
+  // Nothing in the only table of a book needs confirmation, so hashing its rows would be wasted.
+  const digest = hasState || statements ? exported.digest() : '';
+  const isConfirmed = confirm?.includes(digest);
   try {
-    return book.import({
-      kind,
-      from,
-      rows: exported.rows.splice(0),
-      balances,
-      statements: exported.statements,
-      digest,
-      day,
-      isConfirmed: confirm.includes(digest),
-    });
+    const rows = exported.rows.splice(0);
+    return book.import({ kind, rows, balances, statements, digest, day, isConfirmed, isOnly: !hasState });
   } catch (cause) {
     if (isConcordatError(cause, 'EXPORT_UNCONFIRMED'))
       inputError(file, `${cause.message}; if that is right, add --confirm ${digest}`, {}, { cause });

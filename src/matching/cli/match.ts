@@ -45,14 +45,7 @@ import { maskedAmount, maskedRole } from '../report/party-period.js';
 import { type MatchingSummary, matchingCounts, summaryLines } from '../report/summary.js';
 import { matchBooks } from '../sim/simulate-matching.js';
 import type { SimulatedMatching } from '../sim/types.js';
-import {
-  addExportOptions,
-  closingBalances,
-  declarationsOf,
-  type ExportFlags,
-  importFile,
-  type PartyFile,
-} from './exports.js';
+import { addExportOptions, declarationsOf, type ExportFlags, importFile, type PartyFile } from './exports.js';
 
 interface MatchFlags extends RowSelection, ExportFlags, JsonFlag {
   readonly review?: boolean;
@@ -302,12 +295,7 @@ function outputFiles(
   { out, asOf, unmaskedBreaks }: MatchFlags,
 ): OutputFiles {
   const members = parties.map(({ name }) => name);
-  const balances = parties.map((party, i) => {
-    const { book } = period.parties[i]!;
-    // The balance of an earlier statement would give the other party a wrong expected one.
-    const latest = new Set(book.checks().map(({ closing, provisional }) => (provisional ? null : closing)));
-    return closingBalances(book, party).filter(({ amount }) => latest.has(amount));
-  });
+  const balances = period.parties.map(({ book }) => book.checks());
   const files = new Map<string, string | Iterable<string>>();
   for (const [i, { name, exported }] of parties.entries()) {
     const { book, coSigned } = period.parties[i]!;

@@ -3,13 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { matchingRules } from '../../data/matching-rules/compile.js';
 import { loadAsync, rowLoader } from '../../data/records/row-loader.js';
-import { parseDay } from '../../data/schema/date.js';
-import {
-  type BadRowHandler,
-  type ExportSettings,
-  locateExport,
-  resolveDay,
-} from '../../node/service/data-source.js';
+import { type BadRowHandler, type ExportSettings, locateExport } from '../../node/service/data-source.js';
 import {
   callRecords,
   type RecordsFunction,
@@ -22,7 +16,7 @@ import { inputError, usageError } from '../../system/errors.js';
 import type { BookExport } from '../core/book/types.js';
 
 /** A bank's rows, with the diagnostics from reading them. */
-export interface ReadRows extends Pick<ExportedBook, 'balances' | 'notices'> {
+export interface ReadRows extends Pick<ExportedBook, 'notices'> {
   readonly source: Omit<BookExport, 'day' | 'isConfirmed'>;
   /** The number of bad rows that were skipped. */
   readonly skipped: number;
@@ -46,11 +40,11 @@ export async function readExport(
   const { table, expectUnchanged } = locateExport(settings, schema, period);
   const data = settings.data!;
   const kind = data.export ?? inputError('node.json', 'it has no "data.export"');
-  const from = resolveDay(data.from, settings);
   const source = await openSource(table.file, { dialect: table.dialect, schema });
   const counterparty = onlyCounterparty(manifest, settings.bank);
-  const { rows, badRows, balances, statements, notices, digest } = await readBook(schema, source, {
+  const { rows, badRows, statements, notices, digest } = await readBook(schema, source, {
     skipBadRows: true,
+    hasState: true,
     counterparty,
     cancelledWhere: data.cancelledWhere,
   });
@@ -59,12 +53,7 @@ export async function readExport(
   const [bad] = badRows;
   if (bad && !data.skipBadRows)
     inputError(bad.file, `${bad.reason}; data.skipBadRows leaves such rows out`, { line: bad.line });
-  return {
-    source: { kind, rows, statements, digest: digest(), from: from === undefined ? null : parseDay(from) },
-    balances,
-    notices,
-    skipped: badRows.length,
-  };
+  return { source: { kind, rows, statements, digest: digest() }, notices, skipped: badRows.length };
 }
 
 /**
@@ -87,6 +76,6 @@ export function readProgramRows(
       if (problem) usageError(`row ${line}: ${problem}`);
     });
     await loadAsync(objects as Iterable<object>, load, request.signal);
-    return { source: { kind: 'full', rows, digest: digestOf(rows) }, balances: [], notices: [], skipped: 0 };
+    return { source: { kind: 'full', rows, digest: digestOf(rows) }, notices: [], skipped: 0 };
   });
 }

@@ -1,5 +1,4 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { matchingRules } from '../../data/matching-rules/compile.js';
 import { type Inspection, isAbsent, trialRead } from '../../node/service/inspection.js';
 import type { CreateJobs } from '../../node/service/job.js';
 import { ReplicationJob } from '../../replication/node/job.js';
@@ -38,10 +37,6 @@ async function checkRecords({ checked, options }: Inspection, manifest: Manifest
       'data.export',
       'is missing: write "full" if each export has all live rows, or "additions" if it has only new and amended ones',
     );
-  if (data.from !== undefined && data.export === 'additions')
-    checked.report('data.from', 'applies only to a full export');
-  else if (data.from !== undefined && matchingRules(manifest.schema).date === null)
-    checked.report('data.from', 'needs "matching.date" in the schema');
   if (!options.thorough || !data.export) return;
   const { settings, onBadRow } = trialRead(checked);
   const newest = results ? await checked.check('results', () => newestSummary(results)) : null;

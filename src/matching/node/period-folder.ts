@@ -141,7 +141,7 @@ export function readingFiles(
       pairs: signed,
       rulesOf,
       today: BigInt(reading.day),
-      balances: book.checks().some(({ provisional }) => provisional) ? [] : reading.balances,
+      balances: book.checks(),
       notices: reading.notices,
     },
     style,

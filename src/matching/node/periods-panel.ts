@@ -56,6 +56,7 @@ export const periodFiles = (schemas: readonly Schema[]): string[] => [
   'breaks.csv',
   'proposals.csv',
   'withdrawn.csv',
+  'amended.csv',
   'cleared.csv',
 ];
 

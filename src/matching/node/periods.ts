@@ -361,14 +361,13 @@ export class NodePeriods {
     return store.transaction(() => {
       // Results with other fields can no longer be shown, and the restart that must follow dissolves their matches.
       if (book.isOutdated) markReported(book, unreportedResults(book));
-      const exported = { ...source, balances: details.balances, day, isConfirmed };
+      const exported = { ...source, day, isConfirmed };
       const changes = book.import(exported);
       // A row that was left out looks like one that is absent. The error undoes the import.
       if (source.kind === 'full' && details.skipped > 0 && changes.cancelled > 0)
-        expectConfirmed(
-          exported,
+        expectConfirmed(exported, [
           `the ${changes.cancelled} rows that it would cancel may be among its unreadable ones`,
-        );
+        ]);
       const rows = source.rows.length;
       const reading = {
         ...details,

@@ -9,7 +9,7 @@ import type { ReadRows } from './book-reader.js';
 import { SqliteBookStore } from './book-store.js';
 
 /** A reading of the bank's export. It becomes durable together with its effect on the book. */
-export interface Reading extends Pick<ReadRows, 'balances' | 'notices' | 'skipped'>, ImportSummary {
+export interface Reading extends Pick<ReadRows, 'notices' | 'skipped'>, ImportSummary {
   /** The number of the reading and of its folder, from 1. */
   readonly number: number;
   /** The time at which it began, in Unix milliseconds. Earlier scheduled times call for no further reading. */

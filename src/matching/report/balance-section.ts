@@ -1,7 +1,6 @@
 /** The balance proof on a party's page. */
 
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Html, html } from '../../report/html/html.js';
 import { type ColumnHead, dataTable, decimalCell } from '../../report/html/table.js';
@@ -9,7 +8,7 @@ import { grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import { counterpartySign } from '../core/balance-proof.js';
 import { toleratedTotals } from '../core/matcher/match-rows.js';
-import { maskedAmount, maskedRole, type PartyFindings } from './party-period.js';
+import { maskedAmount, maskedRole, type PartyFindings, type StatedClosing } from './party-period.js';
 
 /** The most accounts, and currencies, that are listed. A counterparty can invent any number of them. */
 const MAX_LISTED = 500;
@@ -81,7 +80,7 @@ function checksTable({ rules, book, checks }: PartyFindings): Html {
     ['Unexplained'],
   ];
   return html`${dataTable(heads, rows, 'Our book against our export', { stacks: true, isLong: rows.length > 12 })}
-<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance without the entries of intraday reports. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
+<p class="soft">The book is our matched, open, offset and written-off rows. It must equal the total of a complete export, or lead from the opening to the closing balance together with any gap. Unless a statement gives the opening balance, it follows from the first closing balance.</p>`;
 }
 
 function accountCell(
@@ -96,14 +95,14 @@ function accountCell(
   return html`<td class="wide"><b>${name!}</b> ${more.join(' ')}</td>`;
 }
 
-const isOf = (proof: Proof, { account, currency }: ClosingBalance): boolean =>
+const isOf = (proof: Proof, { account, currency }: StatedClosing): boolean =>
   (proof.account ?? account) === account && (proof.currency ?? currency) === currency;
 
 /** Returns the stated balance of a proof's account, unless that account has rows that the proof lacks. */
 function statedBalance(
   findings: PartyFindings,
   proof: Proof,
-  balances: readonly ClosingBalance[] = [],
+  balances: readonly StatedClosing[] = [],
 ): bigint | null {
   const { rules, proofs, breaks } = findings;
   const [balance, second] = balances.filter((each) => isOf(proof, each));
@@ -113,7 +112,7 @@ function statedBalance(
       (kind === 'outside' || kind === 'unconfirmed') &&
       (rules.account === null || String(ours[0]?.values[rules.account]) === balance.account),
   );
-  return lacksRows ? null : balance.amount;
+  return lacksRows ? null : balance.closing;
 }
 
 function closingTable(findings: PartyFindings): Html {

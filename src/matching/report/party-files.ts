@@ -7,7 +7,7 @@ import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../repor
 import { isReconciling } from '../core/matcher/candidates.js';
 import { pairResultDocument } from '../core/pair/document.js';
 import { otherSide, pairedRows, pick, sharedRow } from '../core/rows.js';
-import type { IndexedMatch, SharedRow } from '../core/types.js';
+import type { BookRow, IndexedMatch, SharedRow } from '../core/types.js';
 import { partyPage } from './party-page.js';
 import {
   breakStatus,
@@ -32,6 +32,7 @@ export const PARTY_FILES: Readonly<Record<string, string>> = {
   'breaks.csv': 'the rows that stay open',
   'proposals.csv': 'matches that wait for a person',
   'withdrawn.csv': 'earlier matches that no longer stand',
+  'amended.csv': 'rows that the export amended or cancelled',
   'cleared.csv': 'rows that are offset or written off',
   'balances.json': 'the book’s total, and its parts',
   'report.html': 'rates, breaks and balances, for a browser',
@@ -59,6 +60,7 @@ export function partyFiles(
     ['breaks.csv', breaksCsv(findings, true)],
     ['proposals.csv', proposalsCsv(findings)],
     ['withdrawn.csv', withdrawnCsv(findings)],
+    ['amended.csv', amendedCsv(findings)],
     ['cleared.csv', clearedCsv(findings)],
     ['balances.json', balancesJson(findings)],
     [PROOFS_FILE, proofLines(findings.rules, period.pairs)],
@@ -145,6 +147,21 @@ function withdrawnCsv(findings: PartyFindings): Iterable<string> {
   return sideBySide(findings, ['withdrawal', 'by', 'reason'], entries, { hasIds: true });
 }
 
+function amendedCsv(findings: PartyFindings): Iterable<string> {
+  const entryOf = (row: BookRow, change: string): Entry => [
+    { counterparty: row.counterparty, ours: [row], theirs: [], differences: [] },
+    change,
+  ];
+  const entries = findings.book
+    .changes()
+    .flatMap(({ before, after }) =>
+      after
+        ? [entryOf(before, 'amended-from'), entryOf(after, 'amended-to')]
+        : [entryOf(before, 'cancelled')],
+    );
+  return sideBySide(findings, ['entry', 'change'], entries);
+}
+
 function clearedCsv(findings: PartyFindings): Iterable<string> {
   const entries = findings.book.pairs
     .flatMap(({ clearings }) => [...clearings.values()])
@@ -170,7 +187,7 @@ function balancesJson({ rules, book, checks }: PartyFindings): string {
   return jsonText({
     version: 1,
     balances: book.balances().map(({ outdated, ...each }) => inText(each)),
-    checks: checks.map(({ isFirst, day, firstDay, imported, ...each }) => inText(each)),
+    checks: checks.map(inText),
   });
 }
 

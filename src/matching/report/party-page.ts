@@ -10,7 +10,7 @@ import { type ColumnHead, dataTable, numberCell, rowsWithin } from '../../report
 import { fewNames } from '../../report/text/findings.js';
 import { counted, grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
-import { BREAK_KINDS, type Proposal } from '../core/book/types.js';
+import type { Proposal } from '../core/book/types.js';
 import type { SharedRow } from '../core/types.js';
 import { amountCell, balanceSection, toleratedSums } from './balance-section.js';
 import {
@@ -23,6 +23,7 @@ import {
   maskedRole,
   type PairedRows,
   type PartyFindings,
+  SHOWN_KINDS,
 } from './party-period.js';
 import {
   agesFigure,
@@ -45,6 +46,7 @@ const DRY_RUN_NOTE =
   'A dry run: one process had the keys of all parties, so its signatures prove nothing to others.';
 
 const MEANINGS: Readonly<Record<AgedBreak['kind'], string>> = {
+  'missing-statement': 'statements before this day are missing, and their entries add up to this amount',
   withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
   'withdrawal-requested': 'the counterparty wants to withdraw this old match, which needs our consent',
   'with-differences': 'both parties have the key, but the marked fields are not within tolerance',
@@ -190,7 +192,7 @@ function breaksSection(findings: PartyFindings): Html {
   const { rules, breaks, members } = findings;
   if (breaks.length === 0) return html`<p>None.</p>`;
   const hasName = namesCounterparty(members, breaks);
-  const groups = BREAK_KINDS.map((kind) => ({
+  const groups = SHOWN_KINDS.map((kind) => ({
     kind,
     all: breaks.filter((each) => each.kind === kind),
   })).filter(({ all }) => all.length > 0);

@@ -2,7 +2,6 @@
 
 import { formatAmount, formatCell } from '../../data/matching-rules/amounts.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import { abs } from '../../data/schema/integer.js';
 import { redactValue } from '../../data/schema/redaction.js';
@@ -11,9 +10,12 @@ import type { Value } from '../../data/schema/value.js';
 import { type BalanceProof, totalOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import type { BalanceCheck } from '../core/book/checks.js';
-import { BREAK_KINDS, type ItemBreak, type Proposal } from '../core/book/types.js';
+import { BREAK_KINDS, type ItemBreak, type Proposal, type StatementGap } from '../core/book/types.js';
 import type { CoSignedPair } from '../core/pair/result.js';
 import type { IndexedMatch, PairOutcome, SharedRow } from '../core/types.js';
+
+/** The latest closing balance of an account. */
+export type StatedClosing = Pick<BalanceCheck, 'account' | 'currency' | 'closing'>;
 
 /** One reading of a party's export, with its results. */
 export interface PartyPeriod {
@@ -31,9 +33,9 @@ export interface PartyPeriod {
   /** The day on which ages are taken, in days since 1970-01-01. By default it is the latest date of a row. */
   readonly today?: bigint | undefined;
   /** The closing balances that the party's source states. */
-  readonly balances?: readonly ClosingBalance[] | undefined;
+  readonly balances?: readonly StatedClosing[] | undefined;
   /** Those of the counterparty, with its signs, if two parties' files were read together. */
-  readonly theirBalances?: readonly ClosingBalance[] | undefined;
+  readonly theirBalances?: readonly StatedClosing[] | undefined;
   /** The notices from reading the party's source. */
   readonly notices?: readonly string[] | undefined;
 }
@@ -42,7 +44,7 @@ export interface PartyPeriod {
 export type PairedRows = Pick<ItemBreak, 'counterparty' | 'ours' | 'theirs' | 'differences'>;
 
 /** A break, with the figures by which breaks are sorted. */
-export interface AgedBreak extends Omit<ItemBreak, 'since'> {
+export interface AgedBreak extends Break {
   /** The days since the earliest date of its rows, or null if the rules have no date that may be shown. */
   readonly age: number | null;
   /** The magnitude of the difference in amount. */
@@ -74,7 +76,9 @@ export function partyFindings(period: PartyPeriod): PartyFindings {
     rules,
     today,
     outcomes,
-    breaks: breaks.map((each) => withFigures(rules, each, today)).sort(compareBreaks),
+    breaks: [...book.gaps().map((gap) => gapBreak(book, gap)), ...breaks]
+      .map((each) => withFigures(rules, each, today))
+      .sort(compareBreaks),
     proposals: book.proposals(),
     proofs: book.pairs.flatMap((pair) =>
       (pair.proofs() ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
@@ -83,7 +87,20 @@ export function partyFindings(period: PartyPeriod): PartyFindings {
   };
 }
 
-type Break = Omit<ItemBreak, 'since'>;
+/** The kinds of breaks that the files show, most urgent first. */
+export const SHOWN_KINDS = ['missing-statement', ...BREAK_KINDS] as const;
+
+type Break = Omit<ItemBreak, 'since' | 'kind'> & { readonly kind: (typeof SHOWN_KINDS)[number] };
+
+/** Shows a gap as one row, with its account, the day of the statement after it and the missing amount. */
+function gapBreak({ rules, bank }: Book, gap: StatementGap): Break {
+  const values: Value[] = rules.fields.map(() => null);
+  const roles = { account: gap.account, currency: gap.currency, date: gap.day, amount: gap.amount };
+  for (const role of Object.keys(roles) as (keyof typeof roles)[])
+    if (rules[role] !== null) values[rules[role]] = roles[role];
+  const ours = [{ id: '', counterparty: bank, values }];
+  return { kind: 'missing-statement', counterparty: bank, ours, theirs: [], differences: [] };
+}
 
 /** Returns the latest date of the party's own rows, so that a counterparty cannot age them with a false date. */
 function latestDay(
@@ -126,7 +143,7 @@ function withFigures(rules: MatchingRules, each: Break, today: bigint): AgedBrea
 }
 
 const compareBreaks = (a: AgedBreak, b: AgedBreak): number =>
-  BREAK_KINDS.indexOf(a.kind) - BREAK_KINDS.indexOf(b.kind) ||
+  SHOWN_KINDS.indexOf(a.kind) - SHOWN_KINDS.indexOf(b.kind) ||
   (b.age ?? 0) - (a.age ?? 0) ||
   compareValues(b.size, a.size);
 
@@ -152,7 +169,7 @@ export const maskedRole = ({ fields }: MatchingRules, field: number | null, text
 
 /** Returns the status that the rules give a kind of break. It is empty for rows that were not offered for pairing. */
 export function breakStatus({ statuses }: MatchingRules, kind: AgedBreak['kind']): string {
-  if (statuses === null || kind === 'outside' || kind.startsWith('withdraw')) return '';
+  if (statuses === null || /^(outside|withdraw|missing)/.test(kind)) return '';
   return kind === 'with-differences' ? statuses.withDifferences : statuses.unpaired;
 }
 

@@ -52,7 +52,7 @@ export function ratesByCounterparty({ outcomes, breaks }: PartyFindings): Counte
   for (const outcome of outcomes)
     for (const rows of rowsByPass(outcome).values()) rateOf(outcome.counterparty).reconciled += rows;
   for (const { kind, counterparty, ours, theirs, match } of breaks) {
-    if (kind === 'outside' || match) continue;
+    if (kind === 'outside' || kind === 'missing-statement' || match) continue;
     const rate = rateOf(counterparty);
     rate[kind === 'with-differences' ? 'withDifferences' : 'open'] += ours.length;
     if (kind !== 'with-differences') rate.theirOpen += theirs.length;

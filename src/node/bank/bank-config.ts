@@ -74,8 +74,6 @@ export interface BankConfig {
     maxAgeSeconds?: number;
     /** In matching, where it is required: whether each export has all live rows, or only new and amended ones. */
     export?: 'full' | 'additions';
-    /** In matching: the first day that a full export covers, in the form of `asOf`. Earlier rows stay as they are. */
-    from?: string | number;
     /** In matching: the conditions that mark a row as cancelled. */
     cancelledWhere?: string[];
     /** The PostgreSQL publication through which the node follows the table, instead of reading it for each epoch. */

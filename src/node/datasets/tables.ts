@@ -57,16 +57,20 @@ export function readTableFiles(
  */
 export function readBookFiles(
   schema: Schema,
-  files: readonly (TableFile & { readonly cancelledWhere?: readonly string[] })[],
+  files: readonly (TableFile & {
+    readonly cancelledWhere?: readonly string[];
+    readonly hasState?: boolean;
+  })[],
   onProgress: (text: string) => void,
 ): Promise<TableReadResult<ExportedBook>[]> {
   return readEach(files, onProgress, async ({ bank, file, dialect }) => {
     const counterparty = files.length === 2 ? files.find((other) => other.bank !== bank)?.bank : undefined;
-    const { cancelledWhere } = files.find((each) => each.file === file)!;
+    const { cancelledWhere, hasState } = files.find((each) => each.file === file)!;
     return readBook(schema, await openSource(file, { dialect, schema }), {
       skipBadRows: true,
       counterparty,
       cancelledWhere,
+      hasState,
     });
   });
 }

@@ -30,7 +30,7 @@ const createJob = (context: JobContext): MainJob => new ReconciliationJob(contex
 export async function inspectReconciliation(inspection: Inspection): Promise<typeof createJob> {
   checkHasWork(inspection);
   const { checked } = inspection;
-  for (const member of ['export', 'from', 'cancelledWhere'] as const)
+  for (const member of ['export', 'cancelledWhere'] as const)
     if (inspection.consortium && checked.valid.data?.[member] !== undefined)
       checked.report(`data.${member}`, 'applies only to matching');
   if (inspection.options.thorough) await checkRuntimeInputs(inspection);

@@ -124,7 +124,6 @@ export const configSchema = strictSection({
       where: v.optional(conditions),
       maxAgeSeconds: v.optional(integerIn(1)),
       export: v.optional(oneOf(['full', 'additions'])),
-      from: v.optional(rollingDay),
       cancelledWhere: v.optional(conditions),
       publication: v.optional(text),
     }),

@@ -1,5 +1,4 @@
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import type { BankStatementEntry } from '../../data/matching-rules/statements.js';
 import type { Value } from '../../data/schema/value.js';
 import type { SourceRow } from '../source-row.js';
 
@@ -11,7 +10,7 @@ export interface ExportedRow {
   /** The values in schema order. */
   readonly values: readonly Value[];
   readonly line: number;
-  readonly entry: BankStatementEntry | undefined;
+  readonly page: number | undefined;
   readonly isCancelled: boolean;
 }
 
@@ -33,7 +32,7 @@ export class BookBuilder {
   /** Adds a row, or returns the reason why it cannot be added. */
   add(row: SourceRow, values: Value[]): string | null {
     const { rules } = this;
-    const { line, entry } = row;
+    const { line, page } = row;
     const id = this.#idOf(values);
     if (id !== null) {
       const earlier = this.#lineOfId.get(id);
@@ -45,7 +44,7 @@ export class BookBuilder {
     }
     const counterparty =
       rules.counterparty === null ? this.counterparty : (values[rules.counterparty] as string);
-    this.rows.push({ id, counterparty, values, line, entry, isCancelled: this.isCancelled(row) });
+    this.rows.push({ id, counterparty, values, line, page, isCancelled: this.isCancelled(row) });
     return null;
   }
 

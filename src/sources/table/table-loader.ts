@@ -111,8 +111,16 @@ export class TableLoader<S extends Schema = Schema> {
    */
   peek(row: SourceRow): Value[] | null {
     if (!this.#filter.keeps(row) || isFillerRow(row)) return null;
+    return this.schema.fields.map((_, field) => this.peekField(field, row));
+  }
+
+  /**
+   * Parses one field of a row, whether or not `where` excludes the row.
+   * @throws `VALUE_INVALID`
+   */
+  peekField(field: number, row: SourceRow): Value {
     const { columnOf, constants } = this.#header;
-    return columnOf.map((column, f) => (column < 0 ? (constants[f] ?? null) : this.#rows.peek(f, row)));
+    return columnOf[field]! < 0 ? (constants[field] ?? null) : this.#rows.peek(field, row);
   }
 
   add(rows: Iterable<SourceRow>): void {

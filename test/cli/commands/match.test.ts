@@ -225,15 +225,22 @@ describe('runs with --state', () => {
     });
 
     it('add its further entries, and tell it from the next statement of that day', async () => {
-      for (const text of [statement(1, 100, 1, 2, 4, 8), statement(1, 115, 3, -3), statement(1, 115, 16)])
+      for (const text of [statement(1, 100, 1, 2, 4, 8), statement(1, 115, 16)])
         expect((await read(text)).code).toBe(0);
       expect(balance()).toMatchObject({ book: '31.00', matched: '5.00' });
     });
 
     it('undo a wrong import through one full export', async () => {
-      expect((await read(statement(2, 500, 9))).code).toBe(1);
+      const [digest] = /[\da-f]{32}/.exec(refusal(await read(statement(2, 500, 9)), 2))!;
+      expect((await read(statement(2, 500, 9), '--confirm', digest)).code).toBe(0);
+      expect(folder.text('out/b/breaks.csv')).toContain(
+        '\n1,missing-statement,0,,b,393.00,,,X,EUR,2025-09-02,393.00,',
+      );
+      expect(folder.text('out/b/report.html')).toContain('1 missing-statement');
       expect((await read(statement(1, 100, 1, 2, 4), '--export', 'b=full')).code).toBe(0);
+      expect(folder.text('out/b/amended.csv')).toContain('\n1,cancelled,a,9.00,');
       expect((await read(statement(2, 107, 9))).code).toBe(0);
+      expect(folder.text('out/b/breaks.csv')).not.toContain('missing');
       expect(balance()).toMatchObject({ book: '16.00', matched: '5.00' });
     });
   });
@@ -260,34 +267,6 @@ describe('runs with --state', () => {
     for (const party of 'ab')
       for (const name of ['matched.csv', 'breaks.csv', 'proposals.csv', 'cleared.csv', 'balances.json'])
         expect(folder.text(`kept/${party}/${name}`)).toBe(folder.text(`out/${party}/${name}`));
-  });
-
-  // Each statement is its account, its day, its opening and its closing balance, and then the difference to report.
-  it.each([
-    ['a gap before a statement without entries', 'X 1 0 100; X 3 600 600 500.00'],
-    ['a gap before a second such statement', 'X 1 0 0; X 2 0 100; X 4 600 600 500.00'],
-    ['a gap after a statement of another account', 'X 1 0 100; X 3 600 607 500.00; Y 3 0 1 500.00'],
-    ['no gap once the missing statement has come', 'X 1 0 100; X 3 600 607 500.00; X 2 100 600'],
-    ['no gap if the first two statements are swapped', 'X 2 100 600; X 1 0 100; X 3 600 607'],
-    ['no gap after a statement from before the first', 'X 2 100 600; X 3 600 607; X 1 0 100; X 4 607 608'],
-  ])('report %s', async (_, statements) => {
-    folder.write('schema.json', readyRules('nostro'));
-    writeCsv('a.csv', ['account,currency,value_date,amount', 'X,EUR,2025-09-01,-100']);
-    let latest = 0;
-    for (const statement of statements.split('; ')) {
-      const [account, day, opening, closing, gap] = statement.split(' ');
-      const amount = Number(closing) - Number(opening);
-      const lines = [
-        `:20:S\n:25:${account}\n:28C:${day}/1\n:60F:C25090${day}EUR${opening},00`,
-        ...(amount > 0 ? [`:61:25090${day}C${amount},00NTRFNONREF`] : []),
-        `:62F:C25090${day}EUR${closing},00\n-\n`,
-      ];
-      folder.write('b.sta', lines.join('\n'));
-      const { code, stderr } = await match(...state, '--export', 'b=additions', 'a.csv', 'b.sta');
-      expect([code, stderr]).toEqual(gap ? [1, expect.stringContaining(`b X is ${gap} off`)] : [0, '']);
-      latest = Math.max(latest, Number(day));
-      expect(folder.text('out/a/report.html').includes('>expected<')).toBe(Number(day) === latest);
-    }
   });
 });
 

@@ -14,7 +14,7 @@ it('checks additions against closing balances from the second on, and a full exp
   expect(unexplainedAfter('n1,5', 999)).toBeNull();
   expect(unexplainedAfter('n1,5', 105)).toBeNull();
   expect(unexplainedAfter('n2,7', 112)).toBe(0n);
-  expect(unexplainedAfter('n1,5', 105)).toBe(0n);
+  expect(unexplainedAfter('n1,5', 112)).toBe(0n);
   expect(unexplainedAfter('n4,1', 116)).toBe(3000n);
   expect(unexplainedAfter('n3,3')).toBeNull();
   south.read('s1,4,A; s2,-4,A; s3,9');

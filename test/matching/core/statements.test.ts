@@ -1,239 +1,179 @@
-// Bank statements that are corrected, repeated, late or reported twice, from their files to the book.
+// Exports that are corrected, repeated, late or reported twice, from their files to the book.
 
-import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { matchingRules } from '../../../src/data/matching-rules/compile.js';
-import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
-import { Book } from '../../../src/matching/core/book/book.js';
-import type { BookExport } from '../../../src/matching/core/book/types.js';
-import { Random } from '../../../src/protocol/local/random.js';
-import { readBook } from '../../../src/sources/book.js';
-import { openSource } from '../../../src/sources/open.js';
-import { Folder } from '../../cli/folder.js';
+import { describe, expect, it } from 'vitest';
+import { dateOf, type Entry, FedBook, WRITERS } from './statement-files.js';
 
-const schema = parseSchema(readyRules('nostro'));
-const rules = matchingRules(schema);
-const folder = new Folder();
-afterAll(() => folder.remove());
+/** Returns a writer of short statements. An entry is an amount on the statement's day, or has an earlier day. */
+const short =
+  (format: keyof typeof WRITERS) =>
+  (
+    day: number,
+    opening: number,
+    entries: readonly (number | Entry)[],
+    number = day,
+    split?: number,
+  ): string =>
+    WRITERS[format]({
+      day,
+      number,
+      opening,
+      split,
+      entries: entries.map((each) => (typeof each === 'number' ? [each, day] : each)),
+    });
+const mt940 = short('mt940');
+const camt053 = short('camt053');
+const report = short('camt052');
+const notification = short('camt054');
+const bai2 = short('bai2');
 
-/** An amount, perhaps with the bank's reference and an earlier booking day. */
-type Entry = number | readonly [amount: number, reference: string, day?: number];
-
-const partsOf = (entry: Entry): Exclude<Entry, number> => (typeof entry === 'number' ? [entry, ''] : entry);
-const sumOf = (entries: readonly Entry[]): number =>
-  entries.reduce<number>((sum, each) => sum + partsOf(each)[0], 0);
-const markOf = (amount: number): string => (amount < 0 ? 'D' : 'C');
-
-function mt940(
-  day: number,
-  opening: number,
-  entries: readonly Entry[],
-  number: number | string = day,
-): string {
-  const balance = (amount: number) => `${markOf(amount)}25090${day}EUR${Math.abs(amount)},`;
-  const lines = entries
-    .map(partsOf)
-    .map(
-      ([amount, reference, booked = day]) =>
-        `:61:25090${booked}090${booked}${markOf(amount)}${Math.abs(amount)},NTRFNONREF${reference && `//${reference}`}\n`,
-    );
-  return `:20:S\n:25:X\n:28C:${number}\n:60F:${balance(opening)}\n${lines.join('')}:62F:${balance(opening + sumOf(entries))}\n-\n`;
-}
-
-/** Returns an intraday report of day 1, without balances. */
-function bai2(...entries: readonly Entry[]): string {
-  const total = 100 * sumOf(entries);
-  const { length } = entries;
-  return [
-    '01,S,R,250901,1000,1,,,2/\n02,R,S,1,250901,,EUR,3/\n03,X,EUR/',
-    ...entries
-      .map(partsOf)
-      .map(([amount, reference]) => `16,195,${100 * amount},V,250901,,${reference},,text`),
-    `49,${total},${length + 2}/\n98,${total},1,${length + 4}/\n99,${total},1,${length + 6}/\n`,
+/** Returns a table of day 1, whose rows are `id amount`. The id `_` is empty. */
+const csv = (...rows: string[]): string =>
+  [
+    'id,account,currency,value_date,amount',
+    ...rows.map((row) => row.replace('_', '').replace(' ', `,X,EUR,${dateOf(1)},`)),
   ].join('\n');
+
+/** A file of additions or a full export, with the words of its refusal or of its request for confirmation. */
+interface Step {
+  readonly text: string;
+  readonly kind?: 'full' | 'additions';
+  readonly confirm?: string;
+  readonly refuse?: string;
 }
+const full = (text: string): Step => ({ text, kind: 'full' });
+const confirmed = (confirm: string, text: string): Step => ({ text, confirm });
+const refused = (refuse: string, text: string): Step => ({ text, refuse });
+const replacing = (text: string): Step => confirmed('replaces', text);
+const afterGap = (text: string): Step => confirmed('or the gap becomes a break', text);
 
-/** Returns an intraday report of day 2, with balances and one entry. */
-function camt052(opening: number, amount: number): string {
-  const credit = (value: number) => `<Amt Ccy="EUR">${value}</Amt><CdtDbtInd>CRDT</CdtDbtInd>`;
-  const day = '<Dt>2025-09-02</Dt>';
-  const balance = (code: string, value: number) =>
-    `<Bal><Tp><CdOrPrtry><Cd>${code}</Cd></CdOrPrtry></Tp>${credit(value)}<Dt>${day}</Dt></Bal>`;
-  return `<Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.052.001.02"><BkToCstmrAcctRpt>
-<GrpHdr><MsgId>M</MsgId></GrpHdr><Rpt><Id>R</Id><Acct><Id><Othr><Id>X</Id></Othr></Id></Acct>
-${balance('OPBD', opening)}${balance('ITBD', opening + amount)}
-<Ntry>${credit(amount)}<Sts>BOOK</Sts><BookgDt>${day}</BookgDt><ValDt>${day}</ValDt></Ntry>
-</Rpt></BkToCstmrAcctRpt></Document>`;
-}
+type Case = [name: string, steps: (string | Step)[], amounts: number[], gaps?: number[]];
 
-const twoPages = (first: number, second: number): string =>
-  mt940(1, 100, [first], '1/1').replace(':62F', ':62M') +
-  mt940(1, 100 + first, [second], '1/2').replace(':60F', ':60M');
-
-type File = string | { readonly full: string };
-
-/** Reads files into a book, and confirms each that waits for it. The amounts are in their order of arrival. */
-async function bookAfter(files: readonly File[]) {
-  const book = new Book(rules, 'a');
-  let confirmed = 0;
-  for (const file of files) {
-    const text = typeof file === 'string' ? file : file.full;
-    const name = { '0': 'a.bai', '<': 'a.xml' }[text[0]!] ?? 'a.sta';
-    folder.write(name, text);
-    const read = await readBook(schema, await openSource(join(folder.path, name)), { counterparty: 'b' });
-    const source: BookExport = {
-      ...read,
-      kind: text === file ? 'additions' : 'full',
-      digest: read.digest(),
-      day: 0,
-    };
-    try {
-      book.import(source);
-    } catch (error) {
-      if (!isConcordatError(error, 'EXPORT_UNCONFIRMED')) throw error;
-      confirmed++;
-      book.import({ ...source, isConfirmed: true });
-    }
+async function bookAfter(steps: Case[1]): Promise<FedBook> {
+  const fed = new FedBook();
+  for (const step of steps) {
+    const {
+      text,
+      kind = 'additions',
+      confirm,
+      refuse,
+    }: Step = typeof step === 'string' ? { text: step } : step;
+    const take = await fed.read(text, { kind });
+    const before = fed.contents;
+    const refusal = take(refuse !== undefined);
+    const words = confirm ?? refuse;
+    expect(refusal?.message).toEqual(words && expect.stringContaining(words));
+    if (words) expect(fed.contents).toEqual(before);
+    if (confirm) expect(take(true)).toBeFalsy();
   }
-  const items = [...book.pairWith('b').open.values()].sort((a, b) => a.order - b.order);
-  return {
-    amounts: items.map(({ values }) => Number(values[rules.amount]) / 1000),
-    confirmed,
-    unexplained: Number(book.checks()[0]!.unexplained) / 1000,
-  };
+  return fed;
+}
+
+async function check(...[, steps, amounts, gaps = []]: Case): Promise<void> {
+  const { book, entries } = await bookAfter(steps);
+  expect(entries.map(([amount]) => amount)).toEqual(amounts);
+  expect(book.gaps().map(({ amount }) => Number(amount) / 1000)).toEqual(gaps);
+  expect(book.checks().filter(({ unexplained }) => unexplained)).toEqual([]);
 }
 
 const FIRST = mt940(1, 100, [1, 2]);
 const SECOND = mt940(2, 103, [4]);
+const THIRD = mt940(3, 107, [8]);
+const swept = (day: number, number = day): string => mt940(day, 0, [5, -5], number);
 
-it.each<[string, File[], number[], object?]>([
-  [
-    'a correction keeps the entries that it does not touch',
-    [FIRST, mt940(1, 100, [7, 2])],
-    [2, 7],
-    { confirmed: 1 },
-  ],
-  [
-    'a correction amends the entry with its reference',
-    [mt940(1, 0, [[1, 'A']]), mt940(1, 0, [[1, 'A']]).replace('NONREF', 'INV')],
-    [1],
-    { confirmed: 1 },
-  ],
-  ['a correction may remove all entries', [FIRST, mt940(1, 100, [])], [], { confirmed: 1 }],
-  [
-    'a correction may remove a booking day',
-    [mt940(2, 9, [[1, '', 1], 2]), mt940(2, 9, [2])],
-    [2],
-    { confirmed: 1 },
-  ],
-  ['a correction may come to zero', [mt940(1, 0, [5]), mt940(1, 0, [5, -5])], [5, -5]],
-  [
-    'a statement that came to zero may be corrected',
-    [mt940(1, 0, [5, -5]), mt940(1, 0, [5, -5, 7])],
-    [5, -5, 7],
-  ],
-  ['a correction may change all pages', [twoPages(1, 2), twoPages(3, 4)], [3, 4], { confirmed: 1 }],
-  [
-    'the statement after a correction has a new opening',
-    [FIRST, SECOND, mt940(1, 100, [1]), mt940(2, 101, [4])],
-    [1, 4],
-    { confirmed: 1 },
-  ],
-  ['a replaced file may come back', [FIRST, mt940(1, 100, [1, 3]), FIRST], [1, 2], { confirmed: 2 }],
-  ['a replaced balance may come back', [FIRST, SECOND, mt940(2, 9, [4]), SECOND], [1, 2, 4]],
-  [
-    'a statement without entries may be corrected',
-    [mt940(1, 100, []), FIRST, mt940(1, 100, [])],
-    [],
-    { confirmed: 1 },
-  ],
-  ['a copy may have another number', [FIRST, mt940(1, 100, [1, 2], 9)], [1, 2]],
-  [
-    'a statement may repeat several days',
-    [FIRST, SECOND, mt940(2, 100, [[1, '', 1], [2, '', 1], 4], 9), SECOND],
-    [1, 2, 4],
-  ],
-  [
-    'a double debit on the next statement of the day counts',
-    [mt940(1, 9, [-2]), mt940(1, 7, [-2])],
-    [-2, -2],
-  ],
-  [
-    'the balance may come back within a day',
-    [mt940(1, 0, [5]), mt940(1, 5, [-5]), mt940(1, 0, [3])],
-    [5, -5, 3],
-  ],
-  [
-    'the statements of a day may come in any order',
-    [mt940(1, 1, [1], 2), mt940(1, 3, [1], 4), mt940(1, 2, [1], 3), mt940(1, 0, [1], 1)],
-    [1, 1, 1, 1],
-  ],
-  ['a gap before the first statement shows', [mt940(5, 600, [4]), FIRST], [4, 1, 2], { unexplained: 497 }],
-  ['a gap within the first file shows', [FIRST + mt940(3, 107, [8])], [1, 2, 8], { unexplained: 4 }],
-  [
-    'the third statement of a day may open like the first, and be corrected',
-    [mt940(1, 0, [5], 1) + mt940(1, 5, [-5], 2), mt940(1, 0, [7], 3), mt940(1, 0, [7, 9], 3)],
-    [5, -5, 7, 9],
-  ],
-  [
-    'a swept day may come again under another number',
-    [mt940(1, 0, [5, -5]), mt940(1, 0, [5, -5], 2)],
-    [5, -5],
-  ],
-  [
-    'one statement may stand for several',
-    [mt940(1, 0, [5], 1), mt940(1, 5, [7], 2), mt940(1, 0, [5, 7, 9], 3)],
-    [5, 7, 9],
-  ],
-  ['an earlier statement of the day may come again', [FIRST + mt940(1, 103, [4], 2), FIRST], [1, 2, 4]],
-  ['a file may have a statement and its correction', [FIRST + mt940(1, 100, [1, 3])], [1, 3]],
-  [
-    'an entry that is booked back is new',
-    [FIRST, mt940(2, 103, [[1, '', 1], -4]), mt940(3, 100, [[7, '', 1]])],
-    [1, 2, 1, -4, 7],
-  ],
-  ['a reported entry may never be booked', [bai2(9, 2), FIRST, bai2(8)], [2, 1]],
-  ['a report of today may come before the statement of yesterday', [camt052(103, 4), FIRST], [4, 1, 2]],
-  ['a report with balances does not correct its statement', [FIRST, SECOND, camt052(103, 3)], [1, 2, 4]],
-  ['reports with new references add up', [bai2([5, 'A']), bai2([5, 'B'], [7, 'C'])], [5, 5, 7]],
-  ['reports with some other amounts add up', [bai2(1, 2), bai2(2, 3)], [1, 2, 2, 3]],
-  ['cumulative reports count once', [bai2(5), bai2(5, 7), bai2(5)], [5, 7]],
-  ['a statement takes over from its reports', [bai2(1), bai2(2), FIRST, bai2(2)], [1, 2]],
-  ['a full export keeps the rows of additions', [SECOND, FIRST, { full: FIRST + SECOND }, SECOND], [4, 1, 2]],
-  [
-    'a statement that a full export has cancelled may come back',
-    [FIRST, SECOND, { full: FIRST }, SECOND],
-    [1, 2, 4],
-  ],
-  ['a full export repairs a wrong opening balance', [mt940(1, 900, [9]), { full: FIRST }, SECOND], [1, 2, 4]],
-])('%s', async (_, files, amounts, more = {}) => {
-  expect(await bookAfter(files)).toEqual({ amounts, confirmed: 0, unexplained: 0, ...more });
+// biome-ignore format: one case on each line
+describe('a chain of statements', () => {
+  it.each<Case>([
+    ['takes a double debit on the next statement of the day', [mt940(1, 9, [-2]), mt940(1, 7, [-2], 2)], [-2, -2]],
+    ['asks about it if the number is the same', [mt940(1, 9, [-2]), confirmed('would count twice', mt940(1, 7, [-2]))], [-2, -2]],
+    ['takes a balance that comes back within a day', [mt940(1, 0, [5], 1), mt940(1, 5, [-5], 2), mt940(1, 0, [3], 3)], [5, -5, 3]],
+    ['takes equal days of a swept account', [swept(1, 0), swept(2, 0), swept(1, 0)], [5, -5, 5, -5]],
+    ['takes an entry that is booked back', [FIRST, mt940(2, 103, [[1, 1], -4]), mt940(3, 100, [[7, 1]])], [1, 2, 1, -4, 7]],
+    ['takes a statement before the first, if it joins', [SECOND, FIRST, THIRD], [4, 1, 2, 8]],
+    ['sorts a file', [THIRD + FIRST + SECOND], [1, 2, 4, 8]],
+    ['skips a repeat in any format and under any number', [FIRST, SECOND, camt053(1, 100, [2, 1], 9), bai2(1, 100, [1, 2]), THIRD], [1, 2, 4, 8]],
+    ['skips an earlier statement of the day', [FIRST + mt940(1, 103, [4], 2), FIRST], [1, 2, 4]],
+    ['asks before a swept day counts twice', [swept(1), confirmed('would count twice', swept(1, 2))], [5, -5, 5, -5]],
+    ['extends cumulative reports', [report(1, 0, [5]), report(1, 0, [5, 5]), report(1, 0, [5]), camt053(1, 0, [5, 5, 7]), report(1, 0, [5, 5])], [5, 5, 7]],
+    ['joins reports that continue each other', [report(1, 9, [-2]), report(1, 7, [-2]), camt053(1, 9, [-2, -2]), report(1, 7, [-2])], [-2, -2]],
+    ['lets a statement begin before the first report', [report(1, 101, [2]), FIRST], [2, 1]],
+    ['lets one statement stand for several of a day', [mt940(1, 0, [5], 1), mt940(1, 5, [7], 2), mt940(1, 0, [5, 7, 9], 3)], [5, 7, 9]],
+    ['lets one statement stand for several days', [swept(1), swept(2), mt940(3, 0, [[5, 1], [-5, 1], [5, 2], [-5, 2], 7], 1)], [5, -5, 5, -5, 7]],
+    ['refuses a day within a longer statement', [mt940(2, 100, [[1, 1], [2, 1], 4]), refused('overlaps', FIRST), refused('overlaps', SECOND)], [1, 2, 4]],
+    ['refuses periods that overlap in part', [mt940(2, 0, [[1, 1], 2]), refused('leave it out', mt940(3, 1, [[2, 2], 4]))], [1, 2]],
+    ['refuses a report that contradicts the statement of its day', [FIRST, refused('overlaps', report(1, 90, []))], [1, 2]],
+    ['keeps the entries that a correction does not touch', [FIRST, replacing(mt940(1, 100, [7, 2]))], [2, 7]],
+    ['lets a correction remove all entries', [FIRST, replacing(mt940(1, 100, []))], []],
+    ['lets a correction remove a booking day', [mt940(2, 9, [[1, 1], 2]), replacing(mt940(2, 9, [2]))], [2]],
+    ['lets a correction change all pages', [mt940(1, 0, [1, 2], 1, 1), replacing(mt940(1, 0, [3, 4], 1, 1))], [3, 4]],
+    ['asks before a replaced version comes back', [FIRST, replacing(mt940(1, 100, [1])), replacing(FIRST)], [1, 2]],
+    ['asks before a reported entry is dropped', [report(1, 100, [1, 9]), replacing(FIRST)], [1, 2]],
+    ['asks about a correction within a file', [replacing(FIRST + mt940(1, 100, [1, 3]))], [1, 3]],
+    ['has a gap after a correction', [FIRST, SECOND, replacing(mt940(1, 100, [1]))], [1, 4], [2]],
+    ['closes that gap with the statement that is issued again', [mt940(1, 0, [1], 1), mt940(2, 1, [4], 1), afterGap(mt940(1, 0, [1, 4], 1)), replacing(mt940(2, 5, [4], 1))], [1, 4, 4]],
+    ['has a gap between reports', [report(1, 50_000, [100]), afterGap(report(3, 43_100, [50]))], [100, 50], [-7000]],
+    ['has a gap between a statement and a report', [FIRST, afterGap(report(3, 107, []))], [1, 2], [4]],
+    ['has a gap between BAI2 files', [bai2(1, 100, [1]), afterGap(bai2(3, 107, [8]))], [1, 8], [6]],
+    ['has a gap in a file', [afterGap(FIRST + THIRD)], [1, 2, 8], [4]],
+    ['has a gap in the numbers of a swept account', [swept(1), report(2, 0, []), afterGap(swept(3))], [5, -5, 5, -5], [0]],
+    ['asks about numbers that jump with the format', [FIRST, confirmed('the number of', camt053(2, 103, [4], 70))], [1, 2, 4]],
+    ['ends a gap as its statements arrive', [FIRST, afterGap(mt940(4, 115, [16])), THIRD, SECOND], [1, 2, 16, 8, 4]],
+    ['ends a gap with a full export', [FIRST, afterGap(THIRD), full(FIRST + SECOND + THIRD), SECOND], [1, 2, 8, 4]],
+    ['asks about a gap in full exports once', [{ ...afterGap(FIRST + THIRD), kind: 'full' }, full(FIRST + THIRD + mt940(4, 115, []))], [1, 2, 8], [4]],
+    ['lets a statement that a full export has cancelled come back', [FIRST, SECOND, full(FIRST), SECOND], [1, 2, 4]],
+    ['gets a new opening balance from a full export', [mt940(1, 900, [9]), full(FIRST), SECOND], [1, 2, 4]],
+  ])('%s', check);
 });
 
-it('ends with the latest entries of each day, whatever versions came before, and in whatever order', async () => {
-  for (let seed = 0; seed < 200; seed++) {
-    const random = new Random(seed);
-    const isSwept = random.chance(0.3);
-    const number = random.chance(0.5) ? 1 : undefined;
-    const drawDay = (): number[] => {
-      const amounts = Array.from({ length: random.int(4) }, () => 1 + random.int(100_000));
-      // The same fee recurs, also within a day.
-      if (amounts.length > 0) amounts.push(...random.pick([[], [5], [5, 5]]));
-      return isSwept && amounts.length > 0 ? [...amounts, -sumOf(amounts)] : amounts;
-    };
-    const days = Array.from({ length: 4 }, drawDay);
-    const files: File[] = [];
-    for (let version = 0; version < 3; version++) {
-      days[random.int(days.length)] = drawDay();
-      const texts = days.map((each, i) => mt940(i + 1, sumOf(days.slice(0, i).flat()), each, number));
-      files.push(
-        ...random.pick<File[]>([random.shuffle(texts), [texts.join('')], [{ full: texts.join('') }]]),
-      );
-      files.push(random.pick(texts));
-    }
-    const { amounts, unexplained } = await bookAfter(files);
-    expect([amounts.sort(), unexplained], `seed ${seed}`).toEqual([days.flat().sort(), 0]);
-  }
+// biome-ignore format: one case on each line
+describe('a book with state', () => {
+  it.each<Case>([
+    ['skips a notification', [FIRST, notification(2, 103, [9000]), SECOND], [1, 2, 4]],
+    ['skips BAI2 without balances', [short('intradayBai2')(1, 0, [9000]), FIRST], [1, 2]],
+    ['skips a report without balances', [FIRST, report(2, 103, [9000]).replace(/<Bal>.*<\/Bal>/, '')], [1, 2]],
+    ['asks about an id with another amount', [csv('a -7000'), confirmed('another amount or sign', csv('a 5'))], [5]],
+    ['asks about an id with another sign', [csv('a -7', 'b 1'), confirmed('line 3 has the id', csv('b 1', 'a 7'))], [7, 1]],
+    ['amends an amount in a full export', [csv('a -7000'), full(csv('a 5'))], [5]],
+    ['refuses downloads without ids', [csv('_ 1', '_ 2'), refused('give each row an id', csv('_ 2', '_ 3')), csv('_ 1', '_ 2')], [1, 2]],
+    ['refuses ids after rows without', [full(csv('_ 1')), refused('one kind of source', csv('a 1'))], [1]],
+    ['refuses one row without an id', [csv('a 1'), refused('rows without ids', csv('_ 1', 'b 2'))], [1]],
+    ['refuses a statement after a table', [csv('_ 1', '_ 2'), refused('read all rows once as a full export', camt053(1, 100, [1, 2]))], [1, 2]],
+    ['refuses a table after a statement', [FIRST, refused('was read from bank statements', csv('a 1'))], [1, 2]],
+    ['keeps equal rows when a full export changes the source', [csv('_ 2', '_ 1'), full(FIRST), SECOND], [2, 1, 4]],
+    ['forgets the statements when a table takes over', [FIRST, afterGap(THIRD), full(csv('a 1')), csv('b 2')], [1, 2]],
+  ])('%s', check);
+
+  it('says what it has skipped', async () => {
+    const { notices } = await bookAfter([notification(1, 0, [1, 2])]);
+    expect(notices.at(-1)).toMatch(/a\.xml: .*without booked balances are skipped \(2\)/);
+  });
+});
+
+describe('the only export of a book', () => {
+  it.each([
+    ['may be a notification, which is not checked', notification(1, 0, [5]), 1, null, 0],
+    ['may have a gap without confirmation', FIRST + THIRD, 3, 0n, 1],
+    ['counts cumulative reports once', report(1, 0, [5]) + report(1, 0, [5, 7]), 2, 0n, 0],
+  ])('%s', async (_, text, ...expected) => {
+    const fed = new FedBook();
+    expect((await fed.read(text, { kind: 'full', isOnly: true }))()).toBeFalsy();
+    expect([fed.entries.length, fed.book.checks()[0]!.unexplained, fed.book.gaps().length]).toEqual(expected);
+  });
+});
+
+describe('a dialect', () => {
+  it('joins an account that two formats name differently into one chain', async () => {
+    const fed = await bookAfter([camt053(1, 100, [1, 2])]);
+    (await fed.read(FIRST.replace(':25:X', ':25:x'), {}, { normalise: { account: ['upper'] } }))();
+    expect(fed.entries).toHaveLength(2);
+  });
+
+  it.each([
+    ['amount != 2', [null]],
+    ['amount != 3', [0n]],
+    ['account = Y', []],
+  ])('with the condition %s leaves the checks %o', async (where, expected) => {
+    const fed = new FedBook();
+    (await fed.read(FIRST, {}, { where: [where] }))();
+    expect(fed.book.checks().map(({ unexplained }) => unexplained)).toEqual(expected);
+  });
 });

@@ -1,8 +1,10 @@
 /** Two days of exported files on real nodes, under each declaration of what an export is. */
 
 import { expect, it, onTestFinished } from 'vitest';
+import type { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
+import type { BookError } from '../../../src/matching/core/book/types.js';
 import type { BankConfig } from '../../../src/node/bank/bank-config.js';
 import { MatchingWorld } from './world.js';
 
@@ -20,7 +22,6 @@ interface Case {
 
 const ADDITIONS = { export: 'additions' } as const;
 const FIRST: Day = ['1 P1 -100; 2 P2 -250', '1 P1 100; 2 P2 250'];
-const OLD: Day = ['1 P1 -100 x live 40; 2 P2 -250; 3 P3 -7', '1 P1 100 x live 40; 2 P2 250; 3 P3 7'];
 
 const CASES: Record<string, Case> = {
   'a new text makes no new payment, and a corrected row leaves no copy': {
@@ -42,8 +43,8 @@ const CASES: Record<string, Case> = {
   'a correction among additions replaces its row': {
     data: ADDITIONS,
     days: [
-      ['1 P1 -1000', '1 P1 100'],
-      ['1 P1 -100', ''],
+      ['1 P7 -100', '1 P1 100 x live 40'],
+      ['', '1 P7 100'],
     ],
     matched: -100,
     breaks: [],
@@ -68,12 +69,6 @@ const CASES: Record<string, Case> = {
     matched: -100,
     breaks: ['P2'],
   },
-  'a rolling first date keeps earlier rows, and cancels later ones': {
-    data: { from: 30 },
-    days: [OLD, ['2 P2 -250', OLD[1]]],
-    matched: -350,
-    breaks: ['P3'],
-  },
   'an amendment at both banks corrects the agreed balance': {
     days: [FIRST, ['1 P1 -100; 2 P2 -4000', '1 P1 100; 2 P2 4000']],
     matched: -4100,
@@ -93,15 +88,6 @@ const CASES: Record<string, Case> = {
     data: ADDITIONS,
     days: [FIRST, ['3 P3 -15', '3 P1 100; 4 P3 15']],
     matched: -365,
-    breaks: ['P1'],
-  },
-  'a second debit without an id is a break': {
-    data: ADDITIONS,
-    days: [
-      ['_ P1 -100', '_ P1 100'],
-      ['_ P3 -15', '_ P1 100; _ P3 15'],
-    ],
-    matched: -115,
     breaks: ['P1'],
   },
   'a statement that is read twice counts once': {
@@ -166,18 +152,32 @@ it('a row that is left out as unreadable is not cancelled without a confirmation
   });
 });
 
-it('a missing statement alerts the operator', async () => {
+it('a missing statement waits for the operator, and is then a break', async () => {
   const world = await openBanks({ ...ADDITIONS, source: '{epoch}.sta' });
   for (const day of [1, 2]) {
-    const balance = `C25090${day}EUR${100 * day},00`;
     for (const bank of 'ab') {
+      const balance = `C25090${day}EUR${bank === 'a' ? 100 * day : 0},00`;
       world.write(`${bank}/${day}.sta`, `:20:S\n:25:X\n:28C:${day}\n:60F:${balance}\n:62F:${balance}\n-\n`);
       await world.bank(bank).periods.request();
     }
-    for (const bank of 'ab') await world.summary(bank, day);
+    if (day === 1) for (const bank of 'ab') await world.summary(bank, day);
   }
-  const alerts = world.lines.filter(({ bank, msg }) => bank === 'a' && msg === 'balance unexplained');
-  expect(alerts).toMatchObject([{ period: 2, accounts: 1 }]);
+  await world.said('a', 'rows not offered');
+  const { detail } = world.errors[0]!.error as ConcordatError<BookError & { digest: string }>;
+  await world.bank('a').periods.confirm(detail.digest);
+  await world.summary('a', 2);
+  expect(world.text('a/results/000002/breaks.csv')).toContain('\n1,missing-statement,');
+});
+
+it('an amendment and a cancellation are listed', async () => {
+  const world = await openBanks({});
+  for (const [index, day] of [FIRST, ['1 P1 -7', FIRST[1]] as const].entries()) {
+    await deliver(world, index + 1, day);
+    for (const bank of 'ab') await world.summary(bank, index + 1);
+  }
+  expect(world.text('a/results/000002/amended.csv')).toMatch(
+    /\n1,cancelled,b,-250.00,.*\n2,amended-from,b,-100.00,.*\n3,amended-to,b,-7.00,/,
+  );
 });
 
 it.each(Object.entries(CASES))('%s', async (_, { data, days, matched, breaks }) => {

@@ -60,10 +60,6 @@ it('the check of a node names what matching cannot work with', async () => {
   expect(await problems({ data: undefined })).toContain('matching needs data');
   expect(await problems({ replication: { machine: 'm.mjs' } })).toContain('without matching rules');
   expect(await problems({ data: { source: 'data.csv' } })).toContain('data.export: is missing');
-  expect(await problems({ data: { ...data, from: 30 } })).toContain('needs "matching.date"');
-  expect(await problems({ data: { ...data, export: 'additions', from: 30 } })).toContain(
-    'only to a full export',
-  );
   expect(await problems({}, {})).toContain('has no book');
   expect(await problems({}, { log: 'lost' })).toBe('');
   world.write('a/data.csv', 'id,ref,amount\n1,A,5\n1,B,5\n');
@@ -78,6 +74,7 @@ it('no file is served that shows values which an earlier manifest calls sensitiv
     'breaks.csv',
     'proposals.csv',
     'withdrawn.csv',
+    'amended.csv',
     'cleared.csv',
   ]);
 });

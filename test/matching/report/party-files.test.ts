@@ -108,7 +108,7 @@ describe('the files of a party', () => {
   });
 
   it('have the rates, ages, tolerated sum and balance proof', async () => {
-    const balance = (amount: bigint) => [{ account: 'any', currency: 'EUR', amount }];
+    const balance = (amount: bigint) => [{ account: 'any', currency: 'EUR', closing: amount }];
     const page = textsOf({
       ...(await periodOf('a', A, B)),
       balances: balance(18_205n),
@@ -141,7 +141,7 @@ describe('the files of a party', () => {
       ['b', [{ id: '1', counterparty: 'a', values: [5n, 'out'] }]],
     ]);
     const { book, coSigned } = (await matchBooks(booksOf(schema, books), 0, { schema, seed: 1 })).parties[0]!;
-    const theirBalances = [{ account: '', currency: '', amount: -5n }];
+    const theirBalances = [{ account: '', currency: '', closing: -5n }];
     const texts = textsOf({
       schema,
       book,

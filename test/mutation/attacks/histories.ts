@@ -2,7 +2,7 @@
 
 import type { MatchingDefinition } from '../../../src/data/matching-rules/definition.js';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
-import { MONDAY, TwoBanks } from '../../matching/core/two-banks.js';
+import { TwoBanks } from '../../matching/core/two-banks.js';
 import type { Attacks } from './attack.js';
 
 type Settings = { readonly rules?: Partial<MatchingDefinition>; readonly source?: Partial<BookExport> };
@@ -151,11 +151,6 @@ const HISTORIES: Readonly<Record<string, History>> = {
     'n1=s1, s2 unpaired',
     ADDITIONS,
   ],
-  'a full export cancels nothing before its first date': [
-    ['n1,-1,A,-9; n2,-2,B | s1,1,A,-9; s2,2,B', '| s2,2,B'],
-    'n1=s1, s2 unpaired',
-    { source: { from: MONDAY } },
-  ],
 
   'rows that both banks amend match again': [['n1,-5000,A | s1,5000,A', 'n1,-4000,A | s1,4000,A'], 'n1=s1'],
   'a row that one bank amends differs at both': [
@@ -172,14 +167,9 @@ const HISTORIES: Readonly<Record<string, History>> = {
     'n1=s1, n2=s3, s2 unpaired',
     ADDITIONS,
   ],
-  'additions without ids are all new': [
-    ['n1,4,A | ,-4,A', 'n2,1,B | ,-4,A; ,-1,B'],
-    'n1=?, n2=?, ? unpaired',
-    ADDITIONS,
-  ],
-  'a statement that is read twice counts once': [
-    ['n1,4,A | ,-4,A', 'n2,1,B | ,-1,B', '| ,-4,A'],
-    'n1=?, n2=?',
+  'additions that are read again undo no amendment': [
+    ['n1,4,A | s1,-5,A', 'n2,1,B | s1,-4,A; s2,-1,B', '| s1,-5,A'],
+    'n1=s1, n2=s2',
     ADDITIONS,
   ],
 };

@@ -1,7 +1,7 @@
 // Attacks of one party of bilateral matching on the other, and accidents between two honest ones.
 
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
-import { isConcordatError, refusalOf } from '../../../src/crypto/encoding/error.js';
+import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Book } from '../../../src/matching/core/book/book.js';
 import type { PairMessage } from '../../../src/matching/core/pair/messages.js';
 import { actionRows } from '../../../src/matching/core/rows.js';
@@ -20,34 +20,6 @@ function matchByHand(party: Party): void {
   const breaks = party.pair.breaks(true);
   const rows = { ours: breaks.flatMap(({ ours }) => ours), theirs: breaks.flatMap(({ theirs }) => theirs) };
   party.approve({ type: 'match', rows: actionRows(party.book.rules, party.pair.side, rows) });
-}
-
-/** Reads statements of one day, each as its opening balance and its amounts. Returns the book's total, or the refusal. */
-function totalAfter(statements: readonly (readonly bigint[])[], isConfirmed: boolean, report = -1): string {
-  const { book } = new TwoBanks().north;
-  const refusal = refusalOf(() => {
-    for (const [at, [opening = 0n, ...amounts]] of statements.entries()) {
-      const closing = amounts.reduce((sum, each) => sum + each, opening);
-      const head = {
-        account: 'X',
-        currency: 'EUR',
-        name: '1',
-        day: 0n,
-        opening,
-        closing,
-        totals: new Map([[0n, closing - opening]]),
-        isReport: at === report,
-      };
-      const rows = amounts.map((amount) => ({
-        id: null,
-        counterparty: 'south',
-        values: [null, 'X', 'EUR', 0n, amount, null, null, null],
-        entry: { statement: 0, booked: 0n, text: `${amount}`, hasReference: false },
-      }));
-      book.import({ kind: 'additions', rows, statements: [head], digest: `${closing}`, day: 0, isConfirmed });
-    }
-  });
-  return refusal?.code ?? `${book.balances()[0]!.book}`;
 }
 
 /** Sends junk as message 3 before the one with this index, and returns whether it has spoilt the first attempt. */
@@ -202,25 +174,6 @@ export const pairAttacks = (): Attacks => ({
       isRestart: false,
     });
     return unless('limits', withdrawn.length, '1');
-  },
-
-  'a corrected statement replaces the first once it is confirmed, and the next adds to it': () => {
-    const first = [100n, 1n, 2n];
-    const corrected = [first, [100n, 1n, 4n]];
-    const totals = [
-      totalAfter(corrected, false),
-      totalAfter(corrected, true),
-      totalAfter([first, [103n, 2n]], true),
-    ];
-    return unless('books', totals, 'EXPORT_UNCONFIRMED,5,5');
-  },
-
-  'a statement supersedes the reports before and after it': () => {
-    const files = [
-      [100n, 1n],
-      [100n, 2n],
-    ];
-    return unless('books', [totalAfter(files, false, 0), totalAfter(files, false, 1)], '2,1');
   },
 
   'an export that is empty or cut short waits for confirmation': () =>

@@ -5,22 +5,24 @@
  */
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { fillReference } from '../matcher/preparation.js';
 import { sideOf } from '../rows.js';
-import { type BalanceCheck, checkBalances, recordStated, type Stated } from './checks.js';
-import { bookError, compareExport, expectConfirmed, isSameRow } from './import.js';
+import { accountOf, type BalanceCheck, checkBalances, recordStated, statedOf } from './checks.js';
+import { acceptExport, expectConfirmed, isSameRow } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
-import type { BankStatementDay } from './statements.js';
+import { chainsOf, gapsOf } from './statements.js';
 import { type BookStore, MemoryBookStore, type Table } from './store.js';
-import type {
-  Approval,
-  BookBalance,
-  BookExport,
-  ImportSummary,
-  Item,
-  ItemBreak,
-  Proposal,
-  Revocation,
+import {
+  type Approval,
+  type BookBalance,
+  type BookExport,
+  bookError,
+  type ImportSummary,
+  type Item,
+  type ItemBreak,
+  type Proposal,
+  type Revocation,
+  type RowChange,
+  type StatementGap,
 } from './types.js';
 
 interface Head {
@@ -28,14 +30,13 @@ interface Head {
   readonly layout: string;
   /** The number of rows that have ever arrived. */
   readonly arrived: number;
-  /** The digest of the last export. */
-  readonly digest?: string;
 }
 
 /** The version of the stored values. A book of another version is outdated, like one with other fields. */
-const STORE_VERSION = 2;
+const STORE_VERSION = 3;
 
-const NO_CHANGES = { added: 0, amended: 0, cancelled: 0, hasNewBalance: false };
+const PARTIAL_RESTART =
+  'a restart needs all rows, and this export has only some; confirm that the book has the rest';
 
 /** Describes everything on which the meaning of stored rows and totals depends. Passes and tolerances may change. */
 function layoutOf({ fields, shared, amount, account, currency, mirrors, payer }: MatchingRules): string {
@@ -53,10 +54,7 @@ export class Book {
   /** The digests of the imported exports, each with its day. */
   readonly #imported: Table<number>;
   readonly #approved: Table<Pick<Approval, 'id' | 'counterparty'>>;
-  readonly #stated: Table<Stated>;
-  readonly #statements: Table<BankStatementDay>;
-  /** The ids of the entries that only reports have had, for each of those days. */
-  readonly #reported: Table<string[]>;
+  readonly #changes: Table<readonly RowChange[]>;
   readonly #pairs = new Map<string, PairBook>();
   readonly #layout: string;
 
@@ -71,9 +69,7 @@ export class Book {
     this.#closed = store.table('closed');
     this.#imported = store.table('imported');
     this.#approved = store.table('approved');
-    this.#stated = store.table('stated');
-    this.#statements = store.table('statements');
-    this.#reported = store.table('reported');
+    this.#changes = store.table('changes');
     this.#layout = layoutOf(rules);
     if (this.#head.bank !== bank) bookError(`the stored book is that of ${this.#head.bank}`);
   }
@@ -112,41 +108,21 @@ export class Book {
   }
 
   /**
-   * Takes in an export, whatever the pairs are doing. Additions take time in proportion to themselves and the open rows.
-   * @throws `BookError`
+   * Takes in an export, whatever the pairs are doing. Additions take time in proportion to themselves, the open rows and
+   * the number of statements.
+   * @throws `BookError`, and the book is then unchanged
    */
   import(source: BookExport): ImportSummary {
-    if (this.store.lifetime) return this.#importOnce(source);
     return this.store.transaction(() => {
-      const restarting = this.#storedPairs.filter(({ restart }) => restart.approval && !restart.isComplete);
-      const isComplete = source.kind === 'full' && (source.from ?? null) === null;
-      if (restarting.length > 0 && !isComplete)
-        expectConfirmed(
-          source,
-          'a restart needs all rows, and this export has only some; confirm that the book has the rest',
-        );
-      // All exports without rows have one digest, but each may have its own closing balance.
-      const isSeen =
-        !this.isOutdated && source.rows.length > 0 && this.#imported.get(source.digest) !== undefined;
-      const mayRepeat = isSeen && source.kind === 'additions';
-      // The entries of statements are recognised one by one, so a file that was replaced can come back.
-      const isSkipped = mayRepeat && !source.rows.every(({ id, entry }) => id === null && entry);
-      const isLatest = source.digest === this.#head.digest;
-      const { hasNewBalance, ...counts } = isSkipped ? NO_CHANGES : this.#change(source);
-      const hasChanged = counts.added + counts.amended + counts.cancelled > 0;
-      const isRepeat = mayRepeat && !hasChanged && !hasNewBalance;
-      if (!isRepeat) this.#heads.set('book', { ...this.#head, digest: source.digest });
+      if (this.isOutdated) this.#reset(source);
+      const restarting = this.pairs.filter(({ restart }) => restart.approval && !restart.isComplete);
+      const isAdded = source.kind === 'additions';
+      const doubts = restarting.length > 0 && isAdded ? [PARTIAL_RESTART] : [];
+      const isSeen = isAdded && source.rows.length > 0 && this.#imported.get(source.digest) !== undefined;
+      // An old table would undo later amendments. Statements go to their chains, so a replaced one can come back.
+      const counts = this.#change(isSeen && !source.statements ? { ...source, rows: [] } : source, doubts);
       for (const pair of restarting) pair.updateRestart({ isComplete: true });
-      // An old statement that is read again must not bring its closing balance back.
-      if (!isRepeat || isLatest)
-        recordStated(this.rules, this.#stated, source, {
-          balances: this.balances(),
-          provisional: this.#provisionalRows(),
-          isComplete,
-          hasChanged,
-          hasNewBalance,
-        });
-      return { ...counts, isRepeat };
+      return { ...counts, isRepeat: isSeen && counts.added + counts.amended + counts.cancelled === 0 };
     });
   }
 
@@ -188,64 +164,39 @@ export class Book {
 
   /** Compares the book's totals with those that its exports have stated. */
   checks(): BalanceCheck[] {
-    return this.isOutdated ? [] : checkBalances(this.#stated, this.balances());
+    return this.isOutdated ? [] : checkBalances(this.rules, this.store, this.balances());
   }
 
-  #provisionalRows(): Item[] {
-    const { pairs } = this;
-    const itemOf = (id: string) =>
-      this.#closed.get(id)?.item ?? pairs.flatMap(({ open }) => open.get(id) ?? []);
-    return [...this.#reported.values()].flat().flatMap(itemOf);
+  /** Returns the confirmed gaps in the chains of statements. Each is a break. */
+  gaps(): StatementGap[] {
+    const gaps = this.isOutdated ? [] : [...chainsOf(this.store).values()].flatMap(gapsOf);
+    return gaps.map((gap) => ({ ...gap, ...accountOf(this.rules, gap) }));
   }
 
-  /** Takes in the only export, whose rows go by their places. */
-  #importOnce(source: BookExport): ImportSummary {
-    let order = 0;
-    for (const { counterparty, values, line, isCancelled } of source.rows) {
-      if (isCancelled) continue;
-      const item = {
-        id: `${order}`,
-        counterparty,
-        values: fillReference(this.rules, values),
-        line,
-        since: source.day,
-        order: order++,
-      };
-      this.enter(counterparty).open.set(item.id, item);
-    }
-    for (const pair of this.pairs) pair.offset(source.day);
-    recordStated(this.rules, this.#stated, source, {
-      balances: this.balances(),
-      isComplete: true,
-      hasChanged: true,
-      hasNewBalance: false,
-      provisional: [],
-    });
-    return { added: order, amended: 0, cancelled: 0, isRepeat: false };
+  /** Returns the rows that the last export has amended or cancelled. */
+  changes(): readonly RowChange[] {
+    return this.isOutdated ? [] : (this.#changes.get('last') ?? []);
   }
 
-  #change(source: BookExport): typeof NO_CHANGES {
-    const before = this.isOutdated ? 0 : this.#head.arrived;
+  #change(source: BookExport, doubts: string[]): Omit<ImportSummary, 'isRepeat'> {
+    const { rules, store } = this;
+    const before = this.#head.arrived;
     const closed = this.#closed;
     const open = new Map<string, Item>();
     for (const pair of this.pairs) for (const item of pair.open.values()) open.set(item.id, item);
     const get = (id: string) => (before === 0 ? undefined : (open.get(id) ?? closed.get(id)?.item));
     function* all(): Generator<Item> {
       yield* open.values();
-      if (before > 0) for (const { item } of closed.values()) yield item;
+      for (const { item } of closed.values()) yield item;
     }
-    const statementsOn = (key: string) => (before === 0 ? undefined : this.#statements.get(key));
-    const reported = new Set([...this.#reported.values()].flat());
-    const book = { arrived: before, get, all, statementsOn, isProvisional: (id: string) => reported.has(id) };
-    const { rows, cancelled, statementDays, hasNewBalance } = compareExport(this.rules, source, book);
-    if (this.isOutdated) this.#reset(source);
-    for (const [key, day] of statementDays) {
-      this.#statements.set(key, day);
-      if (day.reported.size > 0) this.#reported.set(key, [...day.reported.values()].flat());
-      else this.#reported.delete(key);
-    }
+    const { rows, cancelled, kinds } = acceptExport(
+      rules,
+      source,
+      { store, isEmpty: before === 0, get, all },
+      doubts,
+    );
     const changed: Item[] = [];
-    const replaced: Item[] = [];
+    const changes: RowChange[] = cancelled.map((item) => ({ before: item, after: null }));
     let arrived = before;
     for (const row of rows.values()) {
       if (!row) continue;
@@ -256,38 +207,34 @@ export class Book {
         if (open.has(id)) changed.push({ ...known, values, line });
         continue;
       }
-      if (known) replaced.push(known);
-      changed.push({
-        id,
-        counterparty,
-        values,
-        line,
-        since: known?.since ?? source.day,
-        order: known?.order ?? arrived++,
-      });
+      if (known) changes.push({ before: known, after: row });
+      const { since = source.day, order = arrived++ } = known ?? {};
+      changed.push({ id, counterparty, values, line, since, order });
     }
-    for (const { id, counterparty } of [...cancelled, ...replaced]) this.pairWith(counterparty).remove(id);
+    for (const { before: item } of changes) this.pairWith(item.counterparty).remove(item.id);
     for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
     for (const item of changed) this.pairWith(item.counterparty).open.set(item.id, item);
     this.#heads.set('book', { ...this.#head, arrived });
     this.#imported.set(source.digest, source.day);
+    this.#changes.set('last', changes);
     for (const pair of this.pairs) pair.offset(source.day);
-    return { added: arrived - before, amended: replaced.length, cancelled: cancelled.length, hasNewBalance };
+    recordStated(rules, store, source, kinds, this.balances());
+    const amended = changes.length - cancelled.length;
+    return { added: arrived - before, amended, cancelled: cancelled.length };
   }
 
+  /** Empties a book that has other fields. */
   #reset(source: BookExport): void {
-    expectConfirmed(
-      source,
+    expectConfirmed(source, [
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
-    );
+    ]);
     for (const pair of this.#storedPairs) pair.reset();
     for (const table of [
       this.#closed,
       this.#imported,
-      this.#stated,
-      this.#statements,
-      this.#reported,
       this.#heads,
+      statedOf(this.store),
+      chainsOf(this.store),
     ])
       table.clear();
   }

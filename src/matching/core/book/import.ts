@@ -1,24 +1,28 @@
-/** Compares an export with the rows that a book knows. It changes nothing. */
+/** Compares an export with the rows that a book knows, and refuses one whose meaning is in doubt. The book applies the changes. */
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
+import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
+import { addReconciled, totalOf } from '../balance-proof.js';
 import { fillReference } from '../matcher/preparation.js';
-import { append, rowText, sharedRow } from '../rows.js';
+import { rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
-import { BankStatementChanges, type BankStatementDay } from './statements.js';
-import type { BookError, BookExport, ExportRow, Item } from './types.js';
+import { accountKey, type SourceKind, statedOf } from './checks.js';
+import { ChainChanges, type Entry } from './statements.js';
+import type { BookStore } from './store.js';
+import { type BookError, type BookExport, bookError, type Item } from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
 const FREE_CANCELLATIONS = 100;
 const FREE_SHARE = 0.1;
+/** The most reasons that a request for confirmation lists. */
+const MAX_REASONS = 5;
 
-export function bookError(reason: string): never {
-  throw new ConcordatError<BookError>({ code: 'BOOK_INVALID', reason }, reason);
-}
-
-/** Refuses an export for this reason, unless an operator has confirmed it. */
-export function expectConfirmed({ isConfirmed, digest }: BookExport, reason: string): void {
-  if (isConfirmed) return;
+/** Refuses an export if there is any reason to doubt it, unless an operator has confirmed it. */
+export function expectConfirmed({ isConfirmed, digest }: BookExport, reasons: readonly string[]): void {
+  if (isConfirmed || reasons.length === 0) return;
+  const rest = reasons.length > MAX_REASONS ? `; and ${reasons.length - MAX_REASONS} more` : '';
+  const reason = reasons.slice(0, MAX_REASONS).join('; ') + rest;
   throw new ConcordatError<BookError>(
     { code: 'EXPORT_UNCONFIRMED', reason, digest },
     `the export waits for confirmation: ${reason}`,
@@ -31,141 +35,128 @@ export const isSameRow = ({ shared }: MatchingRules, a: BookRow, b: BookRow): bo
   (a.values === b.values || shared.every((field) => a.values[field] === b.values[field]));
 
 /** The contents of a book before an export. */
-export interface KnownRows {
-  /** The number of rows that have ever arrived. */
-  readonly arrived: number;
+interface KnownRows {
+  readonly store: BookStore;
+  /** Whether no row has ever arrived. */
+  readonly isEmpty: boolean;
   /** Returns the live row with an id. */
   get(id: string): Item | undefined;
   all(): Iterable<Item>;
-  /** Returns whether only a report has had this row. */
-  isProvisional(id: string): boolean;
-  statementsOn(key: string): BankStatementDay | undefined;
 }
 
-/** The changes that an export makes. */
-export interface ExportChanges extends Pick<BankStatementChanges, 'hasNewBalance'> {
-  /** The export's rows by id, with their references filled, and with null for one that is marked as cancelled. */
-  readonly rows: ReadonlyMap<string, BookRow | null>;
-  readonly cancelled: readonly Item[];
-  readonly statementDays: ReadonlyMap<string, BankStatementDay>;
-}
+const placeOf = (line: number | undefined): string =>
+  line === undefined ? 'a row' : `the row in line ${line}`;
 
-const contentOf = (rules: MatchingRules, { counterparty, values }: Omit<BookRow, 'id'>): string =>
-  rowText([counterparty, ...sharedRow(rules, values, 'first')]);
-
-/** Gives each row an id. Equal rows of a full export are counted, and additions are new unless they are known entries. */
-function identifyRows(
-  rules: MatchingRules,
-  { kind, rows, digest }: BookExport,
-  statements: BankStatementChanges,
-) {
-  const identified = new Map<string, BookRow | null>();
-  const givenIds = new Map<ExportRow, string>();
+/** Gives each row an id. A row without one is known by its content and by the number of equal rows before it. */
+function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows) {
+  const isFull = source.kind === 'full';
   const copies = new Map<string, number>();
-  const createId = (row: Omit<BookRow, 'id'>): string => {
-    const name = kind === 'full' ? contentOf(rules, row) : digest;
-    copies.set(name, (copies.get(name) ?? 0) + 1);
-    return `${name}#${copies.get(name)}`;
+  const createId = (content: string): string => {
+    let copy = (copies.get(content) ?? 0) + 1;
+    while (!isFull && known.get(`${content}#${copy}`)) copy++;
+    copies.set(content, copy);
+    return `${content}#${copy}`;
   };
-  for (const row of rows) {
+  const contentOf = (counterparty: string, values: BookRow['values']): string =>
+    rowText([counterparty, ...sharedRow(rules, values, 'first')]);
+  const statements = new Map<BankStatementHead, Entry[]>();
+  for (const head of source.statements ?? []) if (head) statements.set(head, []);
+  const rows = new Map<string, BookRow | null>();
+  for (const row of source.rows) {
     const { counterparty, line, isCancelled } = row;
-    const place = () => (line === undefined ? 'a row' : `the row in line ${line}`);
-    if (isCancelled && kind === 'full') continue;
+    const head = source.statements?.[row.page!];
+    if (isCancelled && (isFull || head)) continue;
     if (isCancelled && row.id === null)
-      bookError(`${place()} is cancelled, but has no id to say which row it was`);
+      bookError(`${placeOf(line)} is cancelled, but has no id to say which row it was`);
     const values = fillReference(rules, row.values);
-    const entry = kind === 'additions' ? statements.idOf(row) : undefined;
-    if (entry === null) continue;
-    const id = row.id ?? entry ?? createId({ counterparty, values });
-    if (row.id === null) givenIds.set(row, id);
-    if (identified.has(id)) bookError(`${place()} has the id of an earlier one`);
-    identified.set(id, isCancelled ? null : { id, counterparty, values, line });
+    if (head) {
+      statements.get(head)!.push({ counterparty, values, line, content: contentOf(counterparty, values) });
+      continue;
+    }
+    // The null character keeps these ids apart from the export's own.
+    const id = row.id ?? (source.isOnly ? `\0${rows.size}` : createId(contentOf(counterparty, values)));
+    if (rows.has(id)) bookError(`${placeOf(line)} has the id of an earlier one`);
+    rows.set(id, isCancelled ? null : { id, counterparty, values, line });
   }
-  return { rows: identified, givenIds };
+  const chains = new ChainChanges(known.store, source, rows, createId);
+  chains.add(statements);
+  return { rows, chains };
 }
 
-/** Lets a new row without an id of its own take the place of an equal absent one, whose match then stands. */
-function keepEqualRows(
-  rules: MatchingRules,
-  { rows, givenIds }: ReturnType<typeof identifyRows>,
-  absent: readonly Item[],
-  known: KnownRows,
-): void {
-  const spare = new Map<string, string[]>();
-  for (const item of absent.filter(({ id }) => /#\d+$/.test(id)).sort((a, b) => b.order - a.order))
-    append(spare, contentOf(rules, item), item.id);
-  for (const [exported, id] of spare.size > 0 ? givenIds : []) {
-    const row = rows.get(id)!;
-    const equal = spare.get(contentOf(rules, row));
-    if (!equal?.length || known.get(id)) continue;
-    const kept = equal.pop()!;
-    rows.delete(id);
-    rows.set(kept, { ...row, id: kept });
-    givenIds.set(exported, kept);
+/** Returns the kind of source of each account in an export. Refuses additions that could repeat known rows unnoticed. */
+function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows): Map<string, SourceKind> {
+  const kinds = new Map<string, SourceKind>();
+  for (const head of source.statements ?? []) if (head) kinds.set(accountKey(rules, head), 'bank statements');
+  for (const kind of source.statements || source.isOnly
+    ? []
+    : (['rows with ids', 'rows without ids'] as const)) {
+    const rows = source.rows.filter(({ id }) => (id === null) === (kind === 'rows without ids'));
+    for (const each of addReconciled(rules, [], { ours: rows.map(({ values }) => values) }))
+      kinds.set(accountKey(rules, each), kind);
   }
-}
-
-/** @throws `BookError` */
-export function compareExport(rules: MatchingRules, source: BookExport, known: KnownRows): ExportChanges {
-  const { kind, from = null } = source;
-  if (from !== null && rules.date === null) bookError('an export with a first date needs "matching.date"');
-  const isCovered = ({ values }: Item): boolean => from === null || (values[rules.date!] as bigint) >= from;
-  const statements = new BankStatementChanges(
-    source,
-    known.statementsOn,
-    `${source.digest}/${known.arrived}`,
-  );
-  const identified = identifyRows(rules, source, statements);
-  const { rows, givenIds } = identified;
-  const absent: Item[] = [];
-  const expected =
-    kind === 'full' ? known.all() : [...statements.dropped].flatMap((id) => known.get(id) ?? []);
-  for (const item of expected)
-    if (!rows.has(item.id) && (givenIds.size > 0 || isCovered(item))) absent.push(item);
-  keepEqualRows(rules, identified, absent, known);
-  const cancelled = absent.filter((item) => !rows.has(item.id) && isCovered(item));
-  if (kind === 'additions') {
-    const earlier = [...givenIds.values()].flatMap((id) => known.get(id) ?? []);
-    const amended = earlier.filter((item) => !isSameRow(rules, item, rows.get(item.id)!));
-    const changed = [...cancelled, ...amended].filter(({ id }) => !known.isProvisional(id)).length;
-    if (changed > 0)
-      expectConfirmed(
-        source,
-        `it replaces a statement that was read before, and changes ${changed} of its entries`,
+  for (const [account, kind] of source.kind === 'full' ? [] : kinds) {
+    const { kind: before = kind, opening = null } = statedOf(known.store).get(account) ?? {};
+    // A closing balance reveals a row of a table that counts twice, whatever the ids.
+    const isChecked =
+      opening !== null && source.balances?.some((each) => accountKey(rules, each) === account);
+    if (isChecked && ![before, kind].includes('bank statements')) continue;
+    if (before !== kind)
+      bookError(
+        `it has ${kind} for an account that was read from ${before}, so rows could count twice: keep to one kind of source, or read all rows once as a full export`,
       );
-    for (const [id, row] of rows) if (!row && known.get(id)) cancelled.push(known.get(id)!);
+    if (kind === 'rows without ids' && !known.isEmpty)
+      bookError(
+        'additions without ids could repeat known rows unnoticed: give each row an id, use bank statements, or read all rows as a full export',
+      );
   }
-  if (kind === 'full' && rows.size === 0 && cancelled.length > 0) expectConfirmed(source, 'it is empty');
-  expectFewCancelled(rules, source, cancelled, known, isCovered);
-  const { hasNewBalance } = statements;
-  return { rows, cancelled, hasNewBalance, statementDays: statements.days(givenIds) };
+  return kinds;
 }
 
-/** Refuses an export that cancels so many rows that it may be cut short. */
-function expectFewCancelled(
-  rules: MatchingRules,
-  source: BookExport,
-  cancelled: readonly Item[],
-  known: KnownRows,
-  isCovered: (item: Item) => boolean,
-): void {
-  if (cancelled.length <= FREE_CANCELLATIONS) return;
+/**
+ * Accepts an export, and stores the chains of its statements.
+ * @param doubts the caller's reasons why a person must confirm the export
+ * @returns its rows by id, with null for one that it cancels; the known rows that it cancels; and each account's kind of source
+ * @throws `BookError`, before anything is stored
+ */
+export function acceptExport(rules: MatchingRules, source: BookExport, known: KnownRows, doubts: string[]) {
+  const { rows, chains } = identifyRows(rules, source, known);
+  const kinds = checkSources(rules, source, known);
+  const cancelled: Item[] = [];
+  if (source.kind === 'full') {
+    for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
+    if (rows.size === 0 && cancelled.length > 0) doubts.push('it is empty');
+  } else
+    for (const [id, row] of rows) {
+      const item = known.get(id);
+      if (item && !row) cancelled.push(item);
+      if (item && row && totalOf(rules, [item.values]) !== totalOf(rules, [row.values]))
+        doubts.push(
+          `${placeOf(row.line)} has the id of a known row with another amount or sign and would replace it, so give it an id of its own if it is another payment`,
+        );
+    }
+  expectConfirmed(source, [...doubts, ...chains.doubts, ...largeLosses(rules, cancelled, known)]);
+  chains.commit();
+  return { rows, cancelled, kinds };
+}
+
+/** Describes the counterparties and accounts of which an export cancels so many rows that it may be cut short. */
+function largeLosses(rules: MatchingRules, cancelled: readonly Item[], known: KnownRows): string[] {
+  if (cancelled.length <= FREE_CANCELLATIONS) return [];
   const countBy = (items: Iterable<Item>): Map<string, number> => {
     const counts = new Map<string, number>();
-    for (const item of items) {
-      const account = rules.account === null ? null : item.values[rules.account]!;
-      for (const name of isCovered(item)
-        ? [rowText([item.counterparty]), rowText([item.counterparty, account])]
-        : [])
+    for (const { counterparty, values } of items) {
+      const account = rules.account === null ? null : values[rules.account]!;
+      for (const name of [rowText([counterparty]), rowText([counterparty, account])])
         counts.set(name, (counts.get(name) ?? 0) + 1);
     }
     return counts;
   };
   const sizes = countBy(known.all());
-  for (const [name, count] of countBy(cancelled))
-    if (count > FREE_CANCELLATIONS && count > FREE_SHARE * sizes.get(name)!)
-      expectConfirmed(
-        source,
+  const losses = [...countBy(cancelled)]
+    .filter(([name, count]) => count > FREE_CANCELLATIONS && count > FREE_SHARE * sizes.get(name)!)
+    .map(
+      ([name, count]) =>
         `it would cancel ${count} of the ${sizes.get(name)} rows of one counterparty or account`,
-      );
+    );
+  return [...new Set(losses)];
 }

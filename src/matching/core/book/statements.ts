@@ -1,200 +1,230 @@
 /**
- * Recognises the entries that a book has already read from another bank statement, for each account and booking day.
+ * The chain of bank statements of each account. Each statement must open with the balance at which the one before closed
+ * and, where the bank numbers them, have the next number. A statement is identified by its account, period and number,
+ * because balances alone do not tell the days of a swept account apart.
  *
- * The entries of intraday **reports** and notifications are provisional: the day's statement replaces them all. A second
- * statement of a day either follows the first or corrects it. Names alone do not show which, because many banks give all
- * statements one number. Entries alone do not either, because a double debit looks like a repeat. Balances nearly always do.
+ * A new statement is inserted, or takes the place of known ones. If it has all their entries, it repeats or extends them.
+ * Otherwise it replaces them, which a person must confirm, as they must confirm a new gap. A statement that overlaps others in
+ * any other way is refused. Gaps are not stored: they are the places where the chain does not join.
  */
 
-import type { BankStatementEntry, BankStatementHead } from '../../../data/matching-rules/statements.js';
-import { append } from '../rows.js';
-import type { BookExport, ExportRow } from './types.js';
+import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
+import { formatDay } from '../../../data/schema/date.js';
+import { append, rowText } from '../rows.js';
+import type { BookRow } from '../types.js';
+import type { BookStore, Table } from './store.js';
+import { type BookExport, bookError, type StatementGap } from './types.js';
 
-interface Entry extends Pick<BankStatementEntry, 'text' | 'hasReference'> {
-  /** The id of its row. A new entry has a fresh one, until it is recognised. */
-  id: string;
+/** A statement in a chain. */
+export interface Link extends BankStatementHead {
+  /** The numbers of the statement and of those whose place it has taken. */
+  readonly numbers: readonly number[];
+  /** The id of its first entry, under which the ids of all are stored. An idle statement has none. */
+  readonly key: string | undefined;
+  /** Whether it has replaced another version. That version, if it came again, could look like an extension. */
+  readonly isCorrected: boolean;
 }
 
-/** The entries of one statement on one booking day, with the balances before and after them. */
-interface Part extends Pick<BankStatementHead, 'name' | 'day' | 'opening' | 'closing'> {
-  /** The statement's own opening balance, and all its booking days. */
-  readonly start: bigint | null;
-  readonly days: readonly bigint[];
-  readonly entries: readonly Entry[];
+/** An entry of a statement. Entries are equal if they have the same content, which is all that a counterparty sees. */
+export type Entry = Omit<BookRow, 'id'> & { readonly content: string };
+
+/** The limit on the statements of one account in one export. The time to place them grows with its square. */
+const MAX_STATEMENTS = 10_000;
+
+const nameOf = ({ number, day, isReport }: BankStatementHead): string =>
+  `${isReport ? 'the report' : number > 0 ? `statement ${number}` : 'the statement'} of ${formatDay(day)}`;
+
+/** Returns whether a new statement has the day of a known one that is no report, and no number tells them apart. */
+const isNamesake = (link: Link, { day, number, format }: BankStatementHead): boolean =>
+  link.day === day &&
+  !link.isReport &&
+  (!number || !link.number || link.format !== format || link.numbers.includes(number));
+
+/** Returns whether no number is missing between two statements. Numbers may restart at 1, or always be the same. */
+const isConsecutive = (before: Link, after: Link): boolean =>
+  after.numbers.some((next) => next === 1 || before.numbers.some((last) => [0, 1].includes(next - last)));
+
+/** Returns the places where the balances or the numbers of a chain do not join. */
+function discontinuities(links: readonly Link[]) {
+  let numbered: Link | undefined;
+  return links.flatMap((after, at) => {
+    const amount = after.opening - (links[at - 1]?.closing ?? after.opening);
+    const last = numbered;
+    // A report does not stand in for the numbered statement of its day.
+    if (!after.isReport || after.numbers.length > 0) numbered = after;
+    const skips = !!last?.numbers.length && after.numbers.length > 0 && !isConsecutive(last, after);
+    if (amount === 0n && !skips) return [];
+    // Numbers that jump with the format need a confirmation, but no statement could ever close that gap.
+    const isGap = amount !== 0n || last!.format === after.format;
+    return { before: amount === 0n ? last! : links[at - 1]!, after, amount, isGap };
+  });
 }
 
-/** All that a book has read for one account and booking day. */
-export interface BankStatementDay {
-  /** The parts of statements, oldest first. */
-  readonly parts: Part[];
-  /** The ids of the entries of reports, by their texts. There are none once there is a statement. */
-  readonly reported: Map<string, string[]>;
-  /** The signatures of those reports. */
-  readonly reports: Set<string>;
-}
-
-const signatureOf = ({ name, opening, closing, entries }: Part): string =>
-  [name, opening, closing, ...entries.map(({ text }) => text)].join('\n');
-
-function byText(entries: readonly Entry[]): Map<string, Entry[]> {
-  const lists = new Map<string, Entry[]>();
-  for (const entry of entries) append(lists, entry.text, entry);
-  return lists;
-}
-
-/** Returns the known parts of a day that have the same bookings as a new one, rather than earlier or later ones. */
-function versionsOf(part: Part, known: readonly Part[]): Part[] {
-  const copy = known.find((each) => each.closing === part.closing && signatureOf(each) === signatureOf(part));
-  if (copy) return [copy];
-  const texts = byText(part.entries);
-  const hasAll = (entries: readonly Entry[]): boolean =>
-    [...byText(entries)].every(([text, { length }]) => length <= (texts.get(text)?.length ?? 0));
-  const isNext = part.opening === known.at(-1)?.closing;
-  const isVersion = (other: Part): boolean => {
-    const common = other.entries.filter(({ text }) => texts.has(text));
-    const isReferenced = common.some(({ hasReference }) => hasReference);
-    const isReissue = part.name === other.name && part.day === other.day;
-    if (part.opening !== other.opening) {
-      const isAdjacent = isNext || part.opening === other.closing || part.closing === other.opening;
-      return !isAdjacent && (isReferenced || isReissue);
-    }
-    // A later statement may have an entry that is booked back, and open with this balance by chance.
-    if (isReferenced || (!isNext && (common.length > 0 || part.day === other.day))) return true;
-    // The balance has come back, as on a swept account, so the next statement would open alike too.
-    if (other.closing === other.opening && hasAll(other.entries)) return true;
-    return isReissue && (common.length > 0 || part.closing === other.closing);
-  };
-  const named = known.findLastIndex(
-    (each) => each.name === part.name && each.opening === part.opening && isVersion(each),
+/** Returns the gaps of a chain, oldest first. */
+export const gapsOf = (links: readonly Link[]): StatementGap[] =>
+  discontinuities(links).flatMap(({ after: { account, currency, day }, amount, isGap }) =>
+    isGap ? { account, currency, day, amount } : [],
   );
-  const first = named < 0 ? known.findIndex(isVersion) : named;
-  if (first < 0) return [];
-  // One statement may stand for several.
-  const versions = [known[first]!];
-  for (const next of known.slice(first + 1)) {
-    if (!hasAll([...versions, next].flatMap(({ entries }) => entries))) break;
-    versions.push(next);
-  }
-  return versions;
-}
 
-/** The effect of an export's statements on a book. It takes them one by one, and changes nothing in the store. */
-export class BankStatementChanges {
-  /** The ids of the entries that statements have replaced, and no longer have. */
-  readonly dropped = new Set<string>();
-  /** Whether a statement has another balance than the one that it replaces. */
-  hasNewBalance = false;
-  readonly #entries = new Map<ExportRow, Entry>();
-  /** The latest entry with each id. */
-  readonly #latest = new Map<string, Entry>();
-  readonly #days = new Map<string, BankStatementDay>();
+/** Returns the table of the chains, by account and currency. */
+export const chainsOf = (store: BookStore): Table<readonly Link[]> => store.table('statements');
 
-  /** @param prefix the beginning of fresh ids */
+/** The effect of an export's statements on the chains. It changes nothing in the store before {@link commit}. */
+export class ChainChanges {
+  /** The reasons why a person must confirm the export. */
+  readonly doubts: string[] = [];
+  readonly #chains = new Map<string, Link[]>();
+  /** The ids of the entries of each changed statement. They are stored apart from the chains, which every export reads. */
+  readonly #entries = new Map<string, readonly string[]>();
+  readonly #storedEntries: Table<readonly string[]>;
+
+  /**
+   * @param rows receives the entries by id, with null for those that a replacement no longer has
+   * @param createId returns an unused id: the content, `#` and a number
+   */
   constructor(
+    private readonly store: BookStore,
     private readonly source: BookExport,
-    private readonly load: (key: string) => BankStatementDay | undefined,
-    prefix: string,
+    private readonly rows: Map<string, BookRow | null>,
+    private readonly createId: (content: string) => string,
   ) {
-    const { statements = [], rows } = source;
-    const byStatement = new Map(statements.map((head) => [head, new Map<string, Entry[]>()]));
-    for (const row of rows) {
-      if (!row.entry || row.id !== null || row.isCancelled) continue;
-      const { statement, booked, text, hasReference } = row.entry;
-      const entry = { text, hasReference, id: `${prefix}#${this.#entries.size}` };
-      this.#entries.set(row, entry);
-      append(byStatement.get(statements[statement]!)!, `${booked}`, entry);
-    }
-    for (const [head, entries] of byStatement) this.#add(head, entries);
+    this.#storedEntries = store.table('entries');
   }
 
-  /** Returns the id of a row, null if another report or statement supersedes it, and undefined if it is no entry. */
-  idOf(row: ExportRow): string | null | undefined {
-    const entry = this.#entries.get(row);
-    return entry && (this.#latest.get(entry.id) === entry && !this.dropped.has(entry.id) ? entry.id : null);
-  }
-
-  /** Returns the days to store, by their keys, with the ids that the rows have in the end. */
-  days(ids: ReadonlyMap<ExportRow, string>): ReadonlyMap<string, BankStatementDay> {
-    const renamed = new Map<string, string>();
-    for (const [row, { id }] of this.#entries) if (ids.has(row)) renamed.set(id, ids.get(row)!);
-    const rename = (id: string): string => renamed.get(id) ?? id;
-    for (const entry of this.#entries.values()) entry.id = rename(entry.id);
-    for (const { reported } of this.#days.values())
-      for (const [text, known] of reported) reported.set(text, known.map(rename));
-    return this.#days;
-  }
-
-  /** Returns a copy of a stored day. A full export starts anew on the days that it covers. */
-  #dayOf({ account, currency }: BankStatementHead, day: bigint): BankStatementDay {
-    const key = `${day} ${currency} ${account}`;
-    if (!this.#days.has(key)) {
-      const { kind, from } = this.source;
-      const {
-        parts = [],
-        reported,
-        reports,
-      } = (kind === 'full' && day >= (from ?? day) ? null : this.load(key)) ?? {};
-      this.#days.set(key, { parts: [...parts], reported: new Map(reported), reports: new Set(reports) });
-    }
-    return this.#days.get(key)!;
-  }
-
-  #add(head: BankStatementHead, entries: ReadonlyMap<string, Entry[]>): void {
-    const { name, day, opening: start, totals } = head;
-    const days = [...totals.keys()];
-    // A correction may have removed all entries of one day.
-    const ownDay = day === null ? [] : this.#dayOf(head, day).parts;
-    const earlier = ownDay.find((each) => each.name === name && each.day === day && each.start === start);
-    let opening = start;
-    for (const booked of [...new Set(days.concat(day ?? [], earlier?.days ?? []))].sort((a, b) =>
-      Number(a - b),
-    )) {
-      const closing = opening === null ? null : opening + (totals.get(booked) ?? 0n);
-      const part = { name, day, start, days, opening, closing, entries: entries.get(`${booked}`) ?? [] };
-      if (head.isReport) this.#addReport(part, this.#dayOf(head, booked));
-      else this.#addStatement(part, this.#dayOf(head, booked));
-      opening = closing;
+  /**
+   * Places the statements in their chains, which a full export begins anew.
+   * @throws `BOOK_INVALID`
+   */
+  add(statements: ReadonlyMap<BankStatementHead, readonly Entry[]>): void {
+    const byAccount = new Map<string, BankStatementHead[]>();
+    for (const each of statements.keys()) append(byAccount, rowText([each.account, each.currency]), each);
+    for (const [key, heads] of byAccount) {
+      if (heads.length > MAX_STATEMENTS)
+        bookError(`an account has more than ${MAX_STATEMENTS} statements: export fewer days at a time`);
+      const stored = chainsOf(this.store).get(key) ?? [];
+      const links = this.source.kind === 'full' ? [] : [...stored];
+      for (const head of heads.sort((a, b) => Number(a.day - b.day) || a.number - b.number))
+        this.#place(links, head, statements.get(head)!);
+      this.#chains.set(key, links);
+      this.#doubtNew(stored, links, false);
+      // A gap is a break either way, and a book that ends with this export has nothing to protect.
+      if (!this.source.isOnly) this.#doubtNew(stored, links, true);
     }
   }
 
-  #addStatement(part: Part, { parts, reported, reports }: BankStatementDay): void {
-    const versions = versionsOf(part, parts);
-    const texts = byText(part.entries.toReversed());
-    const provisional = [...reported].flatMap(([text, ids]) => ids.map((id) => ({ text, id })));
-    for (const { text, id } of [...versions.flatMap(({ entries }) => entries), ...provisional]) {
-      const entry = texts.get(text)?.pop();
-      if (entry) entry.id = id;
-      else this.dropped.add(id);
-    }
-    for (const entry of part.entries) this.#latest.set(entry.id, entry);
-    reported.clear();
-    reports.clear();
-    if (versions.length === 0) parts.push(part);
-    else {
-      this.hasNewBalance ||= versions.at(-1)!.closing !== part.closing;
-      parts.splice(parts.indexOf(versions[0]!), versions.length, part);
-    }
+  commit(): void {
+    if (this.source.kind === 'full')
+      for (const table of [chainsOf(this.store), this.#storedEntries]) table.clear();
+    for (const [key, links] of this.#chains) chainsOf(this.store).set(key, links);
+    for (const [key, ids] of this.#entries) this.#storedEntries.set(key, ids);
   }
 
-  /** A report has only new entries, unless it repeats a bank's reference, an earlier report, or all of them and more. */
-  #addReport(part: Part, { parts, reported, reports }: BankStatementDay): void {
-    if (parts.length > 0) return;
-    const texts = byText(part.entries);
-    const surpluses = () => [...reported].map(([text, ids]) => (texts.get(text)?.length ?? 0) - ids.length);
-    const isCumulative =
-      texts.size >= reported.size &&
-      surpluses().every((surplus) => surplus >= 0) &&
-      (texts.size > reported.size || surpluses().some((surplus) => surplus > 0));
-    const repeats = isCumulative || reports.has(signatureOf(part));
-    for (const [text, entries] of texts) {
-      const known = reported.get(text) ?? [];
-      const repeated = repeats || entries[0]!.hasReference ? known : [];
-      for (const [at, entry] of entries.entries()) {
-        entry.id = repeated[at] ?? entry.id;
-        this.#latest.set(entry.id, entry);
-      }
-      reported.set(text, known.concat(entries.slice(repeated.length).map(({ id }) => id)));
+  /** Asks about the discontinuities of one kind if they have become more. A late statement may narrow one freely. */
+  #doubtNew(stored: readonly Link[], links: readonly Link[], isGap: boolean): void {
+    const find = (chain: readonly Link[]) => discontinuities(chain).filter((each) => each.isGap === isGap);
+    if (find(links).length <= find(stored).length) return;
+    for (const { before, after, amount } of find(links).reverse())
+      this.doubts.push(
+        `the ${amount === 0n ? 'number' : 'opening balance'} of ${nameOf(after)} does not follow ${nameOf(before)}, so read any missing statement first${isGap ? ', or the gap becomes a break' : ''}`,
+      );
+  }
+
+  #idsOf(links: readonly Link[]): string[] {
+    return links.flatMap(({ key }) => (key ? (this.#entries.get(key) ?? this.#storedEntries.get(key)!) : []));
+  }
+
+  /** Pairs entries with the equal ones of known statements. Returns their ids, and the entries and ids that are left. */
+  #compare(entries: readonly Entry[], links: readonly Link[]) {
+    const spare = new Map<string, string[]>();
+    for (const id of this.#idsOf(links).reverse()) append(spare, id.slice(0, id.lastIndexOf('#')), id);
+    const ids = entries.map(({ content }) => spare.get(content)?.pop());
+    return { ids, added: entries.filter((_, at) => !ids[at]), dropped: [...spare.values()].flat() };
+  }
+
+  /** Returns the known statements of which a new one is a version. `near` has those whose periods overlap its own. */
+  #versionsOf(links: Link[], near: Link[], head: BankStatementHead, entries: readonly Entry[]): Link[] {
+    const { day, number, opening, isReport } = head;
+    const hasAll = (...others: Link[]): boolean => this.#compare(entries, others).dropped.length === 0;
+    const ofDay = near.filter((each) => each.day === day);
+    const named = ofDay.filter((each) => isNamesake(each, head));
+    const isNext =
+      named.length === 0 &&
+      ofDay.some((each) => each.closing === opening && each.numbers.includes(number - 1));
+    const alike = ofDay.filter((each) => each.opening === opening && (each.isReport || !isNext));
+    // Banks that write the same number on all statements may send several a day, each opening where the last closed.
+    const hasNewOpening = (link: Link): boolean =>
+      number > 1 || ofDay.at(-1)!.closing !== opening || links[links.indexOf(link) - 1]?.closing === opening;
+    const extended = near.filter((each) => each.opening === opening && each.key && hasAll(each));
+    const reissued = named.filter((each) => each.firstDay >= head.firstDay && hasNewOpening(each));
+    // The strongest evidence comes first: the same entries, all entries, the same opening balance, the same day.
+    const first =
+      alike.find((each) => hasAll(each) && this.#idsOf([each]).length === entries.length) ??
+      extended.find((each) => each.day < day || alike.includes(each)) ??
+      alike.findLast((each) => named.includes(each)) ??
+      alike[0] ??
+      (isReport ? undefined : (ofDay.find((each) => each.isReport) ?? reissued.at(-1)));
+    if (!first) return [];
+    // One statement may stand for several.
+    const versions = [first];
+    for (const next of links.slice(links.indexOf(first) + 1)) {
+      const isCovered = first.day < day || (first.isReport && next.isReport);
+      if (next.day > day || !(isCovered || (next.key && hasAll(...versions, next)))) break;
+      versions.push(next);
     }
-    reports.add(signatureOf(part));
+    return versions;
+  }
+
+  /** Puts a statement into its chain, or refuses it. */
+  #place(links: Link[], head: BankStatementHead, entries: readonly Entry[]): void {
+    const { day, number, opening } = head;
+    const near = links.filter((each) => each.day >= head.firstDay && each.firstDay <= day);
+    const versions = this.#versionsOf(links, near, head, entries);
+    const [first] = versions;
+    const isBefore = (link: Link) =>
+      link.day < day || (link.day === day && (!number || link.number <= number));
+    const at = first ? links.indexOf(first) : links.findLastIndex(isBefore) + 1;
+    const isJoined = at > 0 ? links[at - 1]!.closing === opening : links[0]?.opening === head.closing;
+    // A report that later ones have overtaken says nothing new. One that continues another may hold a double debit.
+    const mayBeOvertaken = first || (entries.length > 0 && !(isJoined && links[at - 1]?.isReport));
+    if (head.isReport && mayBeOvertaken && this.#compare(entries, near).added.length === 0) return;
+
+    const { ids, added, dropped } = this.#compare(entries, versions);
+    const name = `${nameOf(head)} in line ${head.line}`;
+    for (const other of near.filter((each) => !versions.includes(each))) {
+      // Equal entries are separate bookings if the balances lead from one statement to another of a different name.
+      const isApart = first ? first.opening === opening : isJoined && !isNamesake(other, head);
+      const isProven = isApart && other.opening !== opening;
+      const mayRepeat = !isProven && this.#compare(added, [other]).added.length < added.length;
+      const isStale = other.day > day || (head.isReport && !isJoined && other.day === day && !other.isReport);
+      if (mayRepeat && isJoined && (other.day === day || (other.day < day && !first)))
+        this.doubts.push(`${name} repeats entries of ${nameOf(other)}, and they would count twice`);
+      else if (mayRepeat || (isStale && !first))
+        bookError(
+          `${name} overlaps ${nameOf(other)}, but neither repeats nor extends it: leave it out, or read the right statements once as a full export`,
+        );
+    }
+    const wasCorrected = versions.some(({ isCorrected }) => isCorrected);
+    const isReplacement =
+      dropped.length > 0 ||
+      (first && first.opening !== opening && !first.isReport) ||
+      (wasCorrected && added.length > 0);
+    if (isReplacement)
+      this.doubts.push(
+        `${name} replaces ${nameOf(first!)}, which cancels ${dropped.length} and adds ${added.length} of its entries`,
+      );
+
+    const ownIds = entries.map(({ content, ...row }, i) => {
+      const id = ids[i] ?? this.createId(content);
+      this.rows.set(id, { id, ...row });
+      return id;
+    });
+    for (const id of dropped) this.rows.set(id, null);
+    for (const { key } of versions) if (key) this.#entries.set(key, []);
+    const [key] = ownIds;
+    if (key) this.#entries.set(key, ownIds);
+    const numbers = [...new Set([number, ...versions.flatMap((each) => each.numbers)])].filter(Boolean);
+    const { format } = versions.find((each) => each.numbers.length > 0) ?? head;
+    const isCorrected = isReplacement || wasCorrected;
+    links.splice(at, versions.length, { ...head, numbers, format, key, isCorrected });
   }
 }

@@ -1,23 +1,25 @@
 /** The inputs and the views of a `Book`. Days count from 1970-01-01, and rows are in the bank's own orientation. */
 
-import type {
-  BankStatementEntry,
-  BankStatementHead,
-  ClosingBalance,
-} from '../../../data/matching-rules/statements.js';
+import { ConcordatError } from '../../../crypto/encoding/error.js';
+import type { BankStatementHead, ClosingBalance } from '../../../data/matching-rules/statements.js';
 import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
 
 /** The reasons why a book does not take in an export. It is then unchanged. */
 export type BookError =
-  /** The export contradicts itself, or the store is another bank's. */
+  /** The export contradicts itself or the book, or the store is another bank's. */
   | { readonly code: 'BOOK_INVALID'; readonly reason: string }
-  /** The export may be incomplete, so an operator must confirm its `digest`. */
+  /** The export may be incomplete or replace what it should not, so an operator must confirm its `digest`. */
   | { readonly code: 'EXPORT_UNCONFIRMED'; readonly reason: string; readonly digest: string };
+
+export function bookError(reason: string): never {
+  throw new ConcordatError<BookError>({ code: 'BOOK_INVALID', reason }, reason);
+}
 
 /** A row of an export. */
 export interface ExportRow extends Omit<BookRow, 'id'> {
   readonly id: string | null;
-  readonly entry?: BankStatementEntry | undefined;
+  /** For an entry of a bank statement, its index in the export's `statements`. */
+  readonly page?: number | undefined;
   /** Whether the export marks the row as cancelled. */
   readonly isCancelled?: boolean | undefined;
 }
@@ -27,15 +29,18 @@ export interface BookExport {
   /** `full`: all live rows, so that a known row that is absent is cancelled. `additions`: new and amended rows. */
   readonly kind: 'full' | 'additions';
   readonly rows: readonly ExportRow[];
-  /** The first date that a full export covers. Known rows before it stay as they are. */
-  readonly from?: bigint | null | undefined;
-  /** A digest of the source. Additions with a digest that was already imported are skipped. */
+  /** A digest of the source. Additions from a table with a digest that was already imported are skipped. */
   readonly digest: string;
   readonly isConfirmed?: boolean | undefined;
-  /** The closing balances that the source states. */
+  /** Set if the book will take no other export. Rows then need no lasting ids, and a gap no confirmation. */
+  readonly isOnly?: boolean | undefined;
+  /** The closing balances that an operator gives for accounts of the book. */
   readonly balances?: readonly ClosingBalance[];
-  /** The statement of each page, if the source has bank statements. The pages of one share an object. */
-  readonly statements?: readonly BankStatementHead[] | undefined;
+  /**
+   * The statement of each page, if the source has bank statements. The pages of one share an object. A page without booked
+   * balances has null, and may have rows only if `isOnly` is set.
+   */
+  readonly statements?: readonly (BankStatementHead | null)[] | undefined;
   /** The day of the reading. */
   readonly day: number;
 }
@@ -47,6 +52,21 @@ export interface ImportSummary {
   readonly cancelled: number;
   /** Whether the export was skipped, because it had been imported before. */
   readonly isRepeat: boolean;
+}
+
+/** A known row that an export has amended or cancelled. */
+export interface RowChange {
+  readonly before: BookRow;
+  /** The new version, or null if the row is cancelled. */
+  readonly after: BookRow | null;
+}
+
+/** A place in an account's chain where statements are missing. It is a break until they arrive, or a full export has none. */
+export interface StatementGap extends Pick<BookBalance, 'account' | 'currency'> {
+  /** The closing day of the statement after the gap. */
+  readonly day: bigint;
+  /** The total of the missing entries. It is 0 if only the numbers of the statements show the gap. */
+  readonly amount: bigint;
 }
 
 /** A row in a book. */

@@ -63,6 +63,8 @@ export interface BankStatement {
   /** The statement's sequence number. Like `page`, it is 0 or NaN if the file does not give it. */
   readonly number: number;
   readonly page: number;
+  /** The format, if it has sequence numbers. */
+  readonly format?: 'mt940' | 'camt';
   /** The date of the closing balance, if the file gives it. */
   readonly day?: bigint | null;
   /** Whether it is an intraday report or a notification. */
@@ -108,6 +110,11 @@ export class Diagnostics {
       { code, source, line, reason },
       `${source}:${line}: ${reason}`,
     );
+  }
+
+  /** Rejects a file in which a page is missing or a statement is repeated. */
+  refuseSequence(line: number, reason: string): never {
+    return this.refuse(line, reason, 'SOURCE_BANK_STATEMENT_SEQUENCE');
   }
 
   note(line: number, text: string): void {
@@ -157,7 +164,7 @@ export function bankStatementTable(
 /** Converts an entry to a row of {@link bankStatementTable}. */
 export function entryRow(
   { account, opening, member }: BankStatement,
-  statement: number,
+  page: number,
   entry: Booking,
   texts: readonly string[],
 ): SourceRow {
@@ -174,45 +181,47 @@ export function entryRow(
     entry.code,
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
-  const hasReference = !['', 'NONREF', 'NOTPROVIDED'].includes(entry.bankReference);
-  const details = hasReference
-    ? entry.bankReference
-    : `${valueDate} ${ownerReference} ${entry.texts.information ?? ''}`;
-  const text = `${cells[0]} ${details}`;
-  return {
-    line,
-    cells,
-    typed: TYPED,
-    member,
-    entry: { statement, booked: entry.booked, text, hasReference },
-  };
+  return { line, cells, typed: TYPED, member, page };
 }
 
-/** Returns the head of each page's statement. The pages have been checked. */
-export function statementHeads(pages: readonly BankStatement[]): BankStatementHead[] {
-  const current = new Map<string, BankStatementHead & { totals: Map<bigint, bigint> }>();
-  return pages.map(({ id, number, account, day = null, opening, closing, entries, isReport = false }) => {
-    const { currency, amount: end } = closing;
-    const key = `${currency} ${account}`;
-    // BAI2 often has only the closing balance.
-    const implied = end === null ? null : entries.reduce((balance, { amount }) => balance - amount, end);
-    const start = {
-      account,
-      currency,
-      name: `${number || id}`,
-      opening: opening.amount ?? implied,
-      totals: new Map<bigint, bigint>(),
-    };
-    const head = Object.assign((opening.isInterim && current.get(key)) || start, {
-      day,
-      closing: end,
-      isReport: isReport || end === null,
-    });
-    for (const { booked, amount } of entries)
-      head.totals.set(booked, (head.totals.get(booked) ?? 0n) + amount);
-    current.set(key, head);
-    return head;
+/** Returns the head of each page's statement, or null if it has no date or no closing balance. The pages have been checked. */
+export function statementHeads(pages: readonly BankStatement[]): (BankStatementHead | null)[] {
+  const statements = joinPages(pages);
+  const heads = new Map([...new Set(statements)].map((each) => [each, headOf(each)]));
+  return statements.map((each) => heads.get(each)!);
+}
+
+/** Returns all pages of each page's statement. The pages of one statement share that list. */
+function joinPages(pages: readonly BankStatement[]): BankStatement[][] {
+  const current = new Map<string, BankStatement[]>();
+  return pages.map((page) => {
+    const key = `${page.opening.currency} ${page.account}`;
+    if (!page.opening.isInterim || !current.has(key)) current.set(key, []);
+    current.get(key)!.push(page);
+    return current.get(key)!;
   });
+}
+
+function headOf(pages: readonly BankStatement[]): BankStatementHead | null {
+  const { account, format, opening, isReport = false } = pages[0]!;
+  const { currency, amount: closing } = pages.at(-1)!.closing;
+  const entries = pages.flatMap((page) => page.entries);
+  const days = entries.map(({ booked }) => booked).sort((a, b) => Number(a - b));
+  const day = pages.at(-1)!.day ?? days.at(-1);
+  if (closing === null || day === undefined) return null;
+  return {
+    account,
+    currency,
+    line: opening.line,
+    number: isReport ? 0 : pages[0]!.number || 0,
+    format,
+    firstDay: days.find((booked) => booked < day) ?? day,
+    day,
+    // BAI2 often has only the closing balance.
+    opening: entries.reduce((balance, { amount }) => balance - amount, closing),
+    closing,
+    isReport,
+  };
 }
 
 function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagnostics): void {
@@ -242,9 +251,7 @@ function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagn
   }
   for (const { closing, member } of last.values())
     if (closing.isInterim)
-      ofSource
-        .of(member)
-        .refuse(closing.line, 'a page is missing after this one', 'SOURCE_BANK_STATEMENT_SEQUENCE');
+      ofSource.of(member).refuseSequence(closing.line, 'a page is missing after this one');
 }
 
 /**
@@ -262,7 +269,7 @@ function checkSequence(
   const follows = closed === amount || closed === null || amount === null;
   const skips = (count: 'number' | 'page'): boolean => !!before?.[count] && next[count] > before[count] + 1;
   if (isInterim !== (before?.closing.isInterim ?? false) || (isInterim && (!follows || skips('page'))))
-    diagnostics.refuse(line, 'a page is missing before this one', 'SOURCE_BANK_STATEMENT_SEQUENCE');
+    diagnostics.refuseSequence(line, 'a page is missing before this one');
   if (before && !follows)
     diagnostics.note(
       line,
@@ -277,54 +284,30 @@ function checkSequence(
  * statements. Such entries would otherwise silently count twice. Comparing ids is not enough: a copy may have
  * its own id, and a monthly statement repeats the entries of the daily ones.
  */
-function checkRepeats(bankStatements: readonly BankStatement[], diagnostics: Diagnostics): void {
+function checkRepeats(pages: readonly BankStatement[], ofSource: Diagnostics): void {
   const seen = new Set<string>();
-  /**
-   * The index in `bankStatements` of the first page of each account's current statement. `origins` maps each
-   * entry to that index for the statement in which the entry first appeared.
-   */
-  const current = new Map<string, number>();
-  const origins = new Map<string, number>();
-  for (const [
-    place,
-    { id, account, opening, closing, entries, summed, member },
-  ] of bankStatements.entries()) {
-    const accountKey = `${opening.currency} ${account}`;
-    if (!opening.isInterim || !current.has(accountKey)) current.set(accountKey, place);
+  const statements = joinPages(pages);
+  /** The statement in which each entry first appeared. */
+  const origins = new Map<string, unknown>();
+  for (const [at, { id, account, opening, closing, entries, summed, member }] of pages.entries()) {
+    const diagnostics = ofSource.of(member);
     const again = entries.filter(({ booked, amount, bankReference, ownerReference }) => {
-      const entry = [accountKey, booked, amount, bankReference, ownerReference].join('\n');
-      if (!origins.has(entry)) origins.set(entry, current.get(accountKey)!);
-      return origins.get(entry) !== current.get(accountKey);
+      const entry = [opening.currency, account, booked, amount, bankReference, ownerReference].join('\n');
+      if (!origins.has(entry)) origins.set(entry, statements[at]);
+      return origins.get(entry) !== statements[at];
     });
-    const [first] = entries;
-    if (!first) continue;
-    const outline = [
-      accountKey,
-      opening.amount,
-      closing.amount,
-      summed ?? entries.length,
-      first.booked,
-      first.bankReference,
-    ].join('\n');
-    const isCopy =
-      seen.has(outline) &&
-      again.length === entries.length &&
-      entries.some(({ bankReference }) => bankReference);
-    if (isCopy || seen.has(`${outline}\n${id}`))
-      diagnostics
-        .of(member)
-        .refuse(
-          opening.line,
-          'this statement is in the file twice: remove one copy',
-          'SOURCE_BANK_STATEMENT_SEQUENCE',
-        );
+    if (!entries[0]) continue;
+    const { booked, bankReference } = entries[0];
+    const figures = [opening.amount, closing.amount, summed ?? entries.length, booked];
+    const outline = [opening.currency, account, ...figures, bankReference].join('\n');
+    const isAlike = again.length === entries.length && entries.some((entry) => entry.bankReference);
+    if (seen.has(isAlike ? outline : `${outline}\n${id}`))
+      diagnostics.refuseSequence(opening.line, 'this statement is in the file twice: remove one copy');
     seen.add(outline).add(`${outline}\n${id}`);
     for (const { line } of again)
-      diagnostics
-        .of(member)
-        .note(
-          line,
-          'an entry has the day, amount and references of one in another statement, and both count: they may overlap',
-        );
+      diagnostics.note(
+        line,
+        'an entry has the day, amount and references of one in another statement: they may overlap',
+      );
   }
 }

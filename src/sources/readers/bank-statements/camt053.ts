@@ -274,11 +274,7 @@ export class CamtParser {
   /** Checks that the last message has all its pages. */
   end(): void {
     const page = this.#unfinished;
-    page?.diagnostics.refuse(
-      page.line,
-      'a page is missing after this one: add it',
-      'SOURCE_BANK_STATEMENT_SEQUENCE',
-    );
+    page?.diagnostics.refuseSequence(page.line, 'a page is missing after this one: add it');
   }
 
   #document(line: number, namespace: string): void {
@@ -304,10 +300,9 @@ export class CamtParser {
     const { diagnostics } = this;
     const number = Number(part.one('MsgPgntn/PgNb') || 1);
     if (number !== (this.#unfinished?.number ?? 0) + 1)
-      diagnostics.refuse(
+      diagnostics.refuseSequence(
         part.line,
         'a page is missing before this one: add it, or put the pages in order',
-        'SOURCE_BANK_STATEMENT_SEQUENCE',
       );
     const isLast = part.flag('MsgPgntn/LastPgInd', true);
     this.#unfinished = isLast ? undefined : { number, line: part.line, diagnostics };
@@ -421,6 +416,7 @@ export class CamtParser {
       account,
       number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
       page: Number(page),
+      format: 'camt',
       isReport: !needsBalances,
       day: closes?.optionalDay('Dt') ?? part.dayOf(part.one('CreDtTm')),
       opening,

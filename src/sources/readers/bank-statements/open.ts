@@ -29,20 +29,10 @@ const CHUNK_LENGTH = 2 ** 18;
 /** The limit for one element. The parser holds all its attributes, each in an object much larger than its text. */
 const MAX_ATTRIBUTES = 256;
 
-/** The statements of all files of a source, and the notices about their encoding. */
-interface Contents {
-  readonly bankStatements: BankStatement[];
-  readonly notices: string[];
-}
-
 const FORMATS = {
-  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS, read: textReader(async () => parseMt940) },
-  bai2: {
-    maxBytes: MAX_MT940_BYTES,
-    texts: ['information'],
-    read: textReader(async () => (await import('./bai2.js')).parseBai2),
-  },
-  camt053: { maxBytes: MAX_TABLE_BYTES, texts: CAMT053_TEXTS, read: readCamt },
+  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS },
+  bai2: { maxBytes: MAX_MT940_BYTES, texts: ['information'] },
+  camt053: { maxBytes: MAX_TABLE_BYTES, texts: CAMT053_TEXTS },
 };
 
 /**
@@ -58,11 +48,14 @@ export async function openBankStatements(
 ): Promise<Source> {
   expectDialect(path, format, dialect);
   if (format === 'bai2') return (await import('./bai2.js')).openBai2(path, dialect);
-  const { maxBytes, read } = FORMATS[format];
   const diagnostics = new Diagnostics(path);
-  const bytes = readWholeFile(path, maxBytes);
-  const contents = await read([{ diagnostics, size: bytes.length, read: async () => bytes }], dialect);
-  return sourceOf(format, contents, diagnostics, dialect);
+  const bytes = readWholeFile(path, FORMATS[format].maxBytes);
+  return sourceOf(
+    format,
+    [{ diagnostics, size: bytes.length, read: async () => bytes }],
+    diagnostics,
+    dialect,
+  );
 }
 
 /**
@@ -82,11 +75,10 @@ export async function openBankStatementArchive(
   try {
     const { format, files } = await listBankStatementFiles(archive, named, diagnostics);
     expectDialect(path, format, dialect);
-    const { maxBytes, read } = FORMATS[format];
+    const { maxBytes } = FORMATS[format];
     if (files.reduce((sum, { size }) => sum + size, 0) > maxBytes)
       sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${maxBytes} bytes: pack fewer days`);
-    const { bankStatements, notices } = await read(files, dialect);
-    return sourceOf(format, { bankStatements: inSequence(bankStatements), notices }, diagnostics, dialect);
+    return await sourceOf(format, files, diagnostics, dialect);
   } finally {
     archive.close();
   }
@@ -97,46 +89,36 @@ function expectDialect(path: string, format: BankStatementFormat, dialect: Diale
   else expectSupportedOptions(path, { dialect }, 'encoding');
 }
 
-function sourceOf(
+async function sourceOf(
   format: BankStatementFormat,
-  { bankStatements, notices }: Contents,
+  files: readonly BankStatementFile[],
   diagnostics: Diagnostics,
   dialect: Dialect | undefined,
-): Source {
-  const { header, rows } = bankStatementTable(bankStatements, FORMATS[format].texts, diagnostics);
+): Promise<Source> {
+  const notices: string[] = [];
+  const ofFiles: BankStatement[][] = [];
+  if (format === 'camt053') ofFiles.push(await readCamt(files, dialect));
+  else {
+    const parse = format === 'mt940' ? parseMt940 : (await import('./bai2.js')).parseBai2;
+    for (const { diagnostics: own, read } of files) {
+      const decoded = textOf(own.file, await read(), dialect?.encoding ?? null);
+      // The first notice about the encoding stands for all members of an archive.
+      if (notices.length === 0)
+        notices.push(...decoded.notices.map((notice) => (own.member ? `${own.member}: ${notice}` : notice)));
+      ofFiles.push(ofFile(parse(decoded.text, own), own));
+    }
+  }
+  const pages = files[0]!.diagnostics.member === undefined ? ofFiles.flat() : inSequence(ofFiles.flat());
+  const { header, rows } = bankStatementTable(pages, FORMATS[format].texts, diagnostics);
   return {
     name: diagnostics.file,
     header,
     dialect,
     notices: [...notices, ...diagnostics.notices],
-    statements: statementHeads(bankStatements),
+    statements: statementHeads(pages),
     batches: () => inBatches(rows),
     close: async () => {},
   };
-}
-
-type Parser = (text: string, diagnostics: Diagnostics) => BankStatement[];
-
-function textReader(load: () => Promise<Parser>): typeof readCamt {
-  return async (files, dialect) => readTexts(await load(), files, dialect);
-}
-
-async function readTexts(
-  parse: Parser,
-  files: readonly BankStatementFile[],
-  dialect: Dialect | undefined,
-): Promise<Contents> {
-  const bankStatements: BankStatement[][] = [];
-  const notices: string[] = [];
-  for (const { diagnostics, read } of files) {
-    const { file, member } = diagnostics;
-    const decoded = textOf(file, await read(), dialect?.encoding ?? null);
-    // The first notice about the encoding stands for all members of an archive.
-    if (notices.length === 0)
-      notices.push(...decoded.notices.map((notice) => (member ? `${member}: ${notice}` : notice)));
-    bankStatements.push(ofFile(parse(decoded.text, diagnostics), diagnostics));
-  }
-  return { bankStatements: bankStatements.flat(), notices };
 }
 
 /**
@@ -146,7 +128,7 @@ async function readTexts(
 async function readCamt(
   files: readonly BankStatementFile[],
   dialect: Dialect | undefined,
-): Promise<Contents> {
+): Promise<BankStatement[]> {
   const bankStatements: BankStatement[][] = [];
   const first = files[0]!.diagnostics;
   const { SaxesParser } = await importOptional(first.file, 'saxes', import('saxes'));
@@ -165,28 +147,20 @@ async function readCamt(
       const document = text.slice(from, text[to - 1] === '\ufeff' ? to - 1 : to);
       const parser = new SaxesParser({ xmlns: true });
       const line = (): number => before + parser.line;
+      const refuse = (reason: string): never => diagnostics.refuse(line(), reason);
       if (!dialect?.encoding && (declaredLabel(document) ?? 'utf-8') !== label)
-        diagnostics.refuse(
-          line(),
+        refuse(
           'this document declares another encoding than the first: put them in a ZIP archive as separate files',
         );
       // The parser's own message is not used, because it may quote confidential text.
       parser.on('error', () =>
-        diagnostics.refuse(
-          line(),
-          `not well-formed XML, or cut short, at column ${parser.column}: fetch the file again`,
-        ),
+        refuse(`not well-formed XML, or cut short, at column ${parser.column}: fetch the file again`),
       );
-      parser.on('doctype', () =>
-        diagnostics.refuse(line(), 'a statement has no document type: remove the DOCTYPE'),
-      );
+      parser.on('doctype', () => refuse('a statement has no document type: remove the DOCTYPE'));
       let attributeCount = 0;
       parser.on('attribute', () => {
         if (++attributeCount > MAX_ATTRIBUTES)
-          diagnostics.refuse(
-            line(),
-            `an element has more than ${MAX_ATTRIBUTES} attributes: ask the bank for a corrected file`,
-          );
+          refuse(`an element has more than ${MAX_ATTRIBUTES} attributes: ask the bank for a corrected file`);
       });
       parser.on('opentag', ({ uri, local, attributes }) => {
         attributeCount = 0;
@@ -206,7 +180,7 @@ async function readCamt(
     bankStatements.push(ofFile(camt.takeBankStatements(), diagnostics));
   }
   camt.end();
-  return { bankStatements: bankStatements.flat(), notices: [] };
+  return bankStatements.flat();
 }
 
 /** Marks statements with the member that they come from, and refuses a file that has none. */
