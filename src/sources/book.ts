@@ -18,7 +18,7 @@ import { type TableFindings, TableLoader } from './table/table-loader.js';
 /** The maximum number of rows of a book. All of them are held in memory. */
 const MAX_ROWS = 5_000_000;
 
-type Statements = readonly (BankStatementHead | null)[];
+type Heads = readonly (BankStatementHead | null)[];
 
 /** A party's rows under a schema with matching rules. */
 export interface ExportedBook extends TableFindings {
@@ -27,7 +27,7 @@ export interface ExportedBook extends TableFindings {
   /** Returns a digest of the rows, as 32 hexadecimal digits. */
   digest(): string;
   /** The statement of each page, in the terms of the rows, if the source has bank statements. */
-  readonly statements: Statements | undefined;
+  readonly statements: Heads | undefined;
 }
 
 /**
@@ -85,7 +85,7 @@ export async function readBook(
 const DIGEST_ROWS = 1024;
 
 /** Returns the digest of an export's rows, as 32 hexadecimal digits. */
-export function digestOf(rows: readonly ExportedRow[], statements: Statements = []): string {
+export function digestOf(rows: readonly ExportedRow[], statements: Heads = []): string {
   let digest = hash('book-export', utf8(statements.map((head) => Object.values(head ?? {})).join('\n')));
   for (let at = 0; at < rows.length; at += DIGEST_ROWS) {
     const texts = rows
@@ -116,7 +116,7 @@ function convertHeads(
   rows: readonly ExportedRow[],
   table: TableLoader<Schema>,
   accounts: RowFilter,
-): Statements | undefined {
+): Heads | undefined {
   if (!statements) return undefined;
   const field = rules.fields[rules.amount]!;
   const multiplier = (dialect.negate.includes(field.name) ? -1n : 1n) * 10n ** BigInt(scaleOf(field));
@@ -152,5 +152,5 @@ function convertHeads(
 }
 
 /** Leaves out the entries without booked balances, unless the book will not last and the source has no others. */
-const bookedRows = (rows: ExportedRow[], statements: Statements, hasState = false): ExportedRow[] =>
+const bookedRows = (rows: ExportedRow[], statements: Heads, hasState = false): ExportedRow[] =>
   hasState || statements.some(Boolean) ? rows.filter(({ page }) => statements[page!]) : rows;

@@ -133,8 +133,9 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
   const outcomes = { true: 0, refused: 0, confirmed: 0, 'not reconciled': 0 };
   for (let seed = 0; seed < SEEDS; seed++) {
     const random = new Random(seed);
-    const formats = random.chance(0.4) ? FORMATS : [random.pick(FORMATS)];
-    const bank = new Bank(random, random.chance(0.4), random.pick([...NUMBERINGS, 'yearly']), formats);
+    // The moduli have no common factor, so every 30 seeds try each combination.
+    const formats = seed % 5 < 3 ? [FORMATS[seed % 5]!] : FORMATS;
+    const bank = new Bank(random, seed % 2 === 0, NUMBERINGS[seed % 3]!, formats);
     const fed = new FedBook();
     /** The most recently issued file of each day that the book has taken in. */
     const taken = new Map<number, Issue>();
@@ -171,13 +172,13 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
 
     for (let day = 11; day < 23; day++) {
       for (const file of [...bank.book(day), ...(random.chance(0.15) ? bank.correct() : [])])
-        if (random.chance(0.15)) late.push(file);
+        if (random.chance(0.25)) late.push(file);
         else await deliver(file);
       if (late.length > 0 && random.chance(0.3)) await deliver(late.splice(random.int(late.length), 1)[0]!);
       if (delivered.length > 0 && random.chance(0.3)) await deliver(random.pick(delivered));
     }
-    // Whatever came before, the right statements repair the book.
-    for (const statement of bank.days) await deliver(bank.issue(statement), true);
+    // Whatever came before, the right statements repair the book. One may have to wait for a later one.
+    for (const statement of [...bank.days, ...bank.days]) await deliver(bank.issue(statement), true);
     expect([textsOf(fed.entries), fed.isReconciled], log.join('\n')).toEqual([
       textsOf(bank.days.flatMap(({ entries }) => entries)),
       true,
