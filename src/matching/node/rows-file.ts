@@ -69,6 +69,8 @@ export function* rowLines(
   for (const each of findings.proposals)
     yield lineOf('proposals', { differences: differingFields(findings.rules, each) }, each);
   for (const each of findings.breaks) {
+    // A gap has no row. A program learns of it from the period's verdict.
+    if (each.kind === 'missing-statement') continue;
     const differences = differingFields(findings.rules, each);
     yield lineOf('breaks', { kind: each.kind, since: formatDay(BigInt(each.since)), differences }, each);
   }

@@ -7,7 +7,7 @@ import type { Value } from '../../data/schema/value.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
 import { isReconciling } from '../core/matcher/candidates.js';
 import { pairedRows, pick } from '../core/rows.js';
-import type { SharedRow } from '../core/types.js';
+import type { BookRow, SharedRow } from '../core/types.js';
 import { passName } from './counts.js';
 import { partyPage } from './party-page.js';
 import {
@@ -32,6 +32,7 @@ export const PARTY_FILES: Readonly<Record<string, (findings: PartyFindings) => C
   'breaks.csv': breaksCsv,
   'proposals.csv': proposalsCsv,
   'withdrawn.csv': withdrawnCsv,
+  'amended.csv': amendedCsv,
   'cleared.csv': clearedCsv,
   'balances.json': balancesJson,
 };
@@ -106,6 +107,21 @@ function withdrawnCsv({ rules, outcomes }: PartyFindings): Content {
     .flatMap(withdrawnRows)
     .map((each): Entry => [each, [each.by, each.byHand ? 'unmatched' : 'changed'], each.id]);
   return sideBySide(rules, ['withdrawal', 'by', 'reason'], { hasIds: true }).all(entries);
+}
+
+function amendedCsv({ rules, book }: PartyFindings): Content {
+  const entryOf = (row: BookRow, change: string): Entry => [
+    { counterparty: row.counterparty, ours: [row], theirs: [], differences: [] },
+    [change],
+  ];
+  const entries = book
+    .changes()
+    .flatMap(({ before, after }) =>
+      after
+        ? [entryOf(before, 'amended-from'), entryOf(after, 'amended-to')]
+        : [entryOf(before, 'cancelled')],
+    );
+  return sideBySide(rules, ['entry', 'change']).all(entries);
 }
 
 const CLEARINGS = { offset: 'offset', writtenOff: 'written-off' };

@@ -10,7 +10,7 @@ import { type ColumnHead, dataTable, decimalCell, numberCell, rowsWithin } from 
 import { counted, grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import { toleratedSums } from '../core/balance-proof.js';
-import type { MatchBreakKind, Proposal } from '../core/book/types.js';
+import type { Proposal } from '../core/book/types.js';
 import { append } from '../core/rows.js';
 import type { BookRow } from '../core/types.js';
 import { balanceSection } from './balance-section.js';
@@ -24,6 +24,7 @@ import {
   maskedRole,
   type PairedRows,
   type PartyFindings,
+  type ShownBreak,
 } from './party-period.js';
 import { agesFigure, counterpartiesFigure, passesFigure } from './rates.js';
 import { MARKS, reasonText, VERDICT_WORDS } from './verdict-words.js';
@@ -39,7 +40,8 @@ const MAX_TEXT = 80;
 
 const UNSIGNED_NOTE = 'One process read the files of all parties, so nobody has signed this result.';
 
-const MEANINGS: Readonly<Record<MatchBreakKind, string>> = {
+const MEANINGS: Readonly<Record<ShownBreak['kind'], string>> = {
+  'missing-statement': 'statements before this day are missing, and their entries add up to this amount',
   withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
   'withdrawal-requested': 'the counterparty wants to withdraw this old match, which needs our consent',
   'with-differences': 'both parties have the key, but the marked fields are not within tolerance',

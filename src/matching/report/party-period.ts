@@ -9,7 +9,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import { differenceOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
-import { BREAK_KINDS, type ItemBreak } from '../core/book/types.js';
+import { BREAK_KINDS, type ItemBreak, type StatementGap } from '../core/book/types.js';
 import type { VerdictScope } from '../core/book/verdict.js';
 import { otherSide, sharedRow } from '../core/rows.js';
 import type { MatchName, PairOutcome, SharedRow } from '../core/types.js';
@@ -50,12 +50,30 @@ export function partyFindings(period: PartyPeriod) {
     today,
     outcomes,
     counts: countParty(book, outcomes, breaks),
-    breaks: agedBreaks(rules, breaks, today),
+    breaks: agedBreaks(rules, [...book.gaps().map((gap) => gapBreak(book, gap)), ...breaks], today),
     proposals: book.proposals(),
     proofs: book.pairs.flatMap((pair) =>
       (pair.proofs() ?? []).map((proof) => ({ ...proof, counterparty: pair.counterparty })),
     ),
   };
+}
+
+/** The kinds of breaks that the files show, most urgent first. */
+const SHOWN_KINDS = ['missing-statement', ...BREAK_KINDS] as const;
+
+/** A break of rows, or a gap between statements. */
+export type ShownBreak =
+  | ItemBreak
+  | (Omit<ItemBreak, 'since' | 'kind'> & { readonly kind: 'missing-statement' });
+
+/** Shows a gap as one row, with its account, the day of the statement after it and the missing amount. */
+function gapBreak({ rules, bank }: Book, gap: StatementGap): ShownBreak {
+  const values: Value[] = rules.fields.map(() => null);
+  const roles = { account: gap.account, currency: gap.currency, date: gap.day, amount: gap.amount };
+  for (const role of Object.keys(roles) as (keyof typeof roles)[])
+    if (rules[role] !== null) values[rules[role]] = roles[role];
+  const ours = [{ id: '', counterparty: bank, values }];
+  return { kind: 'missing-statement', counterparty: bank, ours, theirs: [], differences: [] };
 }
 
 /** Returns the latest date of the party's own rows, so that a counterparty cannot age them with a false date. */
@@ -97,12 +115,12 @@ export const hasAges = ({ date, fields }: MatchingRules): boolean =>
  * Sorts breaks by kind, and within a kind the oldest and then the largest first. `age` is the days since the earliest
  * date of a break's rows, or null if the rules have no date that may be shown.
  */
-function agedBreaks(rules: MatchingRules, breaks: readonly ItemBreak[], today: bigint) {
+function agedBreaks(rules: MatchingRules, breaks: readonly ShownBreak[], today: bigint) {
   const ageOf = (row: SharedRow): number => Number(today - (row[rules.date!] as bigint));
   const aged = breaks.map((each) => {
     const rows = [...valuesOf(each), ...each.theirs];
     const age = hasAges(rules) ? rows.reduce((most, row) => Math.max(most, ageOf(row)), 0) : null;
-    return { ...each, age, rank: BREAK_KINDS.indexOf(each.kind), size: abs(differenceOf(rules, each) ?? 0n) };
+    return { ...each, age, rank: SHOWN_KINDS.indexOf(each.kind), size: abs(differenceOf(rules, each) ?? 0n) };
   });
   return aged.sort((a, b) => a.rank - b.rank || (b.age ?? 0) - (a.age ?? 0) || compareValues(b.size, a.size));
 }
@@ -131,7 +149,7 @@ export const maskedRole = ({ fields }: MatchingRules, field: number | null, text
   redactValue(fields[field ?? -1], text ?? '');
 
 /** Returns the status that the rules give a kind of break. It is empty for rows that were not offered for pairing. */
-export function breakStatus({ statuses }: MatchingRules, kind: ItemBreak['kind']): string {
-  if (statuses === null || kind === 'outside' || kind.startsWith('withdraw')) return '';
+export function breakStatus({ statuses }: MatchingRules, kind: ShownBreak['kind']): string {
+  if (statuses === null || /^(outside|withdraw|missing)/.test(kind)) return '';
   return kind === 'with-differences' ? statuses.withDifferences : statuses.unpaired;
 }

@@ -9,7 +9,7 @@ import { addReconciled, counterpartySign } from '../balance-proof.js';
 import { append, rowText } from '../rows.js';
 import type { BalanceCheck } from './checks.js';
 import type { PairBook } from './pair-book.js';
-import type { BookBalance, Item, ItemBreak } from './types.js';
+import type { BookBalance, Item, ItemBreak, StatementGap } from './types.js';
 
 /**
  * The state of a bank's book after a period of bilateral matching. The first value that applies holds.
@@ -59,6 +59,7 @@ interface JudgedBook {
   breaks(members: readonly string[]): ItemBreak[];
   balances(): BookBalance[];
   checks(): BalanceCheck[];
+  gaps(): StatementGap[];
   pairWith(counterparty: string): PairBook;
 }
 
@@ -113,8 +114,7 @@ export function checkedAccounts(book: JudgedBook, members: readonly string[]): C
   const faced = new Map<string, string[]>();
   for (const each of book.balances()) append(faced, keyOf(book.bank, each), each.counterparty);
   const others = members.filter((member) => member !== book.bank);
-  // The confirmed gaps between the book's statements count here, and nowhere else.
-  const allGaps: readonly (Account & { readonly amount: bigint })[] = [];
+  const allGaps = book.gaps();
   return book.checks().map((check) => {
     const gaps = allGaps.filter((gap) => isSame(gap, check)).map(({ amount }) => amount);
     return { ...check, book, gaps, faced: faced.get(keyOf(book.bank, check)) ?? others };
