@@ -1,6 +1,5 @@
 /** Writes a bank's statements in each format, and reads files into a book as `concordat match` does. */
 
-import { afterAll } from 'vitest';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../src/data/matching-rules/compile.js';
@@ -15,8 +14,6 @@ import { Folder } from '../../cli/folder.js';
 
 const schema = parseSchema(readyRules('nostro'));
 const rules = matchingRules(schema);
-const folder = new Folder();
-afterAll(() => folder.remove());
 
 /** An amount in euros, and its booking and value date in days after 2025-12-15, a Monday. */
 export type Entry = readonly [amount: number, day: number];
@@ -108,9 +105,11 @@ export class FedBook {
 
   /** Reads a file, and returns a function that imports it and returns the refusal, if there is one. */
   async read(text: string, source: Partial<BookExport> = {}, dialect: object = {}) {
+    const folder = new Folder();
     const path = folder.write({ '0': 'a.bai', '<': 'a.xml', ':': 'a.sta' }[text[0]!] ?? 'a.csv', text);
-    const file = await openSource(path, { dialect: defineDialect(dialect) });
-    const read = await readBook(schema, file, { counterparty: 'b', hasState: !source.isOnly });
+    const read = await openSource(path, { dialect: defineDialect(dialect) })
+      .then((file) => readBook(schema, file, { counterparty: 'b', hasState: !source.isOnly }))
+      .finally(() => folder.remove());
     this.notices = read.notices;
     const exported = { kind: 'additions', ...read, digest: read.digest(), day: 0, ...source } as const;
     return (isConfirmed = false) => refusalOf(() => this.book.import({ ...exported, isConfirmed }));
