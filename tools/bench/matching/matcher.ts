@@ -134,7 +134,7 @@ try {
     'Two CSV files of generated nostro entries are read and matched under the ready nostro rules.',
     'DuckDB, on one thread, joins the same files on all fields and only counts the result. Each run has',
     'its own process, and only the whole command counts loading its code. That command does far more: for each',
-    'of the two parties, it exchanges and matches the rows, signs a salted tree of the matches, and writes the result.',
+    'of the two parties, it keeps a book, checks its balances, and writes the result.',
     `It runs once. Every other line is the median of ${RUNS} runs, in turn with the job that it is compared with.`,
     '',
     ...speed(),
