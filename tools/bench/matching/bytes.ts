@@ -24,7 +24,8 @@ interface Input {
 }
 
 const NOT_EQUAL = 0.024;
-const TARGETS: Readonly<Record<string, number>> = { usual: 8.4e6, late: 12e6 };
+/** `late` has no target, because a row that differs in any field travels whole. */
+const TARGETS: Readonly<Record<string, number>> = { usual: 8.4e6 };
 const ALPHABET = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'];
 
 const TRADES = parseSchema({
