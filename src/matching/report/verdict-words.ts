@@ -22,7 +22,7 @@ export function reasonText(rules: MatchingRules, reason: VerdictReason): string 
   const name = `${party} ${maskedRole(rules, rules.account, account)}`.trim();
   const sum = amount === null ? '' : `${groupedText(maskedAmount(rules, amount, currency))} `;
   const texts: Record<VerdictReason['kind'], string> = {
-    unexplained: `the closing balance of ${name} is ${sum}off its book: is a statement or a row missing, or counted twice?`,
+    unexplained: `the closing balance of ${name} is ${sum}off its book: is a statement or a row missing, or counted twice? A wrong first balance lasts until \`breaks restart\``,
     'balances-differ': `the closing balances of ${name} and ${counterparty} differ by ${sum}more than their rows explain: is one of them wrong, or do the files begin on different days?`,
     breaks: `${party} has ${counted(count, 'break')}`,
     withdrawals: `${party} has ${counted(count, 'match', 'matches')} whose withdrawal waits: see breaks.csv`,

@@ -99,16 +99,23 @@ export const WRITERS = {
 /** A book that takes in the texts of files. */
 export class FedBook {
   readonly #store = new MemoryBookStore();
-  readonly book = new Book(rules, 'a', this.#store);
+  readonly book: Book;
   /** The notices from the last file. */
   notices: readonly string[] = [];
 
+  constructor(
+    bank = 'a',
+    private readonly counterparty = 'b',
+  ) {
+    this.book = new Book(rules, bank, this.#store);
+  }
+
   /** Reads a file, and returns a function that imports it and returns the refusal, if there is one. */
-  async read(text: string, source: Partial<BookExport> = {}, dialect: object = {}) {
+  async read(text: string, source: Partial<BookExport> = {}, dialect: object = {}, hasState = true) {
     const folder = new Folder();
     const path = folder.write({ '0': 'a.bai', '<': 'a.xml', ':': 'a.sta' }[text[0]!] ?? 'a.csv', text);
     const read = await openSource(path, { dialect: defineDialect(dialect) })
-      .then((file) => readBook(schema, file, { counterparty: 'b', hasState: !source.isOnly }))
+      .then((file) => readBook(schema, file, { counterparty: this.counterparty, hasState }))
       .finally(() => folder.remove());
     this.notices = read.notices;
     const exported = { kind: 'additions', ...read, digest: read.digest(), day: 0, ...source } as const;
@@ -117,7 +124,7 @@ export class FedBook {
 
   /** The live rows, in their order of arrival. */
   get entries(): Entry[] {
-    const { open, clearings } = this.book.pairWith('b');
+    const { open, clearings } = this.book.pairWith(this.counterparty);
     return [...open.values(), ...[...clearings.values()].flatMap(({ ours }) => ours)]
       .sort((a, b) => a.order - b.order)
       .map(({ values }) => [Number(values[rules.amount]) / 1000, Number(values[rules.date!]) - 20_437]);

@@ -146,8 +146,9 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
     const deliver = async (file: Issue, mayConfirmGap = random.chance(0.7)): Promise<void> => {
       const known = taken.get(file.day);
       const isNewest = file.serial >= (known?.serial ?? 0);
-      // An old version that the book has never seen, and that only adds to the correction, is an extension to anybody.
-      if (!isNewest && !delivered.includes(file) && isExtension(file, known!)) return;
+      // An unseen old version that only adds to the correction is an extension to anybody, but a report ends with its day.
+      const isUnseen = !isNewest && !delivered.includes(file);
+      if (isUnseen && (isFinal(file) || !isFinal(known!)) && isExtension(file, known!)) return;
       const take = await fed.read(WRITERS[file.format](file));
       const before = fed.contents;
       const refusal = take();

@@ -107,18 +107,19 @@ describe('a chain of statements', () => {
     ['lets a correction change all pages', [mt940(1, 0, [1, 2], 1, 1), replacing(mt940(1, 0, [3, 4], 1, 1))], [3, 4]],
     ['asks before a replaced version comes back', [FIRST, replacing(mt940(1, 100, [1])), replacing(FIRST)], [1, 2]],
     ['asks before a reported entry is dropped', [report(1, 100, [1, 9]), replacing(FIRST)], [1, 2]],
+    ['asks before a late report adds to the statement of its day', [FIRST, replacing(report(1, 100, [1, 2, 9]))], [1, 2, 9]],
     ['asks about a correction within a file', [replacing(FIRST + mt940(1, 100, [1, 3]))], [1, 3]],
     ['has a gap after a correction', [FIRST, SECOND, replacing(mt940(1, 100, [1]))], [1, 4], [2]],
     ['closes that gap with the statement that is issued again', [mt940(1, 0, [1], 1), mt940(2, 1, [4], 1), afterGap(mt940(1, 0, [1, 4], 1)), replacing(mt940(2, 5, [4], 1))], [1, 4, 4]],
     ['has a gap between reports', [report(1, 50_000, [100]), afterGap(report(3, 43_100, [50]))], [100, 50], [-7000]],
     ['has a gap between a statement and a report', [FIRST, afterGap(report(3, 107, []))], [1, 2], [4]],
     ['has a gap between BAI2 files', [bai2(1, 100, [1]), afterGap(bai2(3, 107, [8]))], [1, 8], [6]],
-    ['has a gap in a file', [afterGap(FIRST + THIRD)], [1, 2, 8], [4]],
+    ['has a gap in its first file, without a question', [FIRST + THIRD], [1, 2, 8], [4]],
     ['has a gap in the numbers of a swept account', [swept(1), report(2, 0, []), afterGap(swept(3))], [5, -5, 5, -5], [0]],
     ['asks about numbers that jump with the format', [FIRST, confirmed('the number of', camt053(2, 103, [4], 70))], [1, 2, 4]],
     ['ends a gap as its statements arrive', [FIRST, afterGap(mt940(4, 115, [16])), THIRD, SECOND], [1, 2, 16, 8, 4]],
     ['ends a gap with a full export', [FIRST, afterGap(THIRD), full(FIRST + SECOND + THIRD), SECOND], [1, 2, 8, 4]],
-    ['asks about a gap in full exports once', [{ ...afterGap(FIRST + THIRD), kind: 'full' }, full(FIRST + THIRD + mt940(4, 115, []))], [1, 2, 8], [4]],
+    ['asks about a gap in full exports once', [FIRST, { ...afterGap(FIRST + THIRD), kind: 'full' }, full(FIRST + THIRD + mt940(4, 115, []))], [1, 2, 8], [4]],
     ['lets a statement that a full export has cancelled come back', [FIRST, SECOND, full(FIRST), SECOND], [1, 2, 4]],
     ['gets a new opening balance from a full export', [mt940(1, 900, [9]), full(FIRST), SECOND], [1, 2, 4]],
   ])('%s', check);
@@ -155,7 +156,7 @@ describe('the only export of a book', () => {
     ['counts cumulative reports once', report(1, 0, [5]) + report(1, 0, [5, 7]), 2, 0n, 0],
   ])('%s', async (_, text, ...expected) => {
     const fed = new FedBook();
-    expect((await fed.read(text, { kind: 'full', isOnly: true }))()).toBeFalsy();
+    expect((await fed.read(text, { kind: 'full' }, {}, false))()).toBeFalsy();
     expect([fed.entries.length, fed.book.checks()[0]!.unexplained, fed.book.gaps().length]).toEqual(expected);
   });
 });

@@ -5,7 +5,9 @@
  */
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
+import { findMentions } from '../matcher/mentions.js';
 import { sideOf } from '../rows.js';
+import type { BookRow } from '../types.js';
 import { accountOf, type BalanceCheck, checkBalances, recordStated, statedOf } from './checks.js';
 import { acceptExport, expectConfirmed, isSameRow } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
@@ -118,10 +120,10 @@ export class Book {
       if (this.isOutdated) this.#reset(source);
       const restarting = this.pairs.filter(({ restart }) => restart.approval && !restart.isComplete);
       const isAdded = source.kind === 'additions';
-      const doubts = restarting.length > 0 && isAdded ? [PARTIAL_RESTART] : [];
       const isSeen = isAdded && source.rows.length > 0 && this.#imported.get(source.digest) !== undefined;
       // An old table would undo later amendments. Statements go to their chains, so a replaced one can come back.
-      const counts = this.#change(isSeen && !source.statements ? { ...source, rows: [] } : source, doubts);
+      const rows = isSeen && !source.statements ? [] : source.rows;
+      const counts = this.#change({ ...source, rows }, restarting.length > 0);
       for (const pair of restarting) pair.updateRestart({ isComplete: true });
       return { ...counts, isRepeat: isSeen && counts.added + counts.amended + counts.cancelled === 0 };
     });
@@ -184,7 +186,7 @@ export class Book {
     return this.isOutdated ? [] : (this.#changes.get('last') ?? []);
   }
 
-  #change(source: BookExport, doubts: string[]): Omit<ImportSummary, 'isRepeat'> {
+  #change(source: BookExport, isRestarting: boolean): Omit<ImportSummary, 'isRepeat'> {
     const { rules, store } = this;
     const before = this.#head.arrived;
     const closed = this.#closed;
@@ -195,12 +197,9 @@ export class Book {
       yield* open.values();
       for (const { item } of closed.values()) yield item;
     }
-    const { rows, cancelled, kinds } = acceptExport(
-      rules,
-      source,
-      { store, isEmpty: before === 0, get, all },
-      doubts,
-    );
+    const contents = { store, isEmpty: before === 0, get, all };
+    const doubts = isRestarting && source.kind === 'additions' ? [PARTIAL_RESTART] : [];
+    const { rows, cancelled, sources } = acceptExport(rules, source, contents, doubts);
     const changed: Item[] = [];
     const changes: RowChange[] = cancelled.map((item) => ({ before: item, after: null }));
     let arrived = before;
@@ -208,7 +207,7 @@ export class Book {
       if (!row) continue;
       const { id, counterparty, values, line } = row;
       const known = get(id);
-      if (known && isSameRow(this.rules, known, row)) {
+      if (known && isSameRow(rules, known, row) && (open.has(id) || this.#takeText(known, row))) {
         // People look an open row up by its local fields and its line.
         if (open.has(id)) changed.push({ ...known, values, line });
         continue;
@@ -224,9 +223,28 @@ export class Book {
     this.#imported.set(source.digest, source.day);
     this.#changes.set('last', changes);
     for (const pair of this.pairs) pair.offset(source.day);
-    recordStated(rules, store, source, kinds, this.balances());
+    // Nothing else corrects an opening balance that was derived from a wrong closing one.
+    if (isRestarting && source.kind === 'full') statedOf(store).clear();
+    recordStated(rules, store, source, sources, this.balances());
     const amended = changes.length - cancelled.length;
     return { added: arrived - before, amended, cancelled: cancelled.length };
+  }
+
+  /**
+   * Gives a closed row the text of its new version, and returns true. Returns false instead if the text no longer names
+   * the reference of the row's match, or now names another, because the row then counts as amended.
+   */
+  #takeText(known: Item, { values }: BookRow): boolean {
+    const { referenceIn } = this.rules;
+    if (referenceIn === null || known.values[referenceIn] === values[referenceIn]) return true;
+    const { by } = this.#closed.get(known.id)!;
+    const second = typeof by === 'string' ? [] : this.pairWith(known.counterparty).match(by)!.theirs;
+    const [before, after] = [known.values, values].map(
+      (row) => findMentions(this.rules, { first: [row], second }, 'first', () => row)[0]?.named,
+    );
+    if (before !== after && typeof after !== 'number') return false;
+    this.#closed.set(known.id, { item: { ...known, values }, by });
+    return true;
   }
 
   /** Empties a book that has other fields. */
@@ -235,13 +253,8 @@ export class Book {
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
     ]);
     for (const pair of this.#storedPairs) pair.reset();
-    for (const table of [
-      this.#closed,
-      this.#imported,
-      this.#heads,
-      statedOf(this.store),
-      chainsOf(this.store),
-    ])
+    const { store } = this;
+    for (const table of [this.#closed, this.#imported, this.#heads, statedOf(store), chainsOf(store)])
       table.clear();
   }
 }

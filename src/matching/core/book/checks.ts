@@ -1,7 +1,6 @@
 /** The end of the balance proof: it compares a book's total with what the bank's own export says. */
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
-import { addReconciled } from '../balance-proof.js';
 import { rowText } from '../rows.js';
 import { chainsOf, gapsOf } from './statements.js';
 import type { BookStore, Table } from './store.js';
@@ -10,12 +9,17 @@ import type { BookBalance, BookExport } from './types.js';
 /** An account as a book knows it: a part is null if the rules have no field for it. */
 type Account = Pick<BookBalance, 'account' | 'currency'>;
 
-/** The kind of source from which an account has its rows. Each kind recognises a known row in its own way. */
-export type SourceKind = 'bank statements' | 'rows with ids' | 'rows without ids';
+/** What an export has for one account. */
+export interface AccountSource {
+  /** Each kind recognises a known row in its own way. */
+  readonly kind: 'bank statements' | 'rows with ids' | 'rows without ids';
+  /** The total of its rows, if they are a table's. */
+  readonly total: bigint | null;
+}
 
 /** The figures that exports have stated for one account and currency, over all counterparties. */
 interface Stated extends Account {
-  readonly kind: SourceKind | undefined;
+  readonly kind: AccountSource['kind'] | undefined;
   /** The total of the last export, if that was a table with all rows. */
   readonly total: bigint | null;
   /** The balance before the book's first row. */
@@ -86,25 +90,18 @@ export function recordStated(
   rules: MatchingRules,
   store: BookStore,
   source: BookExport,
-  kinds: ReadonlyMap<string, SourceKind>,
+  sources: ReadonlyMap<string, AccountSource>,
   balances: readonly BookBalance[],
 ): void {
   const stated = statedOf(store);
-  const isComplete = source.kind === 'full' && !source.statements;
-  const rows = isComplete
-    ? source.rows.flatMap(({ isCancelled, values }) => (isCancelled ? [] : [values]))
-    : [];
-  const exported = totalsOf(rules, addReconciled(rules, [], { ours: rows }), ({ ours }) => ours);
+  const isFull = source.kind === 'full';
   const given = totalsOf(rules, source.balances ?? [], ({ amount }) => amount);
   const live = totalsOf(rules, balances, liveTotal);
   const chains = [...chainsOf(store).values()];
   const firsts = chains.map((links) => links[0]!);
   const openings = totalsOf(rules, firsts, ({ opening }) => opening);
-  const closings = totalsOf(
-    rules,
-    chains.map((links) => links.at(-1)!),
-    ({ closing }) => closing,
-  );
+  const lasts = chains.map((links) => links.at(-1)!);
+  const closings = totalsOf(rules, lasts, ({ closing }) => closing);
   const gaps = totalsOf(rules, chains.flatMap(gapsOf), ({ amount }) => amount);
   const filtered = new Set(chains.flat().flatMap((link) => (link.isFiltered ? accountKey(rules, link) : [])));
   const named = [...stated.values(), ...balances, ...firsts];
@@ -117,15 +114,18 @@ export function recordStated(
     const last = closings.get(key) ?? (isUnchanged ? known.closing : null);
     // The first closing balance sets the opening one. Until the book changes, a mistyped one can be given again.
     const isFirst = !openings.has(key) && (known.opening === null || (known.isFirst && isUnchanged));
+    const { kind, total } = sources.get(key) ?? { kind: isFull ? undefined : stored?.kind, total: 0n };
     stated.set(key, {
       ...name,
-      kind: kinds.get(key) ?? (source.kind === 'full' ? undefined : stored?.kind),
-      total: isComplete ? (exported.get(key) ?? 0n) : null,
+      kind,
+      total: isFull && !source.statements ? total : null,
       opening: isFirst && given.has(key) ? given.get(key)! - imported : (openings.get(key) ?? known.opening),
       closing: given.get(key) ?? (filtered.has(key) ? null : last),
       missing: gaps.get(key) ?? 0n,
       imported,
       isFirst,
     });
+    // Nothing would ever check an account that a full export has left without rows and balances.
+    if (!kind && imported === 0n && !given.has(key)) stated.delete(key);
   }
 }

@@ -6,10 +6,10 @@ import type { BankStatementHead } from '../../../data/matching-rules/statements.
 import { addReconciled, totalOf } from '../balance-proof.js';
 import { rowText, sharedRow } from '../rows.js';
 import type { BookRow } from '../types.js';
-import { accountKey, type SourceKind, statedOf } from './checks.js';
-import { ChainChanges, type Entry } from './statements.js';
+import { type AccountSource, accountKey, statedOf } from './checks.js';
+import { ChainChanges, type Entry, SpareIds } from './statements.js';
 import type { BookStore } from './store.js';
-import { type BookError, type BookExport, bookError, type Item } from './types.js';
+import { type BookError, type BookExport, bookError, type ExportRow, type Item } from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
 const FREE_CANCELLATIONS = 100;
@@ -46,53 +46,60 @@ interface KnownRows {
 const placeOf = (line: number | undefined): string =>
   line === undefined ? 'a row' : `the row in line ${line}`;
 
-/** Gives each row an id. A row without one is known by its content and by the number of equal rows before it. */
+/** Gives each row an id. A row without one is known by its content, and among equal rows by its local fields or its order. */
 function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows) {
   const isFull = source.kind === 'full';
   const copies = new Map<string, number>();
   const createId = (content: string): string => {
     let copy = (copies.get(content) ?? 0) + 1;
-    while (!isFull && known.get(`${content}#${copy}`)) copy++;
+    while (known.get(`${content}#${copy}`)) copy++;
     copies.set(content, copy);
     return `${content}#${copy}`;
   };
-  const contentOf = (counterparty: string, values: BookRow['values']): string =>
-    rowText([counterparty, ...sharedRow(rules, values, 'first')]);
+  // In a full export, such a row may be any known one. Reading them all is wasted if every row has an id.
+  const mayBeKnown = isFull && (source.statements || source.rows.some(({ id }) => id === null));
+  const before = mayBeKnown ? [...known.all()].sort((a, b) => a.order - b.order) : [];
+  const spare = new SpareIds(before);
+  const identify = (entries: readonly Entry[]): string[] =>
+    spare.take(entries).map((id, at) => id ?? createId(entries[at]!.content));
   const statements = new Map<BankStatementHead, Entry[]>();
   for (const head of source.statements ?? []) if (head) statements.set(head, []);
   const rows = new Map<string, BookRow | null>();
-  for (const row of source.rows) {
-    const { counterparty, values, line, isCancelled } = row;
-    const head = source.statements?.[row.page!];
+  const unnamed: Entry[] = [];
+  for (const { id: given, counterparty, values, line, page, isCancelled } of source.rows) {
+    const head = source.statements?.[page!];
     if (isCancelled && (isFull || head)) continue;
-    if (isCancelled && row.id === null)
+    if (isCancelled && given === null)
       bookError(`${placeOf(line)} is cancelled, but has no id to say which row it was`);
-    if (head) {
-      statements.get(head)!.push({ counterparty, values, line, content: contentOf(counterparty, values) });
-      continue;
-    }
     // The null character keeps these ids apart from the export's own.
-    const id = row.id ?? (source.isOnly ? `\0${rows.size}` : createId(contentOf(counterparty, values)));
-    if (rows.has(id)) bookError(`${placeOf(line)} has the id of an earlier one`);
-    rows.set(id, isCancelled ? null : { id, counterparty, values, line });
+    const id = given ?? (source.isOnly ? `\0${rows.size}` : null);
+    if (head || id === null) {
+      const content = rowText([counterparty, ...sharedRow(rules, values, 'first')]);
+      (head ? statements.get(head)! : unnamed).push({ counterparty, values, line, content });
+    } else if (rows.has(id)) bookError(`${placeOf(line)} has the id of an earlier one`);
+    else rows.set(id, isCancelled ? null : { id, counterparty, values, line });
   }
-  const chains = new ChainChanges(known.store, source, rows, createId);
+  for (const [at, id] of identify(unnamed).entries()) rows.set(id, { id, ...unnamed[at]! });
+  const chains = new ChainChanges(known.store, source, rows, known.get, identify);
   chains.add(statements);
   return { rows, chains };
 }
 
-/** Returns the kind of source of each account in an export. Refuses additions that could repeat known rows unnoticed. */
-function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows): Map<string, SourceKind> {
-  const kinds = new Map<string, SourceKind>();
-  for (const head of source.statements ?? []) if (head) kinds.set(accountKey(rules, head), 'bank statements');
-  for (const kind of source.statements || source.isOnly
-    ? []
-    : (['rows with ids', 'rows without ids'] as const)) {
-    const rows = source.rows.filter(({ id }) => (id === null) === (kind === 'rows without ids'));
-    for (const each of addReconciled(rules, [], { ours: rows.map(({ values }) => values) }))
-      kinds.set(accountKey(rules, each), kind);
+const kindOf = ({ id }: ExportRow) => (id === null ? 'rows without ids' : 'rows with ids');
+
+/** Returns the source of each account in an export. Refuses additions that could repeat known rows unnoticed. */
+function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows) {
+  const sources = new Map<string, AccountSource>();
+  for (const head of source.statements ?? [])
+    if (head) sources.set(accountKey(rules, head), { kind: 'bank statements', total: null });
+  for (const kind of source.statements ? [] : (['rows with ids', 'rows without ids'] as const)) {
+    const rows = source.rows.filter((row) => !row.isCancelled && kindOf(row) === kind);
+    for (const each of addReconciled(rules, [], { ours: rows.map(({ values }) => values) })) {
+      const key = accountKey(rules, each);
+      sources.set(key, { kind, total: each.ours + (sources.get(key)?.total ?? 0n) });
+    }
   }
-  for (const [account, kind] of source.kind === 'full' ? [] : kinds) {
+  for (const [account, { kind }] of source.kind === 'full' ? [] : sources) {
     const { kind: before = kind, opening = null } = statedOf(known.store).get(account) ?? {};
     // A closing balance reveals a row of a table that counts twice, whatever the ids.
     const isChecked =
@@ -107,18 +114,18 @@ function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows
         'additions without ids could repeat known rows unnoticed: give each row an id, use bank statements, or read all rows as a full export',
       );
   }
-  return kinds;
+  return sources;
 }
 
 /**
  * Accepts an export, and stores the chains of its statements.
  * @param doubts the caller's reasons why a person must confirm the export
- * @returns its rows by id, with null for one that it cancels; the known rows that it cancels; and each account's kind of source
+ * @returns its rows by id, with null for one that it cancels; the known rows that it cancels; and each account's source
  * @throws `BookError`, before anything is stored
  */
 export function acceptExport(rules: MatchingRules, source: BookExport, known: KnownRows, doubts: string[]) {
   const { rows, chains } = identifyRows(rules, source, known);
-  const kinds = checkSources(rules, source, known);
+  const sources = checkSources(rules, source, known);
   const cancelled: Item[] = [];
   if (source.kind === 'full') {
     for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
@@ -134,7 +141,7 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
     }
   expectConfirmed(source, [...doubts, ...chains.doubts, ...largeLosses(rules, cancelled, known)]);
   chains.commit();
-  return { rows, cancelled, kinds };
+  return { rows, cancelled, sources };
 }
 
 /** Describes the counterparties and accounts of which an export cancels so many rows that it may be cut short. */
@@ -150,11 +157,9 @@ function largeLosses(rules: MatchingRules, cancelled: readonly Item[], known: Kn
     return counts;
   };
   const sizes = countBy(known.all());
-  const losses = [...countBy(cancelled)]
-    .filter(([name, count]) => count > FREE_CANCELLATIONS && count > FREE_SHARE * sizes.get(name)!)
-    .map(
-      ([name, count]) =>
-        `it would cancel ${count} of the ${sizes.get(name)} rows of one counterparty or account`,
-    );
-  return [...new Set(losses)];
+  const losses = new Set<string>();
+  for (const [name, count] of countBy(cancelled))
+    if (count > FREE_CANCELLATIONS && count > FREE_SHARE * sizes.get(name)!)
+      losses.add(`it would cancel ${count} of the ${sizes.get(name)} rows of one counterparty or account`);
+  return [...losses];
 }

@@ -28,6 +28,35 @@ export interface Link extends BankStatementHead {
 /** An entry of a statement. Entries are equal if they have the same content, which is all that a counterparty sees. */
 export type Entry = Omit<BookRow, 'id'> & { readonly content: string };
 
+/** Hands out the ids of known rows to equal entries, each once. Such an id is the row's content, `#` and a number. */
+export class SpareIds {
+  readonly left = new Set<string>();
+  readonly #lists = new Map<string, string[]>();
+
+  /** @param rows the known rows, oldest first, with their values if local fields are to tell equal ones apart */
+  constructor(rows: readonly (Pick<BookRow, 'id'> & Partial<BookRow>)[]) {
+    for (const { id, values } of rows.toReversed()) {
+      const content = id.slice(0, id.lastIndexOf('#'));
+      this.left.add(id);
+      append(this.#lists, content, id);
+      if (values) append(this.#lists, content + rowText(values), id);
+    }
+  }
+
+  /** Returns an id for each entry while they last. Entries with a known row's local fields, such as its text, come first. */
+  take(entries: readonly Entry[]): (string | undefined)[] {
+    const exact = entries.map(
+      ({ content, values }) => this.#lists.has(content) && this.#pop(content + rowText(values)),
+    );
+    return exact.map((id, at) => id || this.#pop(entries[at]!.content));
+  }
+
+  #pop(key: string): string | undefined {
+    const ids = this.#lists.get(key) ?? [];
+    for (let id = ids.pop(); id; id = ids.pop()) if (this.left.delete(id)) return id;
+  }
+}
+
 /** The limit on the statements of one account in one export. The time to place them grows with its square. */
 const MAX_STATEMENTS = 10_000;
 
@@ -80,13 +109,15 @@ export class ChainChanges {
 
   /**
    * @param rows receives the entries by id, with null for those that a replacement no longer has
-   * @param createId returns an unused id: the content, `#` and a number
+   * @param knownRow returns the book's live row with an id
+   * @param identify returns an id for each entry that no statement of the chain has
    */
   constructor(
     private readonly store: BookStore,
     private readonly source: BookExport,
     private readonly rows: Map<string, BookRow | null>,
-    private readonly createId: (content: string) => string,
+    private readonly knownRow: (id: string) => BookRow | undefined,
+    private readonly identify: (entries: readonly Entry[]) => string[],
   ) {
     this.#storedEntries = store.table('entries');
   }
@@ -107,8 +138,8 @@ export class ChainChanges {
         this.#place(links, head, statements.get(head)!);
       this.#chains.set(key, links);
       this.#doubtNew(stored, links, false);
-      // A gap is a break either way, and a book that ends with this export has nothing to protect.
-      if (!this.source.isOnly) this.#doubtNew(stored, links, true);
+      // A gap is a break either way, so the first file of an account needs no confirmation for it.
+      if (stored.length > 0) this.#doubtNew(stored, links, true);
     }
   }
 
@@ -134,11 +165,10 @@ export class ChainChanges {
   }
 
   /** Pairs entries with the equal ones of known statements. Returns their ids, and the entries and ids that are left. */
-  #compare(entries: readonly Entry[], links: readonly Link[]) {
-    const spare = new Map<string, string[]>();
-    for (const id of this.#idsOf(links).reverse()) append(spare, id.slice(0, id.lastIndexOf('#')), id);
-    const ids = entries.map(({ content }) => spare.get(content)?.pop());
-    return { ids, added: entries.filter((_, at) => !ids[at]), dropped: [...spare.values()].flat() };
+  #compare(entries: readonly Entry[], links: readonly Link[], rowOf = (id: string) => ({ id })) {
+    const spare = new SpareIds(this.#idsOf(links).map(rowOf));
+    const ids = spare.take(entries);
+    return { ids, added: entries.filter((_, at) => !ids[at]), dropped: [...spare.left] };
   }
 
   /** Returns the known statements of which a new one is a version. `near` has those whose periods overlap its own. */
@@ -188,7 +218,8 @@ export class ChainChanges {
     const mayBeOvertaken = first || (entries.length > 0 && !(isJoined && links[at - 1]?.isReport));
     if (head.isReport && mayBeOvertaken && this.#compare(entries, near).added.length === 0) return;
 
-    const { ids, added, dropped } = this.#compare(entries, versions);
+    const rowOf = (id: string) => this.rows.get(id) ?? this.knownRow(id)!;
+    const { ids, added, dropped } = this.#compare(entries, versions, rowOf);
     const name = `${nameOf(head)} in line ${head.line}`;
     for (const other of near.filter((each) => !versions.includes(each))) {
       // Equal entries are separate bookings if the balances lead from one statement to another of a different name.
@@ -204,20 +235,18 @@ export class ChainChanges {
         );
     }
     const wasCorrected = versions.some(({ isCorrected }) => isCorrected);
-    const isReplacement =
-      dropped.length > 0 ||
-      (first && first.opening !== opening && !first.isReport) ||
-      (wasCorrected && added.length > 0);
+    // A report that adds to the statement of its day may be older, and have an entry that the bank has taken back.
+    const isContradicted =
+      first?.isReport === false && (first.opening !== opening || (head.isReport && first.day === day));
+    const isReplacement = dropped.length > 0 || isContradicted || (wasCorrected && added.length > 0);
     if (isReplacement)
       this.doubts.push(
         `${name} replaces ${nameOf(first!)}, which cancels ${dropped.length} and adds ${added.length} of its entries`,
       );
 
-    const ownIds = entries.map(({ content, ...row }, i) => {
-      const id = ids[i] ?? this.createId(content);
-      this.rows.set(id, { id, ...row });
-      return id;
-    });
+    const newIds = this.identify(added).reverse();
+    const ownIds = ids.map((id) => id ?? newIds.pop()!);
+    for (const [i, id] of ownIds.entries()) this.rows.set(id, { id, ...entries[i]! });
     for (const id of dropped) this.rows.set(id, null);
     for (const { key } of versions) if (key) this.#entries.set(key, []);
     const [key] = ownIds;

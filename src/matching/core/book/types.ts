@@ -32,13 +32,13 @@ export interface BookExport {
   /** A digest of the source. Additions from a table with a digest that was already imported are skipped. */
   readonly digest: string;
   readonly isConfirmed?: boolean | undefined;
-  /** Set if the book will take no other export. Rows then need no lasting ids, and a gap no confirmation. */
+  /** Set if the book will take no other export. Rows then need no lasting ids, which saves time and memory. */
   readonly isOnly?: boolean | undefined;
   /** The closing balances that an operator gives for accounts of the book. */
   readonly balances?: readonly ClosingBalance[];
   /**
    * The statement of each page, if the source has bank statements. The pages of one share an object. A page without booked
-   * balances has null, and may have rows only if `isOnly` is set.
+   * balances has null, and its rows count as those of a table.
    */
   readonly statements?: readonly (BankStatementHead | null)[] | undefined;
   /** The day of the reading. */
