@@ -121,14 +121,11 @@ function convertHeads(
   const field = rules.fields[rules.amount]!;
   const multiplier = (dialect.negate.includes(field.name) ? -1n : 1n) * 10n ** BigInt(scaleOf(field));
   const divisor = 10n ** BigInt(AMOUNT_SCALE);
-  const inUnit = (amount: bigint): bigint =>
-    (amount * multiplier) % divisor === 0n
-      ? (amount * multiplier) / divisor
-      : sourceError(
-          'SOURCE_INVALID',
-          name,
-          `a balance has more decimals than "${field.name}": raise its scale`,
-        );
+  const tooFine = `a balance has more decimals than "${field.name}": raise its scale`;
+  const inUnit = (amount: bigint): bigint => {
+    if ((amount * multiplier) % divisor !== 0n) sourceError('SOURCE_INVALID', name, tooFine);
+    return (amount * multiplier) / divisor;
+  };
   const totals = new Map<BankStatementHead | null | undefined, bigint>();
   for (const { page, values } of rows)
     totals.set(statements[page!], (totals.get(statements[page!]) ?? 0n) + (values[rules.amount] as bigint));

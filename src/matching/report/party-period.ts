@@ -10,7 +10,7 @@ import type { Value } from '../../data/schema/value.js';
 import { differenceOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import { BREAK_KINDS, type ItemBreak, type StatementGap } from '../core/book/types.js';
-import type { VerdictScope } from '../core/book/verdict.js';
+import { judgeBook, type VerdictScope } from '../core/book/verdict.js';
 import { otherSide, sharedRow } from '../core/rows.js';
 import type { MatchName, PairOutcome, SharedRow } from '../core/types.js';
 import { countParty, type RuledOutcome } from './counts.js';
@@ -41,7 +41,7 @@ export function partyFindings(period: PartyPeriod) {
   const { book } = period;
   const { rules } = book;
   const outcomes = period.outcomes.map((outcome): RuledOutcome => ({ rules, ...outcome }));
-  const { breaks, ...verdict } = book.verdict(period);
+  const { breaks, ...verdict } = judgeBook(book, period);
   const today = period.today ?? latestDay(rules, outcomes, breaks);
   return {
     ...period,

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
-import { checkedAccounts } from '../../../src/matching/core/book/verdict.js';
+import { checkedAccounts, judgeBook } from '../../../src/matching/core/book/verdict.js';
 import { runLocalPeriod } from '../../../src/matching/core/local-period.js';
 import { FedBook } from './statement-files.js';
 
@@ -35,7 +35,7 @@ class Parties {
   get verdict(): string {
     const members = ['a', 'b'];
     const accounts = this.books.flatMap((book) => checkedAccounts(book, members));
-    return this.ledger.book.verdict({ members, confirmed: members, accounts }).verdict;
+    return judgeBook(this.ledger.book, { members, confirmed: members, accounts }).verdict;
   }
 
   get openInvoices(): string[] {

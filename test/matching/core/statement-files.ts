@@ -7,6 +7,7 @@ import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { Book } from '../../../src/matching/core/book/book.js';
 import { MemoryBookStore } from '../../../src/matching/core/book/store.js';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
+import { judgeBook } from '../../../src/matching/core/book/verdict.js';
 import { readBook } from '../../../src/sources/book.js';
 import { defineDialect } from '../../../src/sources/dialects/dialect.js';
 import { openSource } from '../../../src/sources/open.js';
@@ -138,7 +139,7 @@ export class FedBook {
   /** Whether the book would be called reconciled, if all its rows were matched. */
   get isReconciled(): boolean {
     const members = [this.book.bank, ...this.book.pairs.map(({ counterparty }) => counterparty)];
-    const { reasons } = this.book.verdict({ members, confirmed: members });
+    const { reasons } = judgeBook(this.book, { members, confirmed: members });
     // No period runs here, so the rows wait for their first result.
     return reasons.every(({ kind }) => kind === 'unconfirmed');
   }

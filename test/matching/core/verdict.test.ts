@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { BookExport } from '../../../src/matching/core/book/types.js';
-import { checkedAccounts, type VerdictScope } from '../../../src/matching/core/book/verdict.js';
+import { checkedAccounts, judgeBook, type VerdictScope } from '../../../src/matching/core/book/verdict.js';
 import { TwoBanks } from './two-banks.js';
 
 const members = ['north', 'south'];
@@ -27,7 +27,7 @@ const accountsOf = ({ north, south }: TwoBanks) =>
 
 /** Returns the verdict at one bank. By default it knows both books, as `concordat match` does. */
 const judge = (banks: TwoBanks, scope: Partial<VerdictScope> = {}, at: 'north' | 'south' = 'north') =>
-  banks[at].book.verdict({ members, confirmed: members, accounts: accountsOf(banks), ...scope });
+  judgeBook(banks[at].book, { members, confirmed: members, accounts: accountsOf(banks), ...scope });
 
 function said(...args: Parameters<typeof judge>): string {
   const { verdict, reasons } = judge(...args);
@@ -153,7 +153,7 @@ describe('the verdict', () => {
 
   it('on a node derives the counterparty’s balance from the pair’s result', () => {
     const { book } = day(`${PAID}; s2,7,B`, closing(-1100)).north;
-    expect(book.verdict({ members, confirmed: members }).closings).toMatchObject([
+    expect(judgeBook(book, { members, confirmed: members }).closings).toMatchObject([
       { ours: -1_100_000n, theirs: -1_107_000n, isStated: { ours: true, theirs: false }, unexplained: null },
     ]);
   });

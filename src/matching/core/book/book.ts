@@ -26,7 +26,6 @@ import {
   type RowChange,
   type StatementGap,
 } from './types.js';
-import { type BookVerdict, judgeBook, type VerdictScope } from './verdict.js';
 
 interface Head {
   readonly bank: string;
@@ -88,19 +87,13 @@ export class Book {
 
   /** The parts of the book for all counterparties that it has had, by name. */
   get pairs(): PairBook[] {
-    return this.isOutdated ? [] : this.#storedPairs;
-  }
-
-  get #storedPairs(): PairBook[] {
-    return [...this.#parties.values()].sort().map((name) => this.pairWith(name));
+    return this.isOutdated ? [] : [...this.#parties.values()].sort().map((name) => this.pairWith(name));
   }
 
   pairWith(counterparty: string): PairBook {
+    const { rules, bank, store } = this;
     if (!this.#pairs.has(counterparty))
-      this.#pairs.set(
-        counterparty,
-        new PairBook(this.rules, counterparty, sideOf(this.bank, counterparty), this.store),
-      );
+      this.#pairs.set(counterparty, new PairBook(rules, counterparty, sideOf(bank, counterparty), store));
     return this.#pairs.get(counterparty)!;
   }
 
@@ -155,11 +148,6 @@ export class Book {
   breaks(members: readonly string[]): ItemBreak[] {
     const others = new Set(members.filter((member) => member !== this.bank));
     return this.pairs.flatMap((pair) => pair.breaks(others.has(pair.counterparty)));
-  }
-
-  /** Returns the verdict on the book after a period, with its reasons. */
-  verdict(scope: VerdictScope): BookVerdict {
-    return judgeBook(this, scope);
   }
 
   proposals(): Proposal[] {
@@ -252,7 +240,7 @@ export class Book {
     expectConfirmed(source, [
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
     ]);
-    for (const pair of this.#storedPairs) pair.reset();
+    for (const name of [...this.#parties.values()]) this.pairWith(name).reset();
     const { store } = this;
     for (const table of [this.#closed, this.#imported, this.#heads, statedOf(store), chainsOf(store)])
       table.clear();

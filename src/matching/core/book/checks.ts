@@ -7,7 +7,7 @@ import type { BookStore, Table } from './store.js';
 import type { BookBalance, BookExport } from './types.js';
 
 /** An account as a book knows it: a part is null if the rules have no field for it. */
-type Account = Pick<BookBalance, 'account' | 'currency'>;
+export type Account = Pick<BookBalance, 'account' | 'currency'>;
 
 /** What an export has for one account. */
 export interface AccountSource {

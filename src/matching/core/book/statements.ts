@@ -54,6 +54,7 @@ export class SpareIds {
   #pop(key: string): string | undefined {
     const ids = this.#lists.get(key) ?? [];
     for (let id = ids.pop(); id; id = ids.pop()) if (this.left.delete(id)) return id;
+    return undefined;
   }
 }
 

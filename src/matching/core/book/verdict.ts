@@ -3,13 +3,12 @@
  * verdict among the reasons that are found here, and `reconciled` only if there is no reason at all.
  */
 
-import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { abs } from '../../../data/schema/integer.js';
 import { addReconciled, counterpartySign } from '../balance-proof.js';
 import { append, rowText } from '../rows.js';
-import type { BalanceCheck } from './checks.js';
-import type { PairBook } from './pair-book.js';
-import type { BookBalance, Item, ItemBreak, StatementGap } from './types.js';
+import type { Book } from './book.js';
+import type { Account, BalanceCheck } from './checks.js';
+import type { Item } from './types.js';
 
 /**
  * The state of a bank's book after a period of bilateral matching. The first value that applies holds.
@@ -52,19 +51,6 @@ export const VERDICT_OF = {
   empty: 'not-checked',
 } as const satisfies Record<string, MatchVerdict>;
 
-/** The part of a `Book` that a verdict reads. */
-interface JudgedBook {
-  readonly bank: string;
-  readonly rules: MatchingRules;
-  breaks(members: readonly string[]): ItemBreak[];
-  balances(): BookBalance[];
-  checks(): BalanceCheck[];
-  gaps(): StatementGap[];
-  pairWith(counterparty: string): PairBook;
-}
-
-type Account = Pick<BalanceCheck, 'account' | 'currency'>;
-
 /** A fact about the book of `party` that keeps a verdict from being `reconciled`. */
 export interface VerdictReason extends Partial<Account> {
   readonly kind: keyof typeof VERDICT_OF;
@@ -76,10 +62,8 @@ export interface VerdictReason extends Partial<Account> {
 }
 
 /** The check of an account in one currency, with its book, the parties that its rows face, and the amount of each gap. */
-export interface CheckedAccount
-  extends Account,
-    Pick<BalanceCheck, 'opening' | 'live' | 'closing' | 'unexplained'> {
-  readonly book: JudgedBook;
+export interface CheckedAccount extends BalanceCheck {
+  readonly book: Book;
   readonly faced: readonly string[];
   readonly gaps: readonly bigint[];
 }
@@ -110,7 +94,7 @@ const isSame = (a: Account, b: Account): boolean => a.account === b.account && a
 const facesOne = ({ faced }: CheckedAccount): boolean => faced.length === 1;
 
 /** Returns a book's accounts. One without rows faces all other members. */
-export function checkedAccounts(book: JudgedBook, members: readonly string[]): CheckedAccount[] {
+export function checkedAccounts(book: Book, members: readonly string[]): CheckedAccount[] {
   const faced = new Map<string, string[]>();
   for (const each of book.balances()) append(faced, keyOf(book.bank, each), each.counterparty);
   const others = members.filter((member) => member !== book.bank);
@@ -121,8 +105,8 @@ export function checkedAccounts(book: JudgedBook, members: readonly string[]): C
   });
 }
 
-/** Implements `Book.verdict`. */
-export function judgeBook(book: JudgedBook, scope: VerdictScope) {
+/** Returns the verdict on a book after a period, with its reasons. */
+export function judgeBook(book: Book, scope: VerdictScope) {
   const { members, confirmed, skipped = 0, accounts = checkedAccounts(book, members) } = scope;
   const party = book.bank;
   const breaks = book.breaks(members);
@@ -134,12 +118,8 @@ export function judgeBook(book: JudgedBook, scope: VerdictScope) {
   const waiting = breaks.filter(({ kind }) => kind === 'unconfirmed');
   const outside = breaks.filter(({ kind }) => kind === 'outside').length;
   const withdrawals = breaks.filter(({ match }) => match).length;
-  const counts = {
-    breaks: breaks.length - waiting.length - outside - withdrawals,
-    withdrawals,
-    outside,
-    skipped,
-  };
+  const open = breaks.length - waiting.length - outside - withdrawals;
+  const counts = { breaks: open, withdrawals, outside, skipped };
   for (const kind of ['breaks', 'withdrawals', 'outside', 'skipped'] as const)
     if (counts[kind] > 0) reasons.push({ kind, party, count: counts[kind] });
   const silent = members.filter((member) => member !== party && !confirmed.includes(member));
@@ -197,11 +177,16 @@ function compareClosings(own: CheckedAccount, other: CheckedAccount | undefined,
   const explained = turnover(own) - theirTurnover - carried;
   const unexplained = opening === null || theirOpening === null ? null : ours - theirs - explained;
   // Both parties name the pair in the same order, so that a summary of all has the reason once.
-  const pair =
-    book.bank < name.counterparty
-      ? { party: book.bank }
-      : { party: name.counterparty, counterparty: book.bank };
-  if (unexplained) reasons.push({ kind: 'balances-differ', ...name, ...pair, amount: abs(unexplained) });
+  const [party, counterparty] = [book.bank, name.counterparty].sort() as [string, string];
+  if (unexplained)
+    reasons.push({
+      kind: 'balances-differ',
+      party,
+      counterparty,
+      account,
+      currency,
+      amount: abs(unexplained),
+    });
   const isStated = { ours: own.closing === ours, theirs: other?.closing === sign * theirs };
   return { ...name, ours, theirs, isStated, explained, unexplained };
 }

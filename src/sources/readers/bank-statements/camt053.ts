@@ -30,15 +30,8 @@ const NAMESPACE = /(?:^|[:/])(camt\.05[234])\.001\.(\d\d)(?:$|[:./])/;
 const FIRST_VERSION = 2;
 const LAST_KNOWN_VERSION = 13;
 
-/** A kind of message, with the names of its root element and of the statements in it. */
-interface Message {
-  readonly name: string;
-  readonly root: string;
-  readonly bankStatement: string;
-  readonly needsBalances: boolean;
-}
-
-const MESSAGES: readonly Message[] = [
+/** The kinds of message, with the names of their root element and of the statements in it. */
+const MESSAGES = [
   { name: 'camt.052', root: 'BkToCstmrAcctRpt', bankStatement: 'Rpt', needsBalances: false },
   { name: 'camt.053', root: 'BkToCstmrStmt', bankStatement: 'Stmt', needsBalances: true },
   { name: 'camt.054', root: 'BkToCstmrDbtCdtNtfctn', bankStatement: 'Ntfctn', needsBalances: false },
@@ -184,7 +177,7 @@ export class CamtParser {
   /** The open elements. The text of one with children is null, because camt has no mixed content. */
   readonly #open: { readonly path: string; text: string | null }[] = [];
   readonly #parts: Section[] = [];
-  #message: Message | undefined;
+  #message: (typeof MESSAGES)[number] | undefined;
   #namespace = '';
   #balances: Section[] = [];
   #transactions: Section[] = [];
@@ -223,7 +216,11 @@ export class CamtParser {
     const path = parent === '' && name !== 'Document' ? '' : `${parent}/${isOurs ? name : '*'}`;
     if (path.endsWith('*') && !path.includes('/SplmtryData/'))
       this.diagnostics.refuse(line, `an element is of another namespace; ${ASK_BANK}`);
-    if (parent !== '') this.#dropText(line);
+    if (parent !== '') {
+      // The parent has turned out to have children, so it has no text.
+      this.#expectBlank(line, parent, this.#open.at(-1)!.text ?? '');
+      this.#open.at(-1)!.text = null;
+    }
     this.#open.push({ path, text: '' });
     const part = this.#parts.at(-1);
     if (currency !== undefined && part) part.add(`${path.slice(part.path.length + 1)}/@Ccy`, currency);
@@ -236,13 +233,6 @@ export class CamtParser {
     if (!element?.path) return;
     if (element.text !== null) element.text += text;
     else this.#expectBlank(line, element.path, text);
-  }
-
-  /** Drops the text of the innermost element, which turned out to have children. */
-  #dropText(line: number): void {
-    const element = this.#open.at(-1)!;
-    this.#expectBlank(line, element.path, element.text ?? '');
-    element.text = null;
   }
 
   /** Refuses text beside child elements, as in `1<b/>2`, which would otherwise be joined or lost. */

@@ -6,18 +6,6 @@
 import type { Diagnostics } from './bank-statement.js';
 import { type MessageField, REMEDY } from './mt940-fields.js';
 
-/** The subfields of field 61 as they are written. Missing ones are empty. */
-export interface EntryLine {
-  readonly valueDate: string;
-  readonly entryDate: string;
-  readonly mark: string;
-  readonly amount: string;
-  readonly code: string;
-  readonly ownerReference: string;
-  readonly bankReference: string;
-  readonly details: string;
-}
-
 /** The pattern of an amount, which may be padded with zeros and may lack its comma or have a point for it. */
 export const AMOUNT = String.raw`\d{1,30}(?:[,.]\d{0,14})?|[,.]\d{1,14}`;
 
@@ -39,10 +27,10 @@ const MAX_BREAKS = 5;
 const REFERENCE_LENGTH = 16;
 
 /**
- * Splits field 61. The caller must check the amount against the balances.
+ * Returns the subfields of field 61 as they are written. Missing ones are empty. The caller must check the amount against the balances.
  * @throws `BankStatementError`
  */
-export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagnostics): EntryLine {
+export function splitEntryLine({ line, lines }: MessageField, diagnostics: Diagnostics) {
   let [first = '', ...details] = lines;
   for (let breaks = 0; breaks < MAX_BREAKS && isBroken(first, details[0]); breaks++) first += details.shift();
   const refuse = (): never =>

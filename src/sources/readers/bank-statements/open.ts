@@ -50,12 +50,8 @@ export async function openBankStatements(
   if (format === 'bai2') return (await import('./bai2.js')).openBai2(path, dialect);
   const diagnostics = new Diagnostics(path);
   const bytes = readWholeFile(path, FORMATS[format].maxBytes);
-  return sourceOf(
-    format,
-    [{ diagnostics, size: bytes.length, read: async () => bytes }],
-    diagnostics,
-    dialect,
-  );
+  const file = { diagnostics, size: bytes.length, read: async () => bytes };
+  return sourceOf(format, [file], diagnostics, dialect);
 }
 
 /**
