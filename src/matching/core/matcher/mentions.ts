@@ -8,7 +8,7 @@
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { Value } from '../../../data/schema/value.js';
-import { mapSides, otherSide, type Side } from '../rows.js';
+import { append, mapSides, otherSide, pick, type Side } from '../rows.js';
 import type { BothSides, SharedRow } from '../types.js';
 
 /** A row whose text names a reference. Rows are named by their indexes. */
@@ -44,14 +44,13 @@ function cutsNumber(shape: string, at: number): boolean {
 }
 
 /**
- * Returns a search for these references. It gives what a text names, as in {@link Mention.named}, or undefined if
- * nothing in the text has the shape of a reference. Where several shapes begin, the longest counts.
+ * Returns a search for these references. It gives the indexes of the one that a text names, null if it names an unknown
+ * one or several, and undefined if nothing in it has such a shape. Where several shapes begin, the longest counts.
  */
-function searchFor(references: readonly Value[]): (text: string) => number | null | undefined {
-  const words = references.map((reference) => normalised((reference as string | null) ?? ''));
-  const rows = new Map(
-    [...words.entries()].flatMap(([row, word]) => (isSearched(word) ? [[word, row]] : [])),
-  );
+function searchFor(references: readonly (string | null)[]): (text: string) => number[] | null | undefined {
+  const words = references.map((reference) => normalised(reference ?? ''));
+  const rows = new Map<string, number[]>();
+  for (const [row, word] of words.entries()) if (isSearched(word)) append(rows, word, row);
   const shapes = new Set([...rows.keys()].map(shapeOf));
   // The beginnings of the shapes rule out most places with one look-up.
   const beginnings = new Set([...shapes].map((shape) => shape.slice(0, MIN_LENGTH)));
@@ -59,16 +58,16 @@ function searchFor(references: readonly Value[]): (text: string) => number | nul
   return (given) => {
     const text = normalised(given);
     const shape = shapeOf(text);
-    let named: number | undefined;
+    let named: number[] | undefined;
     for (let at = 0; at < text.length; at++) {
       if (!beginnings.has(shape.slice(at, at + MIN_LENGTH)) || cutsNumber(shape, at)) continue;
       const length = lengths.find(
         (each) => shapes.has(shape.slice(at, at + each)) && !cutsNumber(shape, at + each),
       );
       if (length === undefined) continue;
-      const row = rows.get(text.slice(at, at + length));
-      if (row === undefined || row !== (named ?? row)) return null;
-      named = row;
+      const found = rows.get(text.slice(at, at + length));
+      if (found === undefined || found !== (named ?? found)) return null;
+      named = found;
       at += length - 1;
     }
     return named;
@@ -77,7 +76,8 @@ function searchFor(references: readonly Value[]): (text: string) => number | nul
 
 /**
  * Searches the texts of the bank on `side` for the other bank's references. A row is searched unless the other bank has
- * its reference too. If it has a reference of its own, its text counts only if it names a row with the same amount.
+ * its reference too. If it has a reference of its own, its text counts only if it names a row with the same amount,
+ * whose reference has another shape.
  *
  * @param rows the shared rows of both banks
  * @param booked returns the row at an index of `rows[side]` with its local fields
@@ -93,22 +93,26 @@ export function findMentions(
   const theirs = rows[otherSide(side)];
   const withText = [...rows[side].keys()].filter((row) => booked(row)[referenceIn] !== null);
   if (withText.length === 0) return [];
-  const references = theirs.map((values) => values[reference]!);
+  const references = theirs.map((values) => values[reference] as string | null);
   const held = new Set(references);
-  let search: ReturnType<typeof searchFor> | undefined;
-  const mentions: Mention[] = [];
+  const ownOf = (row: number) => rows[side][row]![reference] as string | null;
+  const searched = withText.filter((row) => ownOf(row) === null || !held.has(ownOf(row)));
+  if (searched.length === 0) return [];
+  const search = searchFor(references);
+  const found = searched.map((row) => search(booked(row)[referenceIn] as string));
   const counts = new Uint32Array(theirs.length);
-  for (const row of withText) {
-    const values = rows[side][row]!;
-    const hasOwn = values[reference] !== null;
-    if (hasOwn && held.has(values[reference]!)) continue;
-    search ??= searchFor(references);
-    const named = search(booked(row)[referenceIn] as string);
-    if (named === undefined) continue;
-    if (named !== null) counts[named]!++;
-    if (!hasOwn || theirs[named ?? -1]?.[amount] === values[amount]) mentions.push({ row, named });
-  }
-  return mentions.map((each) => (counts[each.named ?? -1]! > MAX_TEXTS ? { ...each, named: null } : each));
+  for (const others of found) if (others) counts[others[0]!]!++;
+  return searched.flatMap((row, at): Mention[] => {
+    const others = found[at];
+    if (others === undefined) return [];
+    // Two references may differ only in what the search ignores.
+    const isOne = others && counts[others[0]!]! <= MAX_TEXTS && new Set(pick(references, others)).size === 1;
+    const own = ownOf(row);
+    if (own === null) return [{ row, named: isOne ? others[0]! : null }];
+    if (!isOne || shapeOf(own) === shapeOf(references[others[0]!]!)) return [];
+    const hasAmount = others.some((other) => theirs[other]![amount] === rows[side][row]![amount]);
+    return hasAmount ? [{ row, named: others[0]! }] : [];
+  });
 }
 
 /** Returns the reference under which the passes see each row that has a mention, by the row's index. */

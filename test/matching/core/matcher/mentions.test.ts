@@ -105,6 +105,21 @@ describe('two banks under the ready nostro rules', () => {
       'n1,5,INV-1001 | s1,-500,FEE-7,0,,INV-1001',
       'n1 unpaired, s1 unpaired',
     ],
+    [
+      'such a row whose reference is that of another invoice',
+      'n1,5,INV-1001 | s1,-5,INV-2077,0,,replaces INV-1001',
+      PROPOSED,
+    ],
+    ...[4, 6].map((other) => [
+      `such a row if the reference is open with ${other} too`,
+      `n1,5,INV-1001; n2,${other},INV-1001 | s1,-5,E2E-7,0,,INV-1001`,
+      'n1=s1, n2 unpaired',
+    ]),
+    [
+      'two references that are spelt alike',
+      'n1,5,A-10001; n2,5,A10001,1 | s1,-5,,0,,A-10001',
+      'n1 proposed, n2 unpaired, s1 proposed',
+    ],
     ['rows that name each other', 'n1,5,INV-1001,0,,PAY-4711 | s1,-5,PAY-4711,0,,INV-1001', 'n1=s1'],
     ['a text that names another invoice too', 'n1,5,INV-1001 | s1,-5,,0,,INV-1001 INV-2077', PROPOSED],
     ['equal rows without a reference', 'n1,5 | s1,-5', PROPOSED],
