@@ -472,7 +472,8 @@ const PAIRS: Area = {
     PAIR_COUNTERPARTY_BEHIND: RESTART_PAIR,
     PAIR_BEHIND_COUNTERPARTY: RESTART_PAIR,
     PAIR_RESTART_NEEDED: RESTART_PAIR,
-    PAIR_RESULT_UNPROVEN: SUSPECT_COUNTERPARTY,
+    PAIR_RESULT_UNPROVEN:
+      'If this node began with a later manifest than the pair’s last result, give it that manifest and all successions since. Otherwise the counterparty is faulty.',
     PAIR_DAYS_APART: 'Check the clocks of both banks. The bank with the older reading must read again.',
     PAIR_WITHDRAWAL_DISPUTED:
       'Let both banks read again. Once the match is old by the days of both, its withdrawal waits for consent.',

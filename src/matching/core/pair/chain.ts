@@ -52,7 +52,7 @@ export const PAIR_PROBLEMS = {
   PAIR_BEHIND_COUNTERPARTY:
     'the counterparty names a result that this bank lacks, so both must approve a restart',
   PAIR_RESTART_NEEDED: 'one of the banks can go on only after a restart, which both must approve',
-  PAIR_RESULT_UNPROVEN: 'the counterparty would restart from a result that both banks have not signed',
+  PAIR_RESULT_UNPROVEN: 'the counterparty would restart from a result whose signatures do not verify here',
   PAIR_DAYS_APART: 'the readings are more than 14 days apart, so check both clocks and read again',
   PAIR_WITHDRAWAL_DISPUTED:
     'a withdrawal is in time by one bank’s days and too late by the other’s, so both must read again on a later day',
@@ -198,14 +198,14 @@ export class PairChain {
       isBusy: this.isBusy,
       problem: this.#reading || this.#hasSigned ? (this.#problem ?? waiting) : null,
       isInvited:
-        (!this.#reading || this.#isReadingTooOld) && (this.#theirs?.attempt ?? 0) > this.#state.attempt,
+        (this.#theirs?.attempt ?? 0) > this.#state.attempt && (!this.#reading || this.#isReadingTooOld),
     };
   }
 
-  /** Whether the days of the readings prevent a result, and this bank's is the earlier. */
+  /** Whether this bank's reading can have no result, and the counterparty has read on a later day. */
   get #isReadingTooOld(): boolean {
-    const isAboutDays = this.#problem === 'PAIR_DAYS_APART' || this.#problem === 'PAIR_WITHDRAWAL_DISPUTED';
-    return isAboutDays && this.#reading!.day < this.#theirs!.day;
+    const { day, attempts } = this.#reading!;
+    return (attempts >= MAX_ATTEMPTS || this.#problem === 'PAIR_DAYS_APART') && day < this.#theirs!.day;
   }
 
   get #hasSigned(): boolean {

@@ -51,6 +51,18 @@ describe('the days of the readings', () => {
     expect(banks.settle().status).toBe('1, 1');
   });
 
+  it('invite a bank that has used up its attempts, once the other has read on a later day', () => {
+    const banks = new TwoBanks();
+    const isInvited = () => banks.north.machine.pairs[0]!.isInvited;
+    banks.south.restart({ limits: { rows: 1, bytes: 1000 } });
+    period(banks, BOTH, 0, 0).south.read('s1,100,A', { day: TODAY });
+    banks.settle();
+    expect(isInvited()).toBe(false);
+    banks.south.read('s1,100,A', { day: TODAY + 1 });
+    banks.settle();
+    expect(isInvited()).toBe(true);
+  });
+
   it('do not let the counterparty age this bank’s breaks', () => {
     const { north } = period(new TwoBanks(), 'n1,-5,A | s1,7,B', 0, -14);
     expect(north.pair.breaks(true).map(({ since }) => since)).toEqual([TODAY, TODAY]);
