@@ -108,6 +108,20 @@ it('changed fields need a confirmed export and a restart', async () => {
   expect(matchedRefs(await banks.resultOf('a', 1))).toEqual(['A']);
 });
 
+it('a bank that has lost its disk restarts from a result under its earlier keys', async () => {
+  const banks = await SimulatedBanks.start();
+  const [earlier] = await banks.read();
+  await consent(banks, 'ab', banks.prepareSuccessor({ rotate: ['a'] }));
+  banks.node('a').replaceDisk();
+  await banks.node('a').start();
+  await banks.read();
+  await banks.approveRestart('a', 'b');
+  await banks.approveRestart('b', 'a');
+  expect((await banks.read())[0]!.results).toMatchObject([
+    { isRestart: true, parent: earlier!.results[0]!.digest },
+  ]);
+});
+
 it('a test consortium that matches can change its members', async () => {
   const records = { a: [paid('A', 5, 'c')], b: [], c: [received('A')] };
   const consortium = await createTestConsortium({
