@@ -1,12 +1,13 @@
 /** The strategies of Byzantine parties. Each runs the honest state machine, and changes what it gets and sends. */
 
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import type { MatchingEffects, MatchingInput } from '../../../src/matching/core/bank.js';
 import { canonicalRows, rowCommitmentCodec } from '../../../src/matching/core/exchange/row-codec.js';
 import { RowExchange } from '../../../src/matching/core/exchange/row-exchange.js';
 import { chainsIn } from '../../../src/matching/core/pair/chain.js';
 import {
+  mentionsCodec,
   type PairMessage,
   pairMessageCodec,
   readPairMessage,
@@ -26,6 +27,7 @@ export const MATCHING_ADVERSARIES = [
   'withdraw-all',
   'false-day',
   'false-parent',
+  'false-mentions',
 ] as const;
 
 /**
@@ -39,6 +41,7 @@ export const MATCHING_ADVERSARIES = [
  * - `withdraw-all` withdraws every standing match, and matches that never were.
  * - `false-day` states days before and after the true one, just within the allowed distance or far beyond it.
  * - `false-parent` asks for a restart from a result that nobody has signed.
+ * - `false-mentions` says that its texts name random rows, and signs whatever its counterparty computes from that.
  */
 export type MatchingAdversary = (typeof MATCHING_ADVERSARIES)[number];
 
@@ -266,6 +269,47 @@ class FalseParent extends Strategy {
   }
 }
 
+const NO_MENTIONS = encode(mentionsCodec(0, 0), []);
+
+/** Sends random mentions, of which a few name a row that does not exist, and returns the counterparty's digest as its own. */
+class FalseMentions extends Strategy {
+  /** The number of rows that each bank has offered, and the index of the false mentions, by link and attempt. */
+  readonly #attempts = new Map<string, { ours?: number; theirs?: number; index?: number }>();
+
+  #stateOf(peer: number, attempt: number) {
+    const key = `${peer}/${attempt}`;
+    return this.#attempts.get(key) ?? this.#attempts.set(key, {}).get(key)!;
+  }
+
+  protected override sends(to: number, message: PairMessage): boolean {
+    if (message.type !== 'numbered') return true;
+    const state = this.#stateOf(to, message.attempt);
+    if (message.index === 0) state.ours = decode(rowCommitmentCodec, message.payload).count;
+    const { ours, theirs, index = message.index } = state;
+    if (message.index > index) return false;
+    if (!ours || !theirs || !equalBytes(message.payload, NO_MENTIONS)) return true;
+    const { random } = this.context;
+    const mentions = Array.from({ length: ours }, (_, row) => ({
+      row,
+      named: random.pick([null, random.int(theirs)]),
+    }));
+    if (random.chance(0.2)) mentions[0]!.named = theirs;
+    state.index = index;
+    this.send(to, { ...message, payload: encode(mentionsCodec(ours, theirs + 1), mentions) });
+    return false;
+  }
+
+  protected override receives(from: number, message: PairMessage): boolean {
+    if (message.type !== 'numbered') return true;
+    const state = this.#stateOf(from, message.attempt);
+    if (message.index === 0) state.theirs = decode(rowCommitmentCodec, message.payload).count;
+    if (state.index === undefined || message.payload.length !== 32) return true;
+    this.send(from, { ...message, index: state.index + 1 });
+    this.send(from, { type: 'signature', signature: this.context.sign(message.payload), asks: false });
+    return false;
+  }
+}
+
 const STRATEGIES = {
   'change-rows': ChangeRows,
   flood: Flood,
@@ -274,6 +318,7 @@ const STRATEGIES = {
   'withdraw-all': WithdrawAll,
   'false-day': FalseDay,
   'false-parent': FalseParent,
+  'false-mentions': FalseMentions,
 };
 
 /** A Byzantine party with one of the named strategies. */

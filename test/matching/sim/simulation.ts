@@ -22,6 +22,8 @@ export interface PartyContext {
   readonly random: Random;
   /** Starts the honest state machine again from the store. */
   reopen(): void;
+  /** Signs a digest with the party's identity key. */
+  sign(digest: Uint8Array): Uint8Array;
 }
 
 /** A party that runs the honest state machine, and changes what it gets and sends. */
@@ -84,6 +86,7 @@ export class MatchingSimulation {
       book,
       random: random.fork('strategy'),
       reopen: () => this.nodes.get(index)!.reopen(),
+      sign: (digest) => consortium.secrets[index]!.sign(digest, suite.identity),
     });
     if (hostileFilter === null) return;
     const node = new MatchingNode({
