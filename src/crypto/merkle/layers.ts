@@ -22,14 +22,6 @@ export function leafHash(data: Uint8Array): Uint8Array {
   });
 }
 
-/** Returns the {@link leafHash} of the `length` bytes that `write` puts into a shared buffer. */
-export function writtenLeafHash(length: number, write: (memory: Uint8Array, at: number) => void): Uint8Array {
-  return sha256Written(1 + length, (memory, at) => {
-    memory[at] = LEAF_PREFIX;
-    write(memory, at + 1);
-  });
-}
-
 /** Returns the concatenated {@link leafHash} of `count` leaves. `write` writes the data of each leaf. */
 export function leafHashes(count: number, write: WriteMessage): Uint8Array {
   const hashes = new Uint8Array(HASH_LENGTH * count);

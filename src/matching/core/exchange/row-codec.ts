@@ -65,32 +65,12 @@ export class PackedBytes {
   at(index: number): Uint8Array {
     return this.bytes.subarray(this.offsets[index], this.offsets[index + 1]);
   }
-
-  lengthOf(index: number): number {
-    return this.offsets[index + 1]! - this.offsets[index]!;
-  }
-
-  /** Copies one string to an offset of `target`, and returns its end there. */
-  copyTo(index: number, target: Uint8Array, offset: number): number {
-    const { bytes, offsets } = this;
-    const end = offsets[index + 1]!;
-    let to = offset;
-    for (let from = offsets[index]!; from < end; from++) target[to++] = bytes[from]!;
-    return to;
-  }
 }
 
-const encodings = new WeakMap<readonly SharedRow[], PackedBytes>();
-
-/**
- * Returns the canonical bytes of each row. A list, which must not change, is encoded once for its commitment and its ids.
- */
+/** Returns the canonical bytes of each row. */
 export function encodeRows(rules: MatchingRules, rows: readonly SharedRow[]): PackedBytes {
-  if (encodings.has(rows)) return encodings.get(rows)!;
   const codec = sharedRowCodec(rules);
-  const encoded = PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!));
-  encodings.set(rows, encoded);
-  return encoded;
+  return PackedBytes.of(rows.length, (writer, index) => codec.write(writer, rows[index]!));
 }
 
 /**

@@ -10,7 +10,7 @@ import { joinBytes, uint64 } from '../../../crypto/encoding/bytes.js';
 import { type Codec, list, oneOf, restricted, struct } from '../../../crypto/encoding/encoding.js';
 import { hash, hashEach } from '../../../crypto/hashes/hash.js';
 import type { WriteMessage } from '../../../crypto/hashes/sha256.js';
-import { leafHash, nodeHash, writtenLeafHash } from '../../../crypto/merkle/layers.js';
+import { leafHash, nodeHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
@@ -96,11 +96,7 @@ export class BodyTree {
     const leaves = this.#deriveEach(width, indexAt);
     for (let index = 0; index < contents.length; index++) {
       const slot = HASH_LENGTH * indexAt(index);
-      const write = (memory: Uint8Array, at: number): void => {
-        for (let i = 0; i < HASH_LENGTH; i++) memory[at + i] = leaves[slot + i]!;
-        contents.copyTo(index, memory, at + HASH_LENGTH);
-      };
-      leaves.set(writtenLeafHash(HASH_LENGTH + contents.lengthOf(index), write), slot);
+      leaves.set(saltedLeaf(leaves.subarray(slot, slot + HASH_LENGTH), contents.at(index)), slot);
     }
     this.#subtree = new MerkleTree(leaves);
     let node = this.#subtree.root;

@@ -158,7 +158,7 @@ export class PairSession {
     if (index === 1) return this.#onReveal(payload);
     if (this.#exchanging) return this.#onExchange(this.#exchanging.exchange.receive(payload));
     if (!this.computed) return this.#onMentions!(payload);
-    this.isAgreed = equalBytes(payload, pairResultDigest(this.computed!.result));
+    this.isAgreed = equalBytes(payload, pairResultDigest(this.computed.result));
     return this.isAgreed ? null : 'PAIR_RESULT_DIFFERS';
   }
 
