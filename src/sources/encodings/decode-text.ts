@@ -7,7 +7,11 @@ import { tableError } from '../table-error.js';
 import { decodeStrictly, decodeWindows1252, type Encoding, faultOffset, isUtf16 } from './encodings.js';
 
 /** The decoded text of a file. */
-export interface TableText extends ChunkedText {
+export interface TableText {
+  /** The whole text, or its first chunk, which ends at a line end. */
+  readonly text: string;
+  /** Returns the next chunk, or null at the end. All chunks but the last end at a line end. Only a streamed file has it. */
+  readonly more?: () => string | null;
   /** Notices about assumptions made while decoding, without the file's name. */
   readonly notices: readonly string[];
 }
@@ -72,7 +76,10 @@ export function decodeText(file: string, bytes: Uint8Array, declared: Encoding |
   const text = decodeStrictly(encoding, bytes);
   if (text !== null) return { text, notices: [] };
   const offset = faultOffset(encoding, bytes);
-  const line = (decodeStrictly(encoding, bytes.subarray(0, offset)) ?? '').split(/\r\n?|\n/).length;
+  const before = decodeStrictly(encoding, bytes.subarray(0, offset)) ?? '';
+  // A list of the lines could exhaust the memory.
+  let line = 1;
+  for (const lineEnd = /\r\n?|\n/g; lineEnd.test(before); ) line++;
   if (declared === null && isEbcdic(bytes))
     notATable(file, 'in EBCDIC, as mainframes write: convert it to UTF-8');
   if (declared !== null || hasUtf8Letter(bytes)) refuse(notEncodedIn(encoding), offset, line);
@@ -108,14 +115,3 @@ function isEbcdic(bytes: Uint8Array): boolean {
 
 /** The maximum number of bytes shown on each side of a non-ASCII byte, so that a person can check its decoding. */
 const AROUND = 12;
-
-/** A text that may be delivered in chunks. */
-export interface ChunkedText {
-  /** The whole text, or its first chunk, which ends at a line end. */
-  readonly text: string;
-  /**
-   * Returns the next chunk, which ends at a line end, or null after the last. It is omitted if `text` is
-   * complete.
-   */
-  readonly more?: () => string | null;
-}

@@ -3,7 +3,7 @@ import { decimalsOf } from '../../../data/schema/currency.js';
 import { nextTurn } from '../../../system/time.js';
 import { MAX_CELL_LENGTH } from '../../dialects/csv-parser.js';
 import type { Dialect } from '../../dialects/dialect.js';
-import { type ChunkedText, decodeText, redactNotice } from '../../encodings/decode-text.js';
+import { decodeText, redactNotice, type TableText } from '../../encodings/decode-text.js';
 import { BATCH_ROWS, inBatches, type Source } from '../../source.js';
 import { SourceFile } from '../../source-file.js';
 import type { SourceRow } from '../../source-row.js';
@@ -24,7 +24,7 @@ const REMEDY = 'ask the bank for a corrected file';
 /** The advice for a file that follows the standard, but has something that cannot be read as entries. */
 const UNSUPPORTED = 'Concordat does not read this, so export these days as camt.053, MT940 or CSV';
 /** Matches a slash that ends a record without free text, and the space before the next record. */
-const RECORD_END = /\/\s*(?=\d\d,)/;
+const RECORD_END = /\/\s*(?=(?:02|03|16|49|88|98|99),)/;
 /** Matches a slash in free text before one of the three records that can follow a transaction. */
 const TEXT_END = /\/\s*(?=88,|16,\d{3},|49,[+-]?\d*,\d+,?\s*(?:\/|$))/;
 const TEXTS = ['information'];
@@ -34,9 +34,9 @@ const MAX_ACCOUNTS = 250_000;
 /**
  * A cursor over the fields of a BAI2 file, which follows continuation records.
  *
- * A slash ends a record, and another may follow on the same line. Free text is the exception: by the standard it
- * runs to the end of its line, and a payer can write anything into it. Some files go on after it nevertheless. So a file
- * is first read by the standard, and only if that fails with `endsTexts`. The record counts allow at most one reading.
+ * Most files have one record on each line, and their accounts and texts may contain slashes. In others, a slash ends
+ * a record in the middle of a line. So a file is first read by lines, and only if that fails with `splitsLines`. The
+ * record counts allow at most one reading.
  */
 class Records {
   /** The number of records so far, including continuations. */
@@ -48,11 +48,11 @@ class Records {
   readonly #records: Iterator<[line: number, record: string]>;
 
   constructor(
-    text: ChunkedText,
+    text: TableText,
     readonly diagnostics: Diagnostics,
-    endsTexts: boolean,
+    splitsLines: boolean,
   ) {
-    this.#records = recordsOf(text, endsTexts);
+    this.#records = recordsOf(text, splitsLines);
     this.#advance();
   }
 
@@ -144,19 +144,22 @@ type Entries = Generator<{ readonly account: Account; readonly entry: Booking },
 export async function openBai2(path: string, dialect: Dialect | undefined): Promise<Source> {
   const file = new SourceFile(path);
   const decode = () => textOf(file, dialect?.encoding ?? null, decodeText);
-  function* rows(endsTexts: boolean): Generator<SourceRow> {
+  function* rows(splitsLines: boolean): Generator<SourceRow> {
     const begun: Account[] = [];
-    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path), endsTexts), begun))
+    for (const { account, entry } of readFile(
+      new Records(decode(), new Diagnostics(path), splitsLines),
+      begun,
+    ))
       yield entryRow(account, begun.length - 1, entry, TEXTS);
   }
-  async function check(endsTexts: boolean) {
+  async function check(splitsLines: boolean) {
     const text = decode();
     const diagnostics = new Diagnostics(path);
-    const accounts = await sumAccounts(new Records(text, diagnostics, endsTexts));
-    return { text, diagnostics, accounts, endsTexts };
+    const accounts = await sumAccounts(new Records(text, diagnostics, splitsLines));
+    return { text, diagnostics, accounts, splitsLines };
   }
   try {
-    const { text, diagnostics, accounts, endsTexts } = await check(false).catch(() => check(true));
+    const { text, diagnostics, accounts, splitsLines } = await check(false).catch(() => check(true));
     const { header } = bankStatementTable(accounts, TEXTS, diagnostics);
     return {
       name: path,
@@ -164,7 +167,7 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
       dialect,
       notices: [...text.notices.map(redactNotice), ...diagnostics.notices],
       statements: statementHeads(accounts),
-      batches: () => inBatches(rows(endsTexts)),
+      batches: () => inBatches(rows(splitsLines)),
       close: async () => file.close(),
     };
   } catch (error) {
@@ -199,16 +202,16 @@ async function sumAccounts(records: Records): Promise<Account[]> {
  * Parses a whole BAI2 file of an archive.
  * @throws `BankStatementError`
  */
-export function parseBai2(text: string, diagnostics: Diagnostics): BankStatement[] {
+export function parseBai2(text: TableText, diagnostics: Diagnostics): BankStatement[] {
   const accounts: Account[] = [];
-  const endsTexts = !!refusalOf(() => [...readFile(new Records({ text }, new Diagnostics(''), false), [])]);
-  for (const { account, entry } of readFile(new Records({ text }, diagnostics, endsTexts), accounts))
+  const splitsLines = !!refusalOf(() => [...readFile(new Records(text, new Diagnostics(''), false), [])]);
+  for (const { account, entry } of readFile(new Records(text, diagnostics, splitsLines), accounts))
     account.entries.push(entry);
   return accounts;
 }
 
 /** Yields the records without their final slashes. It leaves out blank lines and the character that ends a DOS file. */
-function* recordsOf({ text, more }: ChunkedText, endsTexts: boolean): Generator<[number, string]> {
+function* recordsOf({ text, more }: TableText, splitsLines: boolean): Generator<[number, string]> {
   let line = 0;
   let hasText = false;
   for (let chunk: string | null = text; chunk !== null; chunk = more?.() ?? null)
@@ -216,7 +219,7 @@ function* recordsOf({ text, more }: ChunkedText, endsTexts: boolean): Generator<
       line++;
       for (let rest = whole.trimEnd(); rest !== '' && rest !== '\u001a'; ) {
         if (/^(?!88)\d\d,/.test(rest)) hasText = rest.startsWith('16');
-        const end = hasText ? endsTexts && TEXT_END.exec(rest) : RECORD_END.exec(rest);
+        const end = splitsLines && (hasText ? TEXT_END : RECORD_END).exec(rest);
         const record = end ? rest.slice(0, end.index) : rest.replace(/\/$/, '');
         if (record !== '') yield [line, record];
         rest = end ? rest.slice(end.index + end[0].length) : '';

@@ -1,13 +1,10 @@
-import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { nextTurn } from '../../../system/time.js';
 import type { Dialect } from '../../dialects/dialect.js';
 import { decodeText, redactNotice } from '../../encodings/decode-text.js';
-import type { Encoding } from '../../encodings/encodings.js';
 import { expectSupportedOptions } from '../../options.js';
 import { inBatches, type Source, type SourceOptions } from '../../source.js';
 import { importOptional, sourceError } from '../../source-error.js';
 import { readWholeFile, SourceFile } from '../../source-file.js';
-import { type TableError, tableError } from '../../table-error.js';
 import { MAX_TABLE_BYTES } from '../csv/read-csv.js';
 import {
   type BankStatementFile,
@@ -18,7 +15,7 @@ import {
 import { type BankStatement, bankStatementTable, Diagnostics, statementHeads } from './bank-statement.js';
 import { CAMT053_TEXTS, CamtParser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
-import { declaredLabel, ENCODING_REMEDY, xmlEncoding } from './xml-encoding.js';
+import { declaredLabel, xmlEncoding } from './xml-encoding.js';
 
 /**
  * The size limit for MT940 and for an archive of BAI2, 32 MiB. It is low because an entry may take only 20 bytes in the file, but
@@ -30,10 +27,10 @@ const CHUNK_LENGTH = 2 ** 18;
 const MAX_ATTRIBUTES = 256;
 
 const FORMATS = {
-  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS },
-  bai2: { maxBytes: MAX_MT940_BYTES, texts: ['information'] },
-  camt053: { maxBytes: MAX_TABLE_BYTES, texts: CAMT053_TEXTS },
-};
+  mt940: { maxBytes: MAX_MT940_BYTES, texts: MT940_TEXTS, traits: ['encoding'] },
+  bai2: { maxBytes: MAX_MT940_BYTES, texts: ['information'], traits: ['encoding'] },
+  camt053: { maxBytes: MAX_TABLE_BYTES, texts: CAMT053_TEXTS, traits: ['encoding', 'batches'] },
+} as const;
 
 /**
  * Opens a file of bank statements as a table of their entries: up to 32 MiB of SWIFT MT940, or 256 MiB of ISO
@@ -46,16 +43,12 @@ export async function openBankStatements(
   format: BankStatementFormat,
   { dialect }: SourceOptions,
 ): Promise<Source> {
-  expectDialect(path, format, dialect);
+  expectSupportedOptions(path, { dialect }, ...FORMATS[format].traits);
   if (format === 'bai2') return (await import('./bai2.js')).openBai2(path, dialect);
   const diagnostics = new Diagnostics(path);
   const bytes = readWholeFile(path, FORMATS[format].maxBytes);
-  return sourceOf(
-    format,
-    [{ diagnostics, size: bytes.length, read: async () => bytes }],
-    diagnostics,
-    dialect,
-  );
+  const file = { diagnostics, size: bytes.length, read: async () => bytes };
+  return sourceOf(format, [file], diagnostics, dialect);
 }
 
 /**
@@ -74,7 +67,7 @@ export async function openBankStatementArchive(
   const archive = new SourceFile(path);
   try {
     const { format, files } = await listBankStatementFiles(archive, named, diagnostics);
-    expectDialect(path, format, dialect);
+    expectSupportedOptions(path, { dialect }, ...FORMATS[format].traits);
     const { maxBytes } = FORMATS[format];
     if (files.reduce((sum, { size }) => sum + size, 0) > maxBytes)
       sourceError('SOURCE_TOO_LARGE', path, `it unpacks to more than ${maxBytes} bytes: pack fewer days`);
@@ -82,11 +75,6 @@ export async function openBankStatementArchive(
   } finally {
     archive.close();
   }
-}
-
-function expectDialect(path: string, format: BankStatementFormat, dialect: Dialect | undefined): void {
-  if (format === 'camt053') expectSupportedOptions(path, { dialect }, 'encoding', 'batches');
-  else expectSupportedOptions(path, { dialect }, 'encoding');
 }
 
 async function sourceOf(
@@ -99,13 +87,12 @@ async function sourceOf(
   const ofFiles: BankStatement[][] = [];
   if (format === 'camt053') ofFiles.push(await readCamt(files, dialect));
   else {
-    const parse = format === 'mt940' ? parseMt940 : (await import('./bai2.js')).parseBai2;
+    const bai2 = format === 'bai2' ? await import('./bai2.js') : null;
     for (const { diagnostics: own, read } of files) {
-      const decoded = textOf(own.file, await read(), dialect?.encoding ?? null);
-      // The first notice about the encoding stands for all members of an archive.
-      if (notices.length === 0)
-        notices.push(...decoded.notices.map((notice) => (own.member ? `${own.member}: ${notice}` : notice)));
-      ofFiles.push(ofFile(parse(decoded.text, own), own));
+      const decoded = decodeText(own.file, await read(), dialect?.encoding ?? null);
+      const prefix = own.member ? `${own.member}: ` : '';
+      for (const notice of decoded.notices) notices.push(prefix + redactNotice(notice));
+      ofFiles.push(ofFile(bai2?.parseBai2(decoded, own) ?? parseMt940(decoded.text, own), own));
     }
   }
   const pages = files[0]!.diagnostics.member === undefined ? ofFiles.flat() : inSequence(ofFiles.flat());
@@ -114,7 +101,8 @@ async function sourceOf(
     name: diagnostics.file,
     header,
     dialect,
-    notices: [...notices, ...diagnostics.notices],
+    // The first notice about the encoding stands for all members of an archive.
+    notices: [...notices.slice(0, 1), ...diagnostics.notices],
     statements: statementHeads(pages),
     batches: () => inBatches(rows),
     close: async () => {},
@@ -134,7 +122,9 @@ async function readCamt(
   const { SaxesParser } = await importOptional(first.file, 'saxes', import('saxes'));
   const camt = new CamtParser(first, dialect?.splitBatches ?? false, dialect?.zone ?? null);
   for (const { diagnostics, read } of files) {
-    const text = xmlTextOf(await read(), dialect?.encoding ?? null, diagnostics);
+    const bytes = await read();
+    const encoding = xmlEncoding(bytes, dialect?.encoding ?? null, diagnostics);
+    const { text } = decodeText(diagnostics.file, bytes, encoding);
     const label = declaredLabel(text) ?? 'utf-8';
     camt.diagnostics = diagnostics;
     // XML allows nothing before its declaration, but some gateways add blank lines.
@@ -187,22 +177,4 @@ async function readCamt(
 function ofFile(bankStatements: readonly BankStatement[], diagnostics: Diagnostics): BankStatement[] {
   if (bankStatements.length === 0) diagnostics.refuse(1, 'there is no statement in the file');
   return bankStatements.map((bankStatement) => ({ ...bankStatement, member: diagnostics.member }));
-}
-
-function xmlTextOf(bytes: Buffer, ofDialect: Encoding | null, diagnostics: Diagnostics): string {
-  const encoding = xmlEncoding(bytes, ofDialect, diagnostics);
-  try {
-    return textOf(diagnostics.file, bytes, encoding).text;
-  } catch (error) {
-    const detail = isConcordatError(error) ? (error.detail as TableError) : null;
-    if (detail?.code !== 'CSV_ENCODING') throw error;
-    return tableError({ ...detail, reason: `${detail.reason}; ${ENCODING_REMEDY}` }, { cause: error });
-  }
-}
-
-function textOf(file: string, bytes: Buffer, encoding: Encoding | null): { text: string; notices: string[] } {
-  const { text, more, notices } = decodeText(file, bytes, encoding);
-  const chunks = [text];
-  for (let chunk = more?.(); typeof chunk === 'string'; chunk = more?.()) chunks.push(chunk);
-  return { text: chunks.join(''), notices: notices.map(redactNotice) };
 }

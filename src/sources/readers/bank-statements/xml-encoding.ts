@@ -8,9 +8,6 @@ const DECLARATION = /^\s*<\?xml\s[^>]*?encoding\s*=\s*["']([^"']*)["']/;
 /** The number of bytes or characters in which a declaration is sought. */
 const DECLARATION_LENGTH = 512;
 
-/** The advice for a file whose encoding is in doubt. */
-export const ENCODING_REMEDY = 'declare the true "encoding" in a dialect';
-
 /** Returns the lower-case encoding name in a document's XML declaration, or undefined if there is none. */
 export const declaredLabel = (document: string): string | undefined =>
   DECLARATION.exec(document.slice(0, DECLARATION_LENGTH))?.[1]?.toLowerCase();
@@ -33,7 +30,8 @@ export function xmlEncoding(bytes: Buffer, ofDialect: Encoding | null, diagnosti
       diagnostics.note(1, `the XML declares another encoding, but is read as the dialect's ${ofDialect}`);
     return ofDialect;
   }
-  const refuse = (reason: string) => diagnostics.refuse(1, `the XML declares ${reason}: ${ENCODING_REMEDY}`);
+  const refuse = (reason: string) =>
+    diagnostics.refuse(1, `the XML declares ${reason}: declare the true "encoding" in a dialect`);
   if (!declared) return refuse('an encoding that is not supported');
   if (shown)
     return familyOf(shown) === familyOf(declared)

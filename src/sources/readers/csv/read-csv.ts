@@ -4,7 +4,7 @@ import { hasSensitive } from '../../../data/schema/redaction.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, type CsvSyntaxError, parseCsv } from '../../dialects/csv-parser.js';
 import { type Dialect, expectApplicable, nullWords, PLAIN_DIALECT } from '../../dialects/dialect.js';
-import { type ChunkedText, decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
+import { decodeTable, redactNotice, type TableText } from '../../encodings/decode-text.js';
 import type { TableInfo } from '../../source-row.js';
 import { type ReadTable, TableLoader } from '../../table/table-loader.js';
 import { tableError } from '../../table-error.js';
@@ -133,7 +133,7 @@ function skippedHeader(text: string, dialect: Dialect): readonly string[] | unde
 /** Parses the rows, and adds the file name and a hint to syntax errors. */
 function* rowsOf(
   file: string,
-  { text, more }: ChunkedText,
+  { text, more }: TableText,
   dialect: Dialect,
   hinted: () => string | null,
 ): Generator<CsvRow> {

@@ -35,6 +35,9 @@ describe.each(['a.bai', 'a.zip'])('BAI2 in %s', (name) => {
     ['records that share a line', file(`03,7,USD/  88,045,20,,/\n${RENT}\n49,720,4/`, 720, 4)],
     ['a record after a text', file(`03,7,USD/\n${RENT}   49,700,3/`, 700, 3)],
     ['no line end at all', file(`03,7,USD/${RENT}88,/49,700,4/`, 700, 4, '')],
+    ['a slash in the account', file(`03,1234/56,USD/\n${RENT}\n49,700,3/`, 700, 3)],
+    ['an account that ends like a record code', file(`03,1234/02,USD/\n${RENT}\n49,700,3/`, 700, 3)],
+    ['a slash in the account of a shared line', file(`03,1234/56,USD/ ${RENT}\n49,700,3/`, 700, 3)],
     ['an idle account first', file(`03,6,/\n49,,2/\n03,7,USD/\n${RENT}\n49,700,3/`, 700, 5)],
     ['an idle account last', file(`03,7,USD/\n${RENT}\n49,700,3/\n03,6,USD,010,,,/\n49,,2/`, 700, 5)],
   ])('is read with %s', async (_, text) => {
