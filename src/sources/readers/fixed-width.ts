@@ -20,6 +20,8 @@ const SIGNED_DIGITS = '{ABCDEFGHI}JKLMNOPQRpqrstuvwxy';
 
 /** The byte with which DOS ends a text file. */
 const DOS_END = 0x1a;
+const SHIFTED =
+  'it is not ASCII and not all lines end with their last column, so its columns may be shifted: convert the file to an "encoding" of single bytes, or pad it by bytes and add any filler as a column';
 
 interface FixedRecord {
   readonly line: number;
@@ -34,12 +36,8 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   const footer: SourceRow[] = [];
   function* rows(): Generator<SourceRow> {
     const last: FixedRecord[] = [];
-    for (const record of withoutFooter(
-      recordsOf(file, layout, dialect.skipLines),
-      dialect.footerRows,
-      false,
-      last,
-    )) {
+    const records = recordsOf(file, layout, dialect.skipLines);
+    for (const record of withoutFooter(records, dialect.footerRows, false, last)) {
       const row = reader.read(record);
       if (row) yield row;
     }
@@ -72,6 +70,10 @@ class RecordReader {
   /** The sum of the amounts since the last trailer, times 10^`MAX_SCALE`. */
   #total = 0n;
   #skipped = 0;
+  /** Whether a line has ended early. Then a line of full length need not be padded by bytes. */
+  #isTrimmed = false;
+  /** The latest line with a column after a letter of several bytes, or 0. */
+  #doubtfulLine = 0;
 
   constructor(
     private readonly file: SourceBytes,
@@ -100,6 +102,7 @@ class RecordReader {
       return this.#rowOf(record);
     }
     if (type === header?.type) {
+      this.#expectUnshifted(record, header.columns);
       this.#header = record;
       this.#isOpen = true;
     } else if (type === trailer?.type) this.#checkTrailer(record, trailer);
@@ -147,29 +150,33 @@ class RecordReader {
       );
   }
 
+  /** A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off. */
+  #expectUnshifted({ line, bytes }: FixedRecord, names: readonly string[]): void {
+    const { positions, recordLength, ebcdic } = this.layout;
+    if (recordLength || ebcdic || isSingleByte(this.#encoding)) return;
+    const letter = isAscii(bytes) ? bytes.length : bytes.findIndex((byte) => byte > 0x7f) + 1;
+    for (const [first, last] of names.map((name) => positions[name]!)) {
+      if (letter < first && first <= bytes.length) this.#doubtfulLine = line;
+      if (last > bytes.length) this.#isTrimmed = true;
+    }
+    if (this.#doubtfulLine === line && bytes.length !== this.#width) refuse(this.file, line, SHIFTED);
+    if (this.#doubtfulLine > 0 && this.#isTrimmed) refuse(this.file, this.#doubtfulLine, SHIFTED);
+  }
+
   #rowOf(record: FixedRecord): SourceRow {
-    const { positions, header, recordLength, ebcdic } = this.layout;
-    const { line, bytes } = record;
-    // A writer that pads by characters shifts all that follows a letter of several bytes, and so cuts digits off.
-    const mayShift =
-      !recordLength && !ebcdic && !isSingleByte(this.#encoding) && bytes.length !== this.#width;
-    const isShifted = ([first]: readonly number[]) =>
-      first! <= bytes.length && !isAscii(bytes.subarray(0, first! - 1));
-    if (mayShift && !isAscii(bytes) && Object.values(positions).some(isShifted))
-      refuse(
-        this.file,
-        line,
-        `it is not ASCII and not ${this.#width} bytes long, so its columns may be shifted: convert the file to an "encoding" of single bytes, or pad it by bytes and add any filler as a column`,
-      );
+    const { positions, header } = this.layout;
+    const { line } = record;
+    const own = this.names.filter((name) => !header?.columns.includes(name));
+    this.#expectUnshifted(record, own);
     const cutShort = new Set<number>();
     const cells = this.names.map((name, column) => {
       const from = header?.columns.includes(name) ? this.#header : record;
       if (!from) refuse(this.file, line, 'it follows no header: fetch the file again, or correct "header"');
       if (positions[name]![1] > from.bytes.length) cutShort.add(column);
+      if (cutShort.has(column) && !from.hasLineEnd)
+        refuse(this.file, line, 'it is cut short: fetch the file again');
       return this.#cell(from, name);
     });
-    if (cutShort.size > 0 && !record.hasLineEnd)
-      refuse(this.file, line, 'it is cut short: fetch the file again');
     return cutShort.size > 0 ? { line, cells, cutShort } : { line, cells };
   }
 

@@ -46,6 +46,14 @@ describe('a line that ends early', () => {
   });
 
   test.each([
+    ['before', 'Al    0000100X\nZoë   0000123ABCDEF\n'],
+    ['after', 'Zoë   0000123ABCDEF\nAl    0000100X\n'],
+  ])('casts doubt on a full line that is not ASCII, if it comes %s it', async (_, text) => {
+    const positions = { id: [1, 6], amount: [7, 13], name: [14, 20] };
+    await expect(read(text, { positions })).rejects.toThrow('its columns may be shifted');
+  });
+
+  test.each([
     ['a number', 'K00100123\n', layout],
     ['a date', 'K100012026/1/2\n', { positions: { id: [1, 2], amount: [3, 6], day: [7, 16] } }],
     ['a file without its last line end', 'K0010012345NOR', layout],
@@ -113,6 +121,22 @@ describe('headers and trailers', () => {
     ['lost a header', LINES.toSpliced(5, 1), /record 6: it follows no header/],
   ])('refuse a file that %s', async (_, lines, message) => {
     await expect(read(text(lines), layout)).rejects.toThrow(message);
+  });
+
+  test('refuse a header whose columns may be shifted', async () => {
+    const positions = { type: [1, 1], id: [2, 3], amount: [8, 14], name: [15, 20] };
+    const header = { type: 'H', columns: ['amount', 'name'] };
+    await expect(read('HZoë   0000123\nDA1\n', { positions, types, header })).rejects.toThrow(
+      /record 1: .* may be shifted/,
+    );
+  });
+
+  test('do not make a detail look shifted or cut short', async () => {
+    const wide = { positions: { ...details, name: [10, 30], count: [15, 16] }, types };
+    const counting = { ...wide, trailer: { type: 'T', count: 'count' } };
+    expect(await read('DA1000500Zoë Smith\nT             01\n', counting)).toEqual(['A1 5.00 Zoë Smith']);
+    const headed = { positions: { ...details, name: [2, 9] }, types, header: layout.header };
+    expect(await read('HEAST\nDA1000500', headed)).toEqual(['A1 5.00 EAST']);
   });
 
   test('may count themselves', async () => {
