@@ -144,4 +144,26 @@ describe('a state folder', () => {
     expect(folder.text('out/ledger/breaks.csv')).toContain('Reversal');
     expect(await breaks('verify')).toMatchObject({ seals: 0, statements: 11, missing: 0 });
   });
+
+  it('lets nobody get around a policy by emptying it, or through the other party', async () => {
+    const { folder, run } = copy();
+    const breaks = (party: string, ...args: string[]) => run('breaks', ...args, '--state', `state/${party}`);
+    const proposalOf = async (party: string): Promise<string> =>
+      JSON.parse((await breaks(party, 'list', '--json')).stdout).breaks[0].id;
+    const alone = ['--by', 'Mallory', '--reason', 'other'];
+    // A decision that was carried out before the policy stands.
+    await breaks('correspondent', 'reject', await proposalOf('correspondent'), ...alone);
+    await run(...MATCH);
+    await breaks('ledger', 'policy', folder.write('people.json', []));
+    expect(await run(...MATCH)).toMatchObject({ code: 0 });
+    const own = await breaks('ledger', 'confirm', await proposalOf('ledger'), ...alone);
+    expect(own.stderr).toContain('Mallory is not in the bank’s policy');
+
+    const id = await proposalOf('correspondent');
+    await breaks('correspondent', 'confirm', id, ...alone);
+    expect(refusal(await run(...MATCH), 2)).toContain('one person has decided for correspondent');
+    await breaks('correspondent', 'reopen', id, '--by', 'Nora');
+    expect(await run(...MATCH)).toMatchObject({ code: 0 });
+    expect(linesOf(folder, 'matched.csv')).toEqual([]);
+  });
 });

@@ -116,7 +116,7 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     ? await (await import('./state-folder.js')).StateFolder.open(flags.state, schema, names)
     : null;
   try {
-    if (flags.review && (await state?.usedLedgers())?.some(({ journal }) => journal.people.length > 0))
+    if (flags.review && (await state?.usedLedgers())?.some(({ journal }) => journal.hasPolicy))
       usageError('--review: this folder has a policy, so decisions take two people: use `concordat breaks`');
     const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
     const outcomes = books.map((): PairOutcome[] => []);

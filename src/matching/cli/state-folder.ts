@@ -150,6 +150,12 @@ export class StateFolder {
   async update(day: number, change: () => void): Promise<void> {
     const { store, books, names, schema } = this;
     const ledgers = await this.usedLedgers();
+    // A decision binds the counterparty too, so one person could get around its policy.
+    const informal = ledgers.find((ledger) => !ledger.journal.hasPolicy && ledger.approvals().length > 0);
+    if (informal && ledgers.some(({ journal }) => journal.hasPolicy))
+      usageError(
+        `--state: this folder has a policy, but one person has decided for ${informal.options.bank}: undo that with \`concordat breaks reopen\``,
+      );
     store.transaction(() => {
       for (const ledger of ledgers) this.#takeDecisions(ledger, day);
       runsIn(store).set('last', { parties: names, schema: encode(schemaCodec, schema) });

@@ -33,6 +33,8 @@ export interface BreakWork {
  */
 export class LedgerJournal {
   people: readonly Person[] = [];
+  /** Whether there has been a policy, even one that names nobody. */
+  hasPolicy = false;
   /**
    * The digest of the last entry. A truncated journal can be detected only by comparing with a digest noted
    * earlier.
@@ -64,6 +66,7 @@ export class LedgerJournal {
           ledgerError(`two people have the same ${member}`);
       persist();
       this.people = action.people;
+      this.hasPolicy = true;
     } else {
       const person = this.#authorOf(terms, action.by, signed);
       const work = this.work.get(action.break) ?? { actions: [] };
@@ -83,7 +86,7 @@ export class LedgerJournal {
 
   /** Returns whether entries are unsigned, and a proposal needs no second person. */
   #isInformal({ hasNoKeys }: LedgerTerms): boolean {
-    return hasNoKeys === true && this.people.length === 0;
+    return hasNoKeys === true && !this.hasPolicy;
   }
 
   #authorOf(terms: LedgerTerms, name: string, signed: SignedStatementText): Person {
