@@ -11,7 +11,6 @@ import type { CLASSIFICATIONS, Classification } from '../../src/consortium/manif
 import type { CALENDAR_NAMES, CalendarName } from '../../src/data/matching-rules/calendars.js';
 import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
 import type { BREAK_KINDS, MatchBreakKind } from '../../src/matching/core/book/types.js';
-import type { MATCH_KINDS, MatchKind } from '../../src/matching/core/types.js';
 import type {
   DECISION_ADVERSARIES,
   DecisionAdversary,
@@ -22,7 +21,6 @@ it('every list of names has all members of its public union', () => {
   expectTypeOf<(typeof NAMED_STEPS)[number]>().toEqualTypeOf<Extract<NormaliseStep, string>>();
   expectTypeOf<(typeof CALENDAR_NAMES)[number]>().toEqualTypeOf<CalendarName>();
   expectTypeOf<(typeof BREAK_KINDS)[number]>().toEqualTypeOf<MatchBreakKind>();
-  expectTypeOf<(typeof MATCH_KINDS)[number]>().toEqualTypeOf<MatchKind>();
   expectTypeOf<(typeof PROFILES)[number]>().toEqualTypeOf<Profile>();
   expectTypeOf<(typeof STATISTICS_MODES)[number]>().toEqualTypeOf<StatisticsMode>();
   expectTypeOf<(typeof CLASSIFICATIONS)[number]>().toEqualTypeOf<Classification>();

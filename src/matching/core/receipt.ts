@@ -123,7 +123,7 @@ export interface VerifiedMatchReceipt
    * two matches of equal rows have different ones.
    */
   readonly matchId: string;
-  /** Whether one process made all keys, as in `concordat match`. Such a receipt proves nothing to others. */
+  /** Whether one process made all keys, as in a test. Such a receipt proves nothing to others. */
   readonly dryRun: boolean;
 }
 

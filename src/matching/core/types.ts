@@ -39,15 +39,6 @@ export interface ReconciledTotal {
   readonly currency: string | null;
 }
 
-/** All kinds of match. */
-export const MATCH_KINDS = [
-  'exact',
-  'within-tolerance',
-  'with-differences',
-  'grouped',
-  'manual',
-] as const satisfies readonly MatchKind[];
-
 /**
  * The way in which rows were paired. Every kind but `with-differences` reconciles its rows.
  *

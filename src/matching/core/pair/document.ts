@@ -177,7 +177,7 @@ export function checkSigners(
  * @experimental
  */
 export interface VerifiedPairResult extends Omit<PairResultDocument, 'format' | 'version' | 'canonical'> {
-  /** Whether one process made all keys, as in `concordat match`. Such a result proves nothing to others. */
+  /** Whether one process made all keys, as in a test. Such a result proves nothing to others. */
   readonly dryRun: boolean;
   /**
    * The parties whose signing keys the given successions have replaced or removed. Whoever has such a key can still sign
