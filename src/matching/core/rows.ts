@@ -112,13 +112,6 @@ export class RowLocator {
 
   constructor(private readonly rows: BothSides<readonly SharedRow[]>) {}
 
-  /** Returns whether one of these rows is there, taken or not. */
-  hasAny(wanted: BothSides<readonly SharedRow[]>): boolean {
-    return SIDES.some((side) =>
-      wanted[side].some((row) => this.#isAt(side, startOf(this.rows[side], row), row)),
-    );
-  }
-
   /** Returns whether all these rows are there, each as often as it is wanted, and not taken. */
   hasAll(wanted: BothSides<readonly SharedRow[]>): boolean {
     return SIDES.every((side) => {

@@ -111,6 +111,19 @@ export interface DissolvedMatch extends Withdrawal, ManualMatch, Pick<IndexedMat
   readonly by: 'us' | 'them' | 'both';
 }
 
+/**
+ * For each row of a withdrawn match, by its side and values: the latest pass, and the largest differences in amount and in
+ * date, with which it may close again without a person.
+ */
+export type Ceilings = ReadonlyMap<string, readonly bigint[]>;
+
+/** The effects of withdrawals on later matches. They name only open rows, so they cannot outgrow a period's offers. */
+export interface Restrictions {
+  /** The matches that a person has undone. Only a manual match may take their rows. */
+  readonly undone: readonly ManualMatch[];
+  readonly ceilings: Ceilings;
+}
+
 /** The terms that both banks have announced for a period. */
 export interface PeriodTerms {
   readonly withdrawals: BothSides<readonly Withdrawal[]>;
@@ -133,13 +146,13 @@ export interface PairInput {
   readonly unknown: number;
   /** Whether a withdrawal is in time by its bank's days and too late by the other's. Then the period has no result. */
   readonly isDisputed: boolean;
-  /** The withdrawn matches, of this period or earlier ones, that still restrict how their rows may match. */
-  readonly dissolved: readonly DissolvedMatch[];
+  /** What the withdrawals of earlier periods demand of the rows that are still open. */
+  readonly restrictions: Restrictions;
   /** The agreed balance of the matches that stand. In it, `ours` is the first bank's total and `theirs` the second's. */
   readonly agreed: readonly ReconciledTotal[];
 }
 
-/** The details of a pair result, as one of its two banks has them. `dissolved` and `agreed` are those after it. */
+/** The details of a pair result, as one of its two banks has them. `restrictions` and `agreed` are those after it. */
 export interface PairOutcome extends Omit<PairInput, 'rows' | 'manual' | 'isDisputed'> {
   /** The number of the pair's period, from 1. */
   readonly period: number;

@@ -26,6 +26,7 @@ import type {
   PairOutcome,
   PeriodTerms,
   ReconciledTotal,
+  Restrictions,
   SharedRow,
   Withdrawal,
 } from '../types.js';
@@ -58,7 +59,7 @@ interface LastResult {
   readonly findings: readonly Finding[];
   readonly proposals: readonly Omit<Proposal, 'isApproved'>[];
   readonly requested: readonly MatchName[];
-  readonly dissolved: readonly DissolvedMatch[];
+  readonly restrictions: Restrictions;
   readonly agreed: readonly ReconciledTotal[];
 }
 
@@ -76,7 +77,7 @@ const NO_RESULT: LastResult = {
   findings: [],
   proposals: [],
   requested: [],
-  dissolved: [],
+  restrictions: { undone: [], ceilings: new Map() },
   agreed: [],
 };
 const NO_RESTART: Restart = { approval: null, isComplete: false, isNeeded: false };
@@ -232,14 +233,14 @@ export class PairBook {
       rows: open.filter(({ id }) => !held.has(id)).sort(byOrder),
       manual: [...this.#decisions.values()].flatMap(({ type, rows }) => (type === 'match' ? [rows] : [])),
       ...weighed,
-      dissolved: [...last.dissolved, ...withdrawn],
+      restrictions: last.restrictions,
       agreed: addReconciled(this.rules, last.agreed, gone, -1n),
     };
   }
 
   /** Applies the pair's next co-signed result. */
   apply(outcome: PairOutcome): void {
-    const { days, isRestart, requested, dissolved, agreed } = outcome;
+    const { days, isRestart, requested, restrictions, agreed } = outcome;
     const last = this.#last;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
     for (const match of ended) {
@@ -255,7 +256,7 @@ export class PairBook {
       pass,
       reason,
     }));
-    this.#results.set(this.counterparty, { findings, proposals, requested, dissolved, agreed });
+    this.#results.set(this.counterparty, { findings, proposals, requested, restrictions, agreed });
     this.#expireDecisions(outcome, findings);
     if (isRestart) this.#restarts.delete(this.counterparty);
   }

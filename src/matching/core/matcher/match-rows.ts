@@ -15,6 +15,7 @@ import { compareRows, mapSides, pick, RowLocator, rowText, SIDES, type Side } fr
 import { sortRows } from '../sort-rows.js';
 import type {
   BothSides,
+  Ceilings,
   IndexedMatch,
   IndexedProposal,
   ManualMatch,
@@ -37,8 +38,8 @@ interface MatchContext {
   readonly mentions?: BothSides<readonly Mention[]>;
   /** The rows whose match a person has undone, which only a manual match may take. */
   readonly handOnly?: Indexes;
-  /** The withdrawn matches. A match that is worse than the withdrawn one of any of its rows is only proposed. */
-  readonly withdrawn?: readonly GradedRows[];
+  /** A match that is worse than the ceiling of any of its rows is only proposed. */
+  readonly ceilings?: Ceilings;
 }
 
 const NONE = { first: [], second: [] } as const;
@@ -54,7 +55,7 @@ export function matchRows(
   rules: MatchingRules,
   rows: PairRows,
   manual: readonly ManualMatch[] = [],
-  { mentions = NONE, handOnly = NONE, withdrawn = [] }: MatchContext = {},
+  { mentions = NONE, handOnly = NONE, ceilings = new Map() }: MatchContext = {},
 ): PairMatches & { readonly takesEffect: readonly ManualMatch[] } {
   const matches: IndexedMatch[] = [];
   const locator = new RowLocator(rows);
@@ -78,9 +79,8 @@ export function matchRows(
   }
   const proposed = found.proposed.map((each) => proposalOf(rules, rows, each, 'pass'));
   for (const each of unreferenced) proposed.push(proposalOf(rules, rows, each, 'same-amount'));
-  const isWorse = worseThan(rules, rows, withdrawn);
   for (const each of found.matches)
-    if (isWorse(each)) proposed.push(proposalOf(rules, rows, each, 'worse'));
+    if (isWorse(rules, rows, ceilings, each)) proposed.push(proposalOf(rules, rows, each, 'worse'));
     else matches.push(each);
   enforceCap(rules, rows, matches);
 
@@ -124,37 +124,37 @@ function proposalOf(
   return { first, second, pass, reason, differences };
 }
 
+function flawsOf(rules: MatchingRules, match: GradedRows): bigint[] {
+  const days = match.first.concat(match.second).map((row) => (row[rules.date ?? -1] ?? 0n) as bigint);
+  days.sort(compareValues);
+  const pass = match.kind === 'manual' ? rules.passes.length : (match.pass ?? -1);
+  return [BigInt(pass), differenceOf(rules, match), days.at(-1)! - days[0]!];
+}
+
+/** Returns the keys of rows in {@link Ceilings}. */
+export const namesOf = (rows: PairRows): string[] =>
+  SIDES.flatMap((side) => rows[side].map((row) => side + rowText(row)));
+
 /**
- * Returns a test of whether a match comes from a later pass than one of its rows' withdrawn match, or differs by more in
- * amount or date. Without it, a party could withdraw exact matches and take the tolerance of each.
+ * Lowers the ceilings of the rows of withdrawn matches to the flaws of those matches. Without ceilings, a party could
+ * withdraw exact matches and take the tolerance of each.
  */
-function worseThan(
-  rules: MatchingRules,
-  rows: PairRows,
-  withdrawn: readonly GradedRows[],
-): (match: IndexedMatch) => boolean {
-  if (withdrawn.length === 0) return () => false;
-  const flawsOf = (match: GradedRows): bigint[] => {
-    const days = match.first
-      .concat(match.second)
-      .map((row) => (row[rules.date ?? -1] ?? 0n) as bigint)
-      .sort(compareValues);
-    const pass = match.kind === 'manual' ? rules.passes.length : (match.pass ?? -1);
-    return [BigInt(pass), differenceOf(rules, match), days.at(-1)! - days[0]!];
-  };
-  const namesOf = (match: PairRows) => SIDES.flatMap((side) => match[side].map((row) => side + rowText(row)));
-  const best = new Map<string, bigint[]>();
+export function lowerCeilings(rules: MatchingRules, earlier: Ceilings, withdrawn: GradedRows[]): Ceilings {
+  const ceilings = new Map(earlier);
   for (const match of withdrawn) {
-    const flaws = flawsOf(match);
-    for (const name of namesOf(match))
-      best.set(name, best.get(name)?.map((each, i) => (each < flaws[i]! ? each : flaws[i]!)) ?? flaws);
+    const flaws = flawsOf(rules, match);
+    const lower = (each: bigint, i: number) => (each < flaws[i]! ? each : flaws[i]!);
+    for (const name of namesOf(match)) ceilings.set(name, ceilings.get(name)?.map(lower) ?? flaws);
   }
-  return (match) => {
-    if (match.kind === 'with-differences') return false;
-    const graded = { ...match, ...rowsAt(rows, match) };
-    const flaws = flawsOf(graded);
-    return namesOf(graded).some((name) => best.get(name)?.some((each, i) => flaws[i]! > each));
-  };
+  return ceilings;
+}
+
+/** Returns whether a match would close a row with more flaws than its ceiling allows. */
+function isWorse(rules: MatchingRules, rows: PairRows, ceilings: Ceilings, match: IndexedMatch): boolean {
+  if (ceilings.size === 0 || match.kind === 'with-differences') return false;
+  const graded = { ...match, ...rowsAt(rows, match) };
+  const flaws = flawsOf(rules, graded);
+  return namesOf(graded).some((name) => ceilings.get(name)?.some((each, i) => flaws[i]! > each));
 }
 
 /** Collects the last rows of each candidate, as many as `count` says. */

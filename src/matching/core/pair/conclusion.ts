@@ -6,13 +6,13 @@
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled } from '../balance-proof.js';
 import { isReconciling } from '../matcher/candidates.js';
-import { matchRows } from '../matcher/match-rows.js';
+import { lowerCeilings, matchRows, namesOf } from '../matcher/match-rows.js';
 import type { Mention } from '../matcher/mentions.js';
 import { mapSides, otherSide, pick, RowLocator, type Side } from '../rows.js';
 import type { BothSides, ManualMatch, PairInput, PairMatches, PairOutcome, SharedRow } from '../types.js';
 
 /** The part of an outcome that is the same at both banks. */
-export type Conclusion = Pick<PairOutcome, 'rows' | 'matches' | 'manual' | 'dissolved' | 'agreed'>;
+export type Conclusion = Pick<PairOutcome, 'rows' | 'matches' | 'manual' | 'restrictions' | 'agreed'>;
 
 /**
  * Runs the matcher on the rows of a period.
@@ -25,13 +25,16 @@ export function concludePeriod(
   rules: MatchingRules,
   rows: BothSides<readonly SharedRow[]>,
   mentions: BothSides<readonly Mention[]>,
-  input: Pick<PairInput, 'dissolved' | 'agreed'>,
+  input: Pick<PairInput, 'withdrawn' | 'restrictions' | 'agreed'>,
   common: readonly ManualMatch[],
 ): Conclusion {
   const locator = new RowLocator(rows);
-  const undone = input.dissolved.filter((match) => match.byHand && locator.take(match));
-  const withdrawn = input.dissolved.filter(({ byHand }) => !byHand);
-  const context = { mentions, handOnly: locator.taken, withdrawn };
+  const { restrictions: earlier, withdrawn } = input;
+  const byHand = [...earlier.undone, ...withdrawn.filter((match) => match.byHand)];
+  const undone = byHand.filter((match) => locator.take(match));
+  const changed = withdrawn.filter((match) => !match.byHand);
+  const ceilings = lowerCeilings(rules, earlier.ceilings, changed);
+  const context = { mentions, handOnly: locator.taken, ceilings };
   const { takesEffect, ...matches } = matchRows(rules, rows, common, context);
   const { reconciled, open } = divide(rows, matches);
   const agreed = addReconciled(rules, input.agreed, {
@@ -40,10 +43,12 @@ export function concludePeriod(
     theirs: reconciled.second,
   });
   const remaining = new RowLocator(open);
-  const dissolved = [...undone, ...withdrawn].filter((match) =>
-    match.byHand ? remaining.take(match) : remaining.hasAny(match),
-  );
-  return { rows, matches, manual: takesEffect, dissolved, agreed };
+  const openNames = new Set(ceilings.size > 0 ? namesOf(open) : []);
+  const restrictions = {
+    undone: undone.filter((match) => remaining.take(match)),
+    ceilings: new Map([...ceilings].filter(([name]) => openNames.has(name))),
+  };
+  return { rows, matches, manual: takesEffect, restrictions, agreed };
 }
 
 /**

@@ -29,3 +29,20 @@ describe('a booking that a result frees, and that offsets against its reversal',
     expect(breaksOf(banks.south)).toEqual([]);
   });
 });
+
+it('remembers only the open rows of withdrawn groups, so that a counterparty cannot pile them up', () => {
+  const banks = new TwoBanks();
+  const none = { first: [], second: [] };
+  const terms = { withdrawals: none, days: { first: 0, second: 0 }, isRestart: false };
+  const leftOver: string[] = [];
+  for (const round of [1, 2, 3]) {
+    // South splits north's row into eight, and then cancels all but one of them.
+    const group = Array.from({ length: 8 }, (_, i) => `s${round}${i},1,R${round}${i},0,B${round}`);
+    const north = [1, 2, 3].slice(0, round).map((each) => `n${each},-8,B${each}`);
+    banks.day(`${north.join('; ')} | ${[...leftOver, ...group].join('; ')}`);
+    expect([...banks.north.pair.matches.values()]).toMatchObject([{ kind: 'grouped' }]);
+    leftOver.push(group[0]!);
+    banks.day(`${north.join('; ')} | ${leftOver.join('; ')}`);
+    expect(banks.north.pair.offer(terms).restrictions.ceilings.size).toBe(2 * round);
+  }
+});
