@@ -146,7 +146,7 @@ export interface PairInput {
   readonly unknown: number;
   /** Whether a withdrawal is in time by its bank's days and too late by the other's. Then the period has no result. */
   readonly isDisputed: boolean;
-  /** What the withdrawals of earlier periods demand of the rows that are still open. */
+  /** The restrictions that earlier periods have left. */
   readonly restrictions: Restrictions;
   /** The agreed balance of the matches that stand. In it, `ours` is the first bank's total and `theirs` the second's. */
   readonly agreed: readonly ReconciledTotal[];

@@ -9,7 +9,7 @@ import type { BookBalance, BookExport } from './types.js';
 /** An account as a book knows it: a part is null if the rules have no field for it. */
 export type Account = Pick<BookBalance, 'account' | 'currency'>;
 
-/** What an export has for one account. */
+/** The source of one account's rows in an export. */
 export interface AccountSource {
   /** Each kind recognises a known row in its own way. */
   readonly kind: 'bank statements' | 'rows with ids' | 'rows without ids';

@@ -80,9 +80,6 @@ export interface VerdictScope {
   readonly accounts?: readonly CheckedAccount[];
 }
 
-/** A verdict, with its reasons, and the breaks, checks and compared closing balances on which they rest. */
-export type BookVerdict = ReturnType<typeof judgeBook>;
-
 /** Returns the verdict that follows from some reasons, and those reasons with the worst first. */
 export function weighReasons(found: readonly VerdictReason[]) {
   const reasons = VERDICTS.flatMap((verdict) => found.filter(({ kind }) => VERDICT_OF[kind] === verdict));
@@ -177,16 +174,9 @@ function compareClosings(own: CheckedAccount, other: CheckedAccount | undefined,
   const explained = turnover(own) - theirTurnover - carried;
   const unexplained = opening === null || theirOpening === null ? null : ours - theirs - explained;
   // Both parties name the pair in the same order, so that a summary of all has the reason once.
-  const [party, counterparty] = [book.bank, name.counterparty].sort() as [string, string];
-  if (unexplained)
-    reasons.push({
-      kind: 'balances-differ',
-      party,
-      counterparty,
-      account,
-      currency,
-      amount: abs(unexplained),
-    });
+  const names = [book.bank, name.counterparty].sort();
+  const pair = { party: names[0]!, counterparty: names[1]! };
+  if (unexplained) reasons.push({ kind: 'balances-differ', ...name, ...pair, amount: abs(unexplained) });
   const isStated = { ours: own.closing === ours, theirs: other?.closing === sign * theirs };
   return { ...name, ours, theirs, isStated, explained, unexplained };
 }
