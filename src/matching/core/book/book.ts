@@ -7,7 +7,6 @@
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { findMentions } from '../matcher/mentions.js';
 import { sideOf } from '../rows.js';
-import type { BookRow } from '../types.js';
 import { accountOf, type BalanceCheck, checkBalances, recordStated, statedOf } from './checks.js';
 import { acceptExport, expectConfirmed, isSameRow } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
@@ -25,6 +24,7 @@ import {
   type Revocation,
   type RowChange,
   type StatementGap,
+  type UnnamedRow,
 } from './types.js';
 
 interface Head {
@@ -191,16 +191,16 @@ export class Book {
     const changed: Item[] = [];
     const changes: RowChange[] = cancelled.map((item) => ({ before: item, after: null }));
     let arrived = before;
-    for (const row of rows.values()) {
+    for (const [id, row] of rows) {
       if (!row) continue;
-      const { id, counterparty, values, line } = row;
+      const { counterparty, values, line } = row;
       const known = get(id);
       if (known && isSameRow(rules, known, row) && (open.has(id) || this.#takeText(known, row))) {
         // People look an open row up by its local fields and its line.
         if (open.has(id)) changed.push({ ...known, values, line });
         continue;
       }
-      if (known) changes.push({ before: known, after: row });
+      if (known) changes.push({ before: known, after: { id, counterparty, values, line } });
       const { since = source.day, order = arrived++ } = known ?? {};
       changed.push({ id, counterparty, values, line, since, order });
     }
@@ -222,7 +222,7 @@ export class Book {
    * Gives a closed row the text of its new version, and returns true. Returns false instead if the text no longer names
    * the reference of the row's match, or now names another, because the row then counts as amended.
    */
-  #takeText(known: Item, { values }: BookRow): boolean {
+  #takeText(known: Item, { values }: UnnamedRow): boolean {
     const { referenceIn } = this.rules;
     if (referenceIn === null || known.values[referenceIn] === values[referenceIn]) return true;
     const { by } = this.#closed.get(known.id)!;

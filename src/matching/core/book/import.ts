@@ -5,11 +5,17 @@ import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { addReconciled, totalOf } from '../balance-proof.js';
 import { rowText, sharedRow } from '../rows.js';
-import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
 import { ChainChanges, type Entry, SpareIds } from './statements.js';
 import type { BookStore } from './store.js';
-import { type BookError, type BookExport, bookError, type ExportRow, type Item } from './types.js';
+import {
+  type BookError,
+  type BookExport,
+  bookError,
+  type ExportRow,
+  type Item,
+  type UnnamedRow,
+} from './types.js';
 
 /** An export may cancel this many rows of one account without confirmation, or else this share of them. */
 const FREE_CANCELLATIONS = 100;
@@ -29,7 +35,7 @@ export function expectConfirmed({ isConfirmed, digest }: BookExport, reasons: re
 }
 
 /** Returns whether two rows look the same to a counterparty. */
-export const isSameRow = ({ shared }: MatchingRules, a: BookRow, b: BookRow): boolean =>
+export const isSameRow = ({ shared }: MatchingRules, a: UnnamedRow, b: UnnamedRow): boolean =>
   a.counterparty === b.counterparty &&
   (a.values === b.values || shared.every((field) => a.values[field] === b.values[field]));
 
@@ -64,9 +70,10 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
     spare.take(entries).map((id, at) => id ?? createId(entries[at]!.content));
   const statements = new Map<BankStatementHead, Entry[]>();
   for (const head of source.statements ?? []) if (head) statements.set(head, []);
-  const rows = new Map<string, BookRow | null>();
+  const rows = new Map<string, UnnamedRow | null>();
   const unnamed: Entry[] = [];
-  for (const { id: given, counterparty, values, line, page, isCancelled } of source.rows) {
+  for (const row of source.rows) {
+    const { id: given, counterparty, values, line, page, isCancelled } = row;
     const head = source.statements?.[page!];
     if (isCancelled && (isFull || head)) continue;
     if (isCancelled && given === null)
@@ -77,9 +84,9 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
       const content = rowText([counterparty, ...sharedRow(rules, values, 'first')]);
       (head ? statements.get(head)! : unnamed).push({ counterparty, values, line, content });
     } else if (rows.has(id)) bookError(`${placeOf(line)} has the id of an earlier one`);
-    else rows.set(id, isCancelled ? null : { id, counterparty, values, line });
+    else rows.set(id, isCancelled ? null : row);
   }
-  for (const [at, id] of identify(unnamed).entries()) rows.set(id, { id, ...unnamed[at]! });
+  for (const [at, id] of identify(unnamed).entries()) rows.set(id, unnamed[at]!);
   const chains = new ChainChanges(known.store, source, rows, known.get, identify);
   chains.add(statements);
   return { rows, chains };

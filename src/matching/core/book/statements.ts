@@ -13,7 +13,7 @@ import { formatDay } from '../../../data/schema/date.js';
 import { append, rowText } from '../rows.js';
 import type { BookRow } from '../types.js';
 import type { BookStore, Table } from './store.js';
-import { type BookExport, bookError, type StatementGap } from './types.js';
+import { type BookExport, bookError, type StatementGap, type UnnamedRow } from './types.js';
 
 /** A statement in a chain. */
 export interface Link extends BankStatementHead {
@@ -26,7 +26,7 @@ export interface Link extends BankStatementHead {
 }
 
 /** An entry of a statement. Entries are equal if they have the same content, which is all that a counterparty sees. */
-export type Entry = Omit<BookRow, 'id'> & { readonly content: string };
+export type Entry = UnnamedRow & { readonly content: string };
 
 /** Hands out the ids of known rows to equal entries, each once. Such an id is the row's content, `#` and a number. */
 export class SpareIds {
@@ -116,7 +116,7 @@ export class ChainChanges {
   constructor(
     private readonly store: BookStore,
     private readonly source: BookExport,
-    private readonly rows: Map<string, BookRow | null>,
+    private readonly rows: Map<string, UnnamedRow | null>,
     private readonly knownRow: (id: string) => BookRow | undefined,
     private readonly identify: (entries: readonly Entry[]) => string[],
   ) {
@@ -219,7 +219,7 @@ export class ChainChanges {
     const mayBeOvertaken = first || (entries.length > 0 && !(isJoined && links[at - 1]?.isReport));
     if (head.isReport && mayBeOvertaken && this.#compare(entries, near).added.length === 0) return;
 
-    const rowOf = (id: string) => this.rows.get(id) ?? this.knownRow(id)!;
+    const rowOf = (id: string) => ({ ...(this.rows.get(id) ?? this.knownRow(id)), id });
     const { ids, added, dropped } = this.#compare(entries, versions, rowOf);
     const name = `${nameOf(head)} in line ${head.line}`;
     for (const other of near.filter((each) => !versions.includes(each))) {
@@ -247,7 +247,7 @@ export class ChainChanges {
 
     const newIds = this.identify(added).reverse();
     const ownIds = ids.map((id) => id ?? newIds.pop()!);
-    for (const [i, id] of ownIds.entries()) this.rows.set(id, { id, ...entries[i]! });
+    for (const [i, id] of ownIds.entries()) this.rows.set(id, entries[i]!);
     for (const id of dropped) this.rows.set(id, null);
     for (const { key } of versions) if (key) this.#entries.set(key, []);
     const [key] = ownIds;

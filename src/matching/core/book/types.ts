@@ -15,8 +15,11 @@ export function bookError(reason: string): never {
   throw new ConcordatError<BookError>({ code: 'BOOK_INVALID', reason }, reason);
 }
 
+/** A row without the id by which a book knows it. */
+export type UnnamedRow = Omit<BookRow, 'id'>;
+
 /** A row of an export. */
-export interface ExportRow extends Omit<BookRow, 'id'> {
+export interface ExportRow extends UnnamedRow {
   readonly id: string | null;
   /** For an entry of a bank statement, its index in the export's `statements`. */
   readonly page?: number | undefined;
