@@ -1,4 +1,4 @@
-// Measures what each kind of attacker learns of a guessable dataset in 20 epochs, in each profile: the table of docs/explanation/privacy.md.
+// Measures what each kind of attacker learns of a guessable dataset in 20 epochs, in each profile.
 //
 //   node tools/run.mjs tools/measurements/privacy.ts [--epochs N]
 //
