@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { build, concordat, ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { transpiled } from './consumer.js';
@@ -16,10 +16,7 @@ beforeAll(() => {
   mkdirSync(folder.at('node_modules'));
   symlinkSync(ROOT, folder.at('node_modules/concordat'), 'dir');
 });
-afterAll(() => {
-  folder.remove();
-  vi.unstubAllEnvs();
-});
+afterAll(() => folder.remove());
 
 /** Words of a line as a shell makes them, names with an asterisk replaced by the files that fit. */
 function words(line: string): string[] {
@@ -34,27 +31,14 @@ function words(line: string): string[] {
 
 /** Runs one line of a guide; gives the exit code, and what was said. */
 async function execute(line: string): Promise<{ code: number | null; said: string }> {
-  const variable = /^export (\w+)='([^']*)'$/.exec(line);
-  if (variable) {
-    vi.stubEnv(variable[1]!, variable[2]!);
-    return { code: 0, said: '' };
-  }
   const [npx, command, ...args] = words(line);
   if (npx === 'node') {
     const { stdout } = await run(process.execPath, [join(ROOT, command!), ...args], { cwd: folder.path });
     return { code: 0, said: stdout };
   }
   expect([npx, command], line).toEqual(['npx', 'concordat']);
-  // scrypt at its full cost takes a second for each of twelve uses; what it guards here is public.
-  if (args[0] === 'keygen') args.push('--kdf-cost', '10');
   const { code, stdout, stderr } = await concordat(folder.path, ...args);
   return { code, said: stdout + stderr };
-}
-
-/** Unrolls a line of the form `for NAME in WORDS; do COMMAND; done`. */
-function unrolled(line: string): string[] {
-  const [, name, values, command] = /^for (\w+) in ([^;]+); do (.+); done$/.exec(line) ?? [];
-  return command ? values!.split(' ').map((value) => command.replaceAll(`$${name}`, value)) : [line];
 }
 
 /**
@@ -65,7 +49,7 @@ async function follow(page: string): Promise<string[]> {
   const outputs: string[] = [];
   for (const { language, title, code } of blocksOf(textOf(page))) {
     if (language === 'sh')
-      for (const line of code.trimEnd().split('\n').flatMap(unrolled)) {
+      for (const line of code.trimEnd().split('\n')) {
         const { code: exit, said } = await execute(line);
         expect(exit, `${line}\n${said}`).toBe(0);
         outputs.push(said);
@@ -76,15 +60,11 @@ async function follow(page: string): Promise<string[]> {
   return outputs;
 }
 
-it('the first tutorial gives the files that it shows, and its schema serves to create a consortium', async () => {
+it('the first tutorial gives the files that it shows', async () => {
   const [, verified] = await follow('docs/tutorials/first-reconciliation.md');
   expect(verified).toMatch(/dry run/i);
   expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
   expect(existsSync(folder.at('out/report.html'))).toBe(true);
-
-  const outputs = await follow('docs/guides/create-a-consortium.md');
-  expect(outputs.filter((said) => said.includes('before you sign'))).toHaveLength(4);
-  expect(JSON.parse(folder.text('manifest.json'))).toMatchObject({ profile: 'private' });
 });
 
 it('the nostro tutorial finds the breaks that it lists, and the ledger’s true balance', async () => {

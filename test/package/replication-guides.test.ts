@@ -35,10 +35,7 @@ it('the commands of the guides to the log and to decisions print what they show,
     }))
     .filter(({ language }) => language === 'sh')
     .sort((a, b) => Number(a.title === 'last') - Number(b.title === 'last'));
-  const script = steps.map(({ title, code }) => {
-    const commands = title === 'fails' ? `${code.trimEnd()} && exit 1 || [ $? = 1 ]\n` : code;
-    return `${commands}echo '${END_OF_BLOCK}'\n`;
-  });
+  const script = steps.map(({ code }) => `${code}echo '${END_OF_BLOCK}'\n`);
 
   const shell = spawn('bash', ['-ec', script.join('')], { cwd: folder.path, env, detached: true });
   /** Kills the shell's process group, which includes the nodes that a failed script has left running. */

@@ -26,7 +26,7 @@ const DISTRUST_MANIFEST =
 const MANIFEST_OF_EPOCH =
   'Verify against the manifest that was in force at that epoch. After a change of members or keys, give `concordat verify` the first manifest and `--successors`.';
 const REPEAT_SETUP =
-  'All banks must then [start the setup again](../guides/create-a-consortium.md), with new public-key files from `concordat keygen --keystore FILE`.';
+  'All banks must then [start the setup again](../guides/oprf-key.md#create-the-key), with new public-key files from `concordat keygen --keystore FILE`.';
 const DAMAGED_BYTES =
   'The bytes are damaged, or were written as another type or by another version. Get them again from their source.';
 const WRONG_PROOF =
