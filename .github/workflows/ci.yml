@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -29,3 +30,34 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run
+
+  # .ci/run needs Debian, so these jobs run only the example and fast tests.
+  macos:
+    name: macOS
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm start
+      - run: npm test
+        env:
+          # The default folder lies behind a symbolic link, so a path in it has two spellings.
+          TMPDIR: ${{ runner.temp }}
+
+  windows:
+    name: Windows
+    runs-on: windows-latest
+    timeout-minutes: 30
+    defaults:
+      run: { shell: bash }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm start
+      # Tests of nodes, files and commands assume POSIX file modes, signals and named pipes.
+      - run: npm test -- test/{crypto,data,consortium,protocol,replication/core,sim}/ test/reconcile.test.ts

@@ -56,6 +56,6 @@ export function withCachedCrypto(code: string, path: string): string | null {
   const name = /\/(?:src|dist)\/crypto\/([\w/-]+)\.[jt]s$/.exec(path.replaceAll('\\', '/'))?.[1];
   const statements = name && APPENDED[name];
   if (!statements) return null;
-  const cache = JSON.stringify(join(import.meta.dirname, 'cache.ts'));
+  const cache = JSON.stringify(join(import.meta.dirname, 'cache.ts').replaceAll('\\', '/'));
   return [code, `import * as testCache from ${cache};`, ...statements].join('\n');
 }
