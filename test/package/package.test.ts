@@ -169,6 +169,15 @@ it('lets a project import the types of explanations, changes and loggers, typed 
   expect(typeErrors(project, [project.write('named-types.ts', program)], OWN_FILES_ONLY)).toEqual([]);
 });
 
+it('type-checks the programs of the tutorials in a project on Node.js that resolves as a bundler does', () => {
+  const files = snippets()
+    .filter(({ place }) => /^docs.tutorials/.test(place))
+    .map((snippet, i) => project.write(`tutorials/${i}.ts`, asModule(snippet)));
+  expect(files).not.toEqual([]);
+  const options = { ...CONSUMERS.bundler!.options, types: ['node'], skipLibCheck: true };
+  expect(typeErrors(project, files, { options, onNode: true })).toEqual([]);
+});
+
 it('passes the tests of row types with the packed declarations', () => {
   const tests = textOf('test/data/schema/row-types.test-d.ts')
     .replace('../../../src/index.js', 'concordat')

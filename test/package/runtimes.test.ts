@@ -13,9 +13,10 @@ const RUNTIMES = [
   { name: 'Bun', variable: 'BUN_BIN', version: /^Bun /, args: ['--no-install'] },
 ];
 
-/** Reconciles four datasets with a disputed key under both profiles, and verifies the seals. */
+/** Reconciles four datasets with a disputed key under both profiles, verifies the seals, and simulates an attack. */
 const RECONCILING = `
 import { Dataset, defineSchema, reconcile } from 'concordat';
+import { simulate } from 'concordat/sim';
 import * as verify from 'concordat/verify';
 
 const schema = defineSchema({
@@ -45,6 +46,8 @@ for (const profile of ['shared', 'private']) {
   const { resultRoot, totals } = await verify.verifySeal(manifest, seal);
   seals.push({ resultRoot, totals });
 }
+const { report } = await simulate({ banks: 4, records: 20, adversaries: ['equivocate'], seed: 1 });
+const simulated = { agreement: report.agreement, violations: report.violations, bytes: report.bytes.total };
 const runtime = globalThis.Deno
   ? 'Deno ' + Deno.version.deno
   : globalThis.Bun
@@ -55,6 +58,7 @@ const runtime = globalThis.Deno
 interface Output {
   readonly runtime: string;
   readonly seals: readonly object[];
+  readonly simulated: object;
   /** The results for documents that this process made. */
   readonly results: readonly object[];
 }
@@ -64,7 +68,7 @@ const project = new Installed();
 afterAll(() => project.remove());
 const program = project.write(
   'main.mjs',
-  `${RECONCILING}\nconsole.log(JSON.stringify({ runtime, seals, results: ${runningCases(cases)} }));`,
+  `${RECONCILING}\nconsole.log(JSON.stringify({ runtime, seals, simulated, results: ${runningCases(cases)} }));`,
 );
 
 async function outputOf(executable: string, args: readonly string[] = []): Promise<Output> {
@@ -87,6 +91,7 @@ it('the runtime of the tests seals a result with a disputed key under each profi
     totals: { unanimous: 19, disputed: 1 },
   };
   expect(reference.seals).toMatchObject([sealed, sealed]);
+  expect(reference.simulated).toEqual({ agreement: true, violations: [], bytes: expect.any(Number) });
 });
 
 it.for(RUNTIMES)(
@@ -94,10 +99,11 @@ it.for(RUNTIMES)(
   async ({ name, variable, version, args }, { skip }) => {
     const executable = process.env[variable];
     if (!executable) return skip(`needs ${name}: name its program in ${variable}`);
-    const { runtime, seals, results } =
+    const { runtime, seals, simulated, results } =
       executable === process.execPath ? reference : await outputOf(executable, args);
     expect(runtime).toMatch(version);
     expect(seals).toEqual(reference.seals);
+    expect(simulated).toEqual(reference.simulated);
     expect(results).toMatchObject(cases.map(({ expected }) => expected));
   },
 );
