@@ -35,14 +35,15 @@ function kilobytes(place: string): number {
 }
 
 describe('docs/reference/dependencies.md', () => {
-  it('names and counts the direct dependencies, whose versions are exact', () => {
+  it('names and counts the direct dependencies, whose versions are exact, except for patches of noble and scure', () => {
     const direct = { ...PACKAGE.dependencies, ...PACKAGE.optionalDependencies };
     expect(packagesUnder('What is installed', /^- .*/gm)).toEqual(Object.keys(direct).sort());
     expect(text).toContain(
       `${Object.keys(PACKAGE.dependencies).length} direct dependencies and one optional one`,
     );
     expect(Object.keys(PACKAGE.optionalDependencies).length).toBe(1);
-    for (const version of Object.values(direct)) expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+    for (const [name, version] of Object.entries(direct))
+      expect(version, name).toMatch(/^@(noble|scure)\//.test(name) ? /^~\d+\.\d+\.\d+$/ : /^\d+\.\d+\.\d+$/);
   });
 
   it('names the peer dependencies', () => {

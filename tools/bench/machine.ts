@@ -17,7 +17,7 @@ type Manifest = Partial<
   Record<'dependencies' | 'optionalDependencies' | 'devDependencies', Record<string, string>>
 >;
 
-/** Returns the versions of the compared packages, as package.json pins them. */
+/** Returns the versions of the compared packages, as package.json states them. */
 function versions(): string[] {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as Manifest;
   const pinned: Record<string, string> = {
