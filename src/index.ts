@@ -20,7 +20,6 @@ export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/definition/definition.js';
 export { defineSchema, parseSchema } from './data/definition/schema-json.js';
 export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
-export type { UnopenedVersions } from './data/outcome/outcome.js';
 export type {
   DisputedKey,
   KeyResolution,
@@ -35,13 +34,12 @@ export type {
   ReconciledTable,
 } from './data/outcome/reconciled-table.js';
 export type { Totals } from './data/outcome/totals.js';
-export { Dataset, type DatasetError } from './data/records/dataset.js';
+export { Dataset } from './data/records/dataset.js';
 export type { AsyncRowOptions, RowOptions } from './data/records/row-loader.js';
 export type { Field, FieldCommon, FieldKind, NormaliseStep, ResolveRule } from './data/schema/field.js';
 export type { SchemaPartition } from './data/schema/key-range.js';
-export { partition } from './data/schema/partition.js';
 export type { KeyInput, PartialRow, Row, RowInput, RowKey } from './data/schema/row.js';
-export type { Schema, SchemaError } from './data/schema/schema.js';
+export type { Schema } from './data/schema/schema.js';
 export type { AbsencePolicy, BreakPolicy, FieldValue, SchemaTypes } from './data/schema/schema-types.js';
 export type { ReconcileProgress } from './dry-run/run-locally.js';
 export type { DatasetsByBank } from './protocol/local/options.js';

@@ -11,7 +11,6 @@
  * @module concordat/verify
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
-export type { UnopenedVersions } from './data/outcome/outcome.js';
 export type { Totals } from './data/outcome/totals.js';
 export type { PartitionsDocument, VerifiedPartitions } from './protocol/seal/partitions.js';
 export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/claim.js';

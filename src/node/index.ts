@@ -14,7 +14,6 @@
 
 export { openBaseStore, type StoredBases } from '../host/storage/base-store.js';
 export type { LinkLimits } from '../host/transport/limits.js';
-export type { LinkError } from '../host/transport/link-error.js';
 export {
   type ByteStream,
   type StreamTransport,
@@ -34,7 +33,6 @@ export type {
   TcpTransport,
   TransportFactory,
 } from '../host/transport/types.js';
-export { LINK_REFUSALS } from '../host/transport/types.js';
 export type {
   PeriodBreak,
   PeriodCalls,
@@ -81,8 +79,5 @@ export type {
   LedgerSide,
   SignFunction,
 } from './ledger/contract.js';
-export type { BankError } from './service/bank-error.js';
-export type { ConfigProblem } from './service/config.js';
 export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/records-function.js';
-export { saveOprfShare } from './setup/save-oprf-share.js';

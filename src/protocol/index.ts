@@ -16,9 +16,6 @@
  *
  * @categoryDescription Receipts and evidence
  * Prove one row of a sealed result, or the fault of a bank, to an outsider.
- *
- * @categoryDescription Partitions
- * Set up the partitions of a large table, and divide rows among them.
  */
 
 export type { OutgoingMessage, StepEffects, TimerRequest } from '../consortium/machine/effects.js';
@@ -33,27 +30,21 @@ export {
   type Reconfiguration,
   type ReconfigurationSignature,
 } from '../consortium/reconfiguration/reconfiguration.js';
-export type { SetupError } from '../consortium/setup/setup.js';
-export type { Slot } from '../consortium/signing/slot.js';
 export type { IdentityScheme, Suite } from '../consortium/signing/suite.js';
 export type { BaseStore, BaseSummary } from '../data/base/base.js';
 export { type Outcome, reconcileOutcome } from '../data/outcome/outcome.js';
 export type { ReconcileRequest } from '../data/outcome/request.js';
-export type { OpenedStatistics } from '../data/records/statistics.js';
-export { partitionOf } from '../data/schema/partition.js';
 export { Bank, type BankCoreOptions } from './bank.js';
 export type { Evidence } from './evidence/format.js';
 export { sealedTable } from './finalize/sealed-outcome.js';
 export { ConfigurationHistory } from './seal/configuration-history.js';
-export { readSeal, type SealDocument, sealDocument } from './seal/documents.js';
+export { type SealDocument, sealDocument } from './seal/documents.js';
 export type { ReceiptClaim, ReceiptDocument } from './seal/receipts/receipt.js';
 export type { Seal } from './seal/seal.js';
 export type { SealedEpoch } from './seal/sealed-epoch.js';
 export { encodeSealedEpoch } from './sync/history-sync.js';
 export { loadManifest } from './tasks/load-manifest.js';
 export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
-export { assemblePartitions, signPartitions } from './tasks/partition-setup.js';
 export { encodeEvidence, verifyEvidence } from './tasks/verify-evidence.js';
 export type { Effects, HistoryRequest, Input, Output, SealedOutput } from './wire/effects.js';
-export type { ProofRequest, ProofStatus } from './wire/proofs.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

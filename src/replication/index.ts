@@ -1,6 +1,6 @@
 /**
  * State machine replication and signed votes among banks. This entry has the parts that run anywhere: the
- * interfaces of state machines and stores, the voting rules, and offline verification. `openReplica` and
+ * interfaces of state machines, stores and voting rules, and offline verification. `openReplica` and
  * `openDecisions` of `concordat/node` run them.
  *
  * @module concordat/replication
@@ -13,11 +13,11 @@
  * @categoryDescription Auditing
  * Verify an exported audit log, or evidence against a bank, with the manifest alone.
  * @categoryDescription Decisions
- * Choose a voting rule, and verify the signed outcome of a vote.
+ * Write a voting rule, and verify the signed outcome of a vote.
  */
 
 export type { Classification, RequiredPermissions } from '../consortium/manifest/roles.js';
-export type { SubmissionError, SubmissionStatus, SubmitOptions } from './core/client/submission.js';
+export type { SubmissionStatus, SubmitOptions } from './core/client/submission.js';
 export {
   type DecisionDocument,
   type DecisionSummary,
@@ -25,28 +25,19 @@ export {
   type VerifiedDecision,
   verifyDecision,
 } from './core/decisions/document.js';
-export {
-  byzantineRule,
-  type DecisionError,
-  type DecisionGuarantee,
-  type DecisionRule,
-  type DecisionTerms,
-  quorumRule,
-  raftRule,
-} from './core/decisions/terms.js';
+export type { DecisionGuarantee, DecisionRule, DecisionTerms } from './core/decisions/terms.js';
 export type {
   DecisionOptions,
   DecisionOutcome,
   DecisionRecord,
   DecisionResult,
 } from './core/decisions/types.js';
-export type { ChangedVote, DecisionChoice, DecisionVote } from './core/decisions/votes.js';
-export type { Checkpoint, EngineStatus } from './core/engine/engine.js';
+export type { DecisionChoice, DecisionVote } from './core/decisions/votes.js';
+export type { EngineStatus } from './core/engine/engine.js';
 export type { ReplicaHostStatus } from './core/host/hosted-replica.js';
 export type { ReplicaStatus } from './core/log/replica.js';
-export type { Health, HealthFactor } from './core/monitor/metrics.js';
 export type { AuditedOperation, AuditRecord } from './core/operations/audit.js';
-export type { AuditDocument, AuditExportError, VerifiedAudit } from './core/operations/audit-export.js';
+export type { AuditDocument, VerifiedAudit } from './core/operations/audit-export.js';
 export type { Operation, OperationInput } from './core/operations/operation.js';
 export type { OperationOutcome } from './core/operations/outcome.js';
 export {
@@ -59,4 +50,4 @@ export {
 } from './core/operations/state-machine.js';
 export { type EngineName, verifyAuditLog, verifyReplicaEvidence } from './core/setup.js';
 export type { StateItem } from './core/state/node.js';
-export { type DurableEntries, MemoryStore, type ReplicaStore, type StoreError } from './core/state/store.js';
+export { type DurableEntries, MemoryStore, type ReplicaStore } from './core/state/store.js';

@@ -15,35 +15,24 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
-export type { ProofCost } from '../protocol/local/epoch-record.js';
-export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
-export type { Traffic, Volume } from '../protocol/local/traffic.js';
-export type { DecisionAdversary } from '../replication/sim/decisions/adversaries.js';
 export {
   type SimulateDecisionOptions,
   type SimulatedDecision,
   type SimulatedVoter,
   simulateDecision,
 } from '../replication/sim/decisions/simulate-decision.js';
-export type { OprfReport } from '../report/model/oprf-report.js';
-export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
   BankState,
-  DifferenceReport,
   EpochReport,
-  Flow,
   KeyCounts,
   NaiveReport,
   Report,
   SimulationReport,
-  StatisticsReport,
-  SuspicionReport,
-  Timeline,
 } from '../report/model/report.js';
 export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
-export type { Instability, NetworkModel, Partition } from '../virtual/network.js';
+export type { NetworkModel, Partition } from '../virtual/network.js';
 export { type AdversaryName, adversaries } from './adversaries/adversaries.js';
 export {
   type AdversarialSend,

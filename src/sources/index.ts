@@ -11,9 +11,6 @@
  *
  * @categoryDescription Formats
  * Describe how one bank writes its numbers, dates and columns, or use a schema for bank statements.
- *
- * @categoryDescription Errors
- * Find out why a source, or one of its rows, was refused.
  */
 
 // To add a format, create `readers/FORMAT/open.ts` and list it in `open.ts`. A binary format also gets a
@@ -24,8 +21,6 @@ export { openSource } from './open.js';
 export { bankStatementSchema } from './readers/bank-statements/schemas.js';
 export { type ReadCsvOptions, readCsv } from './readers/csv/read-csv.js';
 export { readSource, type Source, type SourceOptions } from './source.js';
-export type { SourceError } from './source-error.js';
 export type { SourceRow, TableInfo } from './source-row.js';
-export type { CellSample, ColumnSummary } from './table/column-summary.js';
 export type { ReadTable } from './table/table-loader.js';
-export type { BadCell, BadRow, TableError } from './table-error.js';
+export type { BadRow } from './table-error.js';

@@ -50,10 +50,10 @@ export function csvPathOf(name: string, dialect: SourceOptions['dialect']): stri
  * @param name a file path, `data.xlsx#Sheet`, `data.duckdb#table`, `postgres://user@host/database#table`, or
  * a `NAME.source.json` file that gives one of these as `from` along with options. Options in the name take
  * precedence over `options`.
- * @throws {@link SourceError}, {@link TableError}, or a `SOURCE_BANK_STATEMENT_…` code for bank statements that are
+ * @throws a `SOURCE_…` or `CSV_…` code, such as a `SOURCE_BANK_STATEMENT_…` code for bank statements that are
  * malformed or do not add up
  * @category Reading
- * @experimental
+ * @stable
  */
 export async function openSource(name: string, options: SourceOptions = {}): Promise<Source> {
   const { from, options: named } = locate(name);

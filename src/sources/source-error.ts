@@ -1,11 +1,6 @@
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
-/**
- * The details of the error for a source that could not be opened, or read to its end.
- *
- * @category Errors
- * @experimental
- */
+/** The details of the error for a source that could not be opened, or read to its end. */
 export type SourceError = {
   /**
    * The kind of failure.
@@ -30,7 +25,7 @@ export type SourceError = {
   readonly reason: string;
 };
 
-/** Throws a typed {@link SourceError}. */
+/** Throws a typed `SourceError`. */
 export function sourceError(code: SourceError['code'], source: string, reason: string): never {
   throw new ConcordatError<SourceError>({ code, source, reason }, `${source}: ${reason}`);
 }

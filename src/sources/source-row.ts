@@ -7,7 +7,7 @@ export type FloatKind = 'single' | 'double' | 'spreadsheet';
  * One row of a table from any source. Cells are texts, so that no number passes through a float.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface SourceRow {
   /**
@@ -51,7 +51,7 @@ export interface SourceRow {
  * The name, header and notices of a table.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface TableInfo {
   /** The name of the table in errors and notices. It never contains a password. */

@@ -9,7 +9,7 @@ import { type ReadTable, TableLoader } from './table/table-loader.js';
  * {@link readSource}, which does. Implement it to read from another database.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface Source extends TableInfo {
   /** The dialect of the cells; the plain dialect by default. */
@@ -29,7 +29,7 @@ export interface Source extends TableInfo {
  * The options for opening a source.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface SourceOptions {
   /** The format of a text file, or of all members of a ZIP archive, if the extension does not tell it. */
@@ -77,7 +77,7 @@ export const BATCH_ROWS = 1024;
  * {@link readCsv} describes.
  *
  * @param options `skipBadRows` lists bad rows in the result, instead of failing at the first one
- * @throws {@link SourceError}; {@link TableError}, whose codes start with `CSV_` for every kind of source;
+ * @throws a `SOURCE_…` code; a `CSV_…` code for a faulty table in any kind of source;
  * `DIALECT_INVALID` if the dialect names an unknown field
  * @example
  * ```ts
@@ -95,7 +95,7 @@ export const BATCH_ROWS = 1024;
  * console.log(badRows[0]?.line, badRows[0]?.column); // 3 balance
  * ```
  * @category Reading
- * @experimental
+ * @stable
  */
 export async function readSource<S extends Schema>(
   schema: S,

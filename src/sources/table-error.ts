@@ -1,11 +1,6 @@
 import { ConcordatError } from '../crypto/encoding/error.js';
 
-/**
- * A cell that is invalid for its field.
- *
- * @category Errors
- * @experimental
- */
+/** A cell that is invalid for its field. */
 export interface BadCell {
   /** The trimmed header of its column. */
   readonly column: string;
@@ -18,8 +13,8 @@ export interface BadCell {
 /**
  * A row that could not be read, with its place and the reason.
  *
- * @category Errors
- * @experimental
+ * @category Reading
+ * @stable
  */
 export interface BadRow {
   /** The name of the file, as given by the caller. */
@@ -32,16 +27,13 @@ export interface BadRow {
   readonly cell: string | null;
   /** A human-readable reason why the row, or its first invalid cell, was rejected. */
   readonly reason: string;
-  /** The other invalid cells of the row. */
+  /** @internal The other invalid cells of the row. */
   readonly more: readonly BadCell[];
 }
 
 /**
  * The details of the error for a table whose contents were refused. `file` is the name given by the caller, and lines
  * are numbered from 1.
- *
- * @category Errors
- * @experimental
  */
 export type TableError =
   /** There is no header. */
@@ -123,7 +115,7 @@ export type TableError =
 
 const quoted = (names: readonly string[]): string => names.map((name) => JSON.stringify(name)).join(', ');
 
-/** Throws a typed {@link TableError} whose message is one line: file, line, column, reason. */
+/** Throws a typed `TableError` whose message is one line: file, line, column, reason. */
 export function tableError(detail: TableError, options?: ErrorOptions): never {
   const line = 'line' in detail && detail.line !== null ? `:${detail.line}` : '';
   throw new ConcordatError<TableError>(detail, `${detail.file}${line}: ${describe(detail)}`, options);

@@ -63,7 +63,7 @@ const POLL_MS = 50;
  * await consortium.close();
  * ```
  * @category Testing
- * @experimental
+ * @stable
  */
 export async function createTestConsortium<S extends Schema = Schema, const Name extends string = string>(
   options: TestConsortiumOptions<S, Name>,

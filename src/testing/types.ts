@@ -15,7 +15,7 @@ import type { Adversary } from '../sim/adversaries/adversary.js';
 /**
  * The differences between a manifest and its successor. Each member lists banks by name.
  * @category Testing
- * @experimental
+ * @stable
  */
 export interface ManifestChange {
   /** The banks that join. */
@@ -29,7 +29,7 @@ export interface ManifestChange {
 /**
  * The options of {@link createTestConsortium}. `S` is the schema, and `Name` the union of the banks' names.
  * @category Testing
- * @experimental
+ * @stable
  */
 export interface TestConsortiumOptions<S extends Schema = Schema, Name extends string = string> {
   /** The names of the banks. The manifest tolerates ⌊(n − 1)/3⌋ Byzantine ones. */
@@ -55,7 +55,10 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
    * waits for `clock.advance`, or until its time limit has passed in real time.
    */
   readonly reconcileFunction?: ReconcileFunction<NoInfer<S>> | undefined;
-  /** The state machine of the replicated log. Without it the banks only take decisions. */
+  /**
+   * The state machine of the replicated log. Without it the banks only take decisions.
+   * @experimental
+   */
   readonly machine?: StateMachine | undefined;
   /** Settings of every bank's `node.json`. */
   readonly config?:
@@ -73,7 +76,7 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
  * Running banks on simulated computers, as {@link createTestConsortium} returns them. A method that is given the name of
  * an unknown bank throws `OPTION_INVALID`.
  * @category Testing
- * @experimental
+ * @stable
  */
 export interface TestConsortium<S extends Schema = Schema, Name extends string = string>
   extends AsyncDisposable {

@@ -26,12 +26,7 @@ export interface Partition {
   readonly groups: readonly (readonly number[])[];
 }
 
-/**
- * An initial period of asynchrony, in which Δ does not hold and messages can be lost permanently.
- *
- * @category Networks
- * @stable
- */
+/** An initial period of asynchrony, in which Δ does not hold and messages can be lost permanently. */
 export interface Instability {
   /** The time from which new transmissions are no longer affected, in milliseconds. */
   readonly untilMs: number;
@@ -84,7 +79,7 @@ export interface NetworkModel {
   readonly retransmitMs: number;
   /** The partitions of the network. They may overlap. */
   readonly partitions: readonly Partition[];
-  /** An optional initial period of asynchrony. */
+  /** @internal An optional initial period of asynchrony. */
   readonly unstable?: Instability;
   /**
    * The Δ that a manifest for this network should state: an upper bound on the delay of a message that is

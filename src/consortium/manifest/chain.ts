@@ -76,7 +76,7 @@ export const chainCodec: Codec<ChainState> = struct<ChainState>({
  * Encodes a chain state for the host to store.
  *
  * @category Hosting a bank
- * @experimental
+ * @stable
  */
 export function encodeChain(chain: ChainState): Uint8Array {
   return encode(chainCodec, chain);
@@ -87,7 +87,7 @@ export function encodeChain(chain: ChainState): Uint8Array {
  *
  * @throws an `ENCODING_…` code
  * @category Hosting a bank
- * @experimental
+ * @stable
  */
 export function decodeChain(bytes: Uint8Array): ChainState {
   return decode(chainCodec, bytes);

@@ -39,12 +39,7 @@ import {
   proposalDigest,
 } from './manifest-proposal.js';
 
-/**
- * The details of the errors that creating a manifest throws. Most name the bank at fault.
- *
- * @category Creating a consortium
- * @experimental
- */
+/** The details of the errors that creating a manifest throws. Most name the bank at fault. */
 export type SetupError =
   /** The proof terms are invalid. */
   | { readonly code: 'SETUP_PROOFS_INVALID'; readonly reason: string }
@@ -132,7 +127,7 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * The profile is `private` unless `shared` is asked for. A private proposal needs a `keyOffer` of every bank.
  * Show each bank the `privacyNotice` of the proposal before it signs.
  *
- * @throws {@link SetupError} `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, the errors of
+ * @throws `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, the errors of
  * `expectTerms`, or {@link DkgError}
  */
 export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
@@ -246,7 +241,7 @@ function expectValidKeys(bank: ProposedBank, bls: Bls): void {
  * @param keys the bank's own copy of what it published
  * @param contribution the secrets behind its `keyOffer`, if it has one. The reveal then carries its DKG
  * dealing.
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` if the proposal's entry differs
+ * @throws `SETUP_BANK_UNKNOWN`, or `SETUP_KEYS_CHANGED` if the proposal's entry differs
  * from `keys`, or `keys` do not belong to these secrets
  */
 export function revealShare(
@@ -280,7 +275,7 @@ export function revealShare(
 
 /**
  * Builds the manifest's body from the proposal and every bank's share. Equal reveals may repeat.
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_PROPOSAL`, `SETUP_SHARE_MISMATCH` or
+ * @throws `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_PROPOSAL`, `SETUP_SHARE_MISMATCH` or
  * `SETUP_SHARE_MISSING`; {@link DkgError}
  */
 export function buildManifestBody(
@@ -331,7 +326,7 @@ export function buildManifestBody(
  * @param own the bank's own copy of what it revealed
  * @param share its share of the OPRF key, if there is one (see {@link keySharingOf}). The signature confirms
  * that the bank has it.
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, or `SETUP_SHARE_MISMATCH` if the body has another share
+ * @throws `SETUP_BANK_UNKNOWN`, or `SETUP_SHARE_MISMATCH` if the body has another share
  * than `own`
  */
 export function signManifest(
@@ -355,7 +350,7 @@ export function signManifest(
 
 /**
  * Assembles and verifies the manifest from its body and every bank's signature.
- * @throws {@link SetupError} `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_MANIFEST`, `SETUP_SIGNATURE_INVALID` or
+ * @throws `SETUP_BANK_UNKNOWN`, `SETUP_OTHER_MANIFEST`, `SETUP_SIGNATURE_INVALID` or
  * `SETUP_SIGNATURE_MISSING`; or as {@link Manifest.assemble}
  */
 export function assembleManifest(
@@ -393,7 +388,7 @@ function entryOf<B extends ProposedBank>({ banks }: { readonly banks: readonly B
   );
 }
 
-/** Throws a {@link SetupError}. */
+/** Throws a `SetupError`. */
 export function setupError(detail: SetupError, message: string): never {
   throw new ConcordatError<SetupError>(detail, message);
 }

@@ -1,11 +1,6 @@
 import { type Codec, restricted, struct, u16, u32, varint } from '../../crypto/encoding/encoding.js';
 
-/**
- * The position of one proposal in an epoch. Slots are totally ordered: by view, then by index.
- *
- * @category Hosting a bank
- * @stable
- */
+/** The position of one proposal in an epoch. Slots are totally ordered: by view, then by index. */
 export interface Slot {
   /** The view, from 0. */
   readonly view: number;

@@ -9,16 +9,15 @@ import { randomBytes } from './random.js';
 /**
  * The largest magnitude of an amount, 2^128 − 1. The group order is above 2^250, so a sum of up to 2^120 such
  * amounts cannot wrap around it.
- * @stable
  */
-export const MAX_AMOUNT: bigint = 2n ** 128n - 1n;
+const MAX_AMOUNT = 2n ** 128n - 1n;
 
 /**
  * The secret that opens a commitment. The blinding alone is enough to find a guessable amount.
  * @stable
  */
 export interface Opening {
-  /** The amount in your smallest unit, from −{@link MAX_AMOUNT} to {@link MAX_AMOUNT}. */
+  /** The amount in your smallest unit, whose absolute value is below 2¹²⁸. */
   readonly amount: bigint;
   /** The blinding factor, 32 bytes. */
   readonly blinding: Uint8Array;

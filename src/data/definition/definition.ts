@@ -83,10 +83,7 @@ interface TableDefinition<Key extends string> {
 
 /** The members of a schema for rows that concern two parties each. */
 interface BilateralDefinition {
-  /**
-   * The rules by which the two parties' rows are matched.
-   * @experimental
-   */
+  /** The rules by which the two parties' rows are matched. */
   readonly matching: MatchingDefinition;
 }
 
@@ -100,7 +97,7 @@ interface CommonDefinition<Name extends string, Fields> {
   readonly fields: Fields & NoInfer<{ [N in keyof Fields]: OnlyKnownSettings<Fields[N]> }>;
   /** The date field by which records are selected as of a given day. */
   readonly asOf?: NoInfer<keyof Fields & string>;
-  /** The key range that the schema is restricted to. The function `partition` fills it in. */
+  /** The key range that the schema is restricted to. `concordat node init` fills it in. */
   readonly partition?: {
     readonly index: number;
     readonly count: number;

@@ -47,9 +47,6 @@ export interface ExplainedDecision extends FieldDecision {
 /**
  * A bank that claimed to hold versions of disputed keys which should have been opened (disclosed to all
  * banks) but never were.
- *
- * @category Seals
- * @stable
  */
 export interface UnopenedVersions {
   /** The name of the bank. */
@@ -84,7 +81,10 @@ export interface Outcome {
   readonly totals: Totals;
   /** @internal The number of keys on which this bank ran the reconcile function. The root does not depend on it. */
   readonly reconcileCalls?: number;
-  /** The column totals, or null if there are none. Without proofs they are as declared by the banks. */
+  /**
+   * The column totals, or null if there are none. Without proofs they are as declared by the banks.
+   * @internal
+   */
   readonly statistics: OpenedStatistics | null;
   /**
    * @internal The breaks of every key on which inputs differ, decided or not, in the table's order. They contain only
@@ -118,7 +118,7 @@ export interface Outcome {
  * bank's store before it returns.
  *
  * @category Hosting a bank
- * @experimental
+ * @stable
  */
 export function reconcileOutcome(request: ReconcileRequest): Outcome {
   const { schema, table, statistics, common, salt } = request;

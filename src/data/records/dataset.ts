@@ -18,12 +18,7 @@ import { type AsyncRowOptions, loadAsync, numberingRows, type RowOptions, rowLoa
 
 export type { Entry } from './record-store.js';
 
-/**
- * The `detail` of an error that a dataset throws. Rows are numbered from 0, in the order given.
- *
- * @category Errors
- * @stable
- */
+/** The `detail` of an error that a dataset throws. Rows are numbered from 0, in the order given. */
 export type DatasetError =
   /** Row `row` has the same key as row `earlier`; `key` is its text. */
   | {
@@ -164,7 +159,7 @@ export class Dataset<S extends Schema = any> {
    * they may catch what `add` throws and continue without that row. Values are not normalised.
    *
    * @param fill receives three functions. `add` adds a record, given as values in schema order; it throws
-   * `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or {@link DatasetError} `DATASET_DUPLICATE_KEY`,
+   * `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or `DATASET_DUPLICATE_KEY`,
    * whose row numbers count only added rows. `drop` removes an added row by its number and returns whether it
    * was still present; its key stays taken. `find` returns the number of the row that has the key of the
    * given values, or null.
@@ -220,7 +215,7 @@ export class Dataset<S extends Schema = any> {
 
   /**
    * @internal Builds a dataset from records, each given as its values in schema order. Values are not normalised.
-   * @throws {@link DatasetError} `DATASET_ROW_INVALID` for an invalid value, with the `ValueError` as its
+   * @throws `DATASET_ROW_INVALID` for an invalid value, with the `ValueError` as its
    * cause; `DATASET_DUPLICATE_KEY` if two rows have the same key
    */
   static fromRecords(schema: Schema, rows: Iterable<readonly Value[]>): Dataset {
@@ -235,7 +230,7 @@ export class Dataset<S extends Schema = any> {
    * nor hashed again, so the time depends mainly on the number of changes. The two datasets share memory until
    * the new one uses less than half of it. A dataset on disk is first copied into memory.
    *
-   * @throws {@link DatasetError} `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY` for the given records, as
+   * @throws `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY` for the given records, as
    * {@link Dataset.fromRecords} does; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
    */
   update({ records = [], removed = [] }: DatasetChanges): Dataset {
@@ -368,7 +363,7 @@ export class Dataset<S extends Schema = any> {
 
 /**
  * Returns the dataset after checking that it is plain, meaning that its digests are not OPRF outputs.
- * @throws {@link DatasetError} `DATASET_NOT_PLAIN` otherwise
+ * @throws `DATASET_NOT_PLAIN` otherwise
  */
 export function expectPlain(dataset: Dataset): Dataset {
   if (!dataset.oprf) return dataset;
@@ -424,7 +419,7 @@ function throwKeyUnknown(place: number): never {
   );
 }
 
-/** Throws {@link DatasetError} `DATASET_DUPLICATE_KEY`. */
+/** Throws `DATASET_DUPLICATE_KEY`. */
 export function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {
   throw new ConcordatError<DatasetError>(
     { code: 'DATASET_DUPLICATE_KEY', row, earlier, key, identical },

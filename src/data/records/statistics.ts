@@ -133,9 +133,6 @@ export function scalarsToStatistics(scalars: readonly bigint[]): bigint[] {
 /**
  * The totals of the banks' column statistics. Without proofs they are as declared by the banks: totals that no data
  * can have are left out of the result, but it is not guaranteed that the others match the records.
- *
- * @category Hosting a bank
- * @stable
  */
 export interface OpenedStatistics {
   /** Names of the banks whose statistics are included, at most 1024. */
@@ -163,7 +160,7 @@ const openedCodec: Codec<OpenedStatistics | null> = nullable(
  * The integers may be as long as any record value. The sum of 1024 arbitrary scalars fits, so Byzantine banks
  * cannot make this throw.
  *
- * @throws `EncodingError` beyond the bounds stated in {@link OpenedStatistics}, which callers must respect
+ * @throws `EncodingError` beyond the bounds stated in `OpenedStatistics`, which callers must respect
  */
 export const encodeStatistics = (statistics: OpenedStatistics | null): Uint8Array =>
   encode(openedCodec, statistics);

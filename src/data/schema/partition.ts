@@ -1,5 +1,3 @@
-import { rangeOf } from './key-range.js';
-import { readKey } from './row.js';
 import { buildSchema, type Schema, schemaError } from './schema.js';
 
 /**
@@ -12,17 +10,6 @@ import { buildSchema, type Schema, schemaError } from './schema.js';
  * reconciled.csv, so that a query can select a partition. By default, the partitions are equal ranges of a
  * public hash of the key.
  * @throws `SCHEMA_INVALID` for invalid arguments, or if the schema is already a partition
- * @example
- * ```ts
- * import { Dataset, defineSchema, partition } from 'concordat';
- *
- * const fields = { id: { type: 'integer' } } as const;
- * const schema = defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['id'], fields });
- * const [low, high] = partition(schema, 2, ['1000']);
- * console.log(Dataset.fromObjects(low!, [{ id: 999 }]).size, Dataset.fromObjects(high!, [{ id: 1000 }]).size); // 1 1
- * ```
- * @category Schemas and rows
- * @experimental
  */
 export function partition<S extends Schema>(schema: S, k: number, bounds: readonly string[] = []): S[] {
   if (schema.partition)
@@ -41,17 +28,4 @@ export function allPartitions(schema: Schema): Schema[] {
         buildSchema({ ...schema, partition: { ...own, index } }),
       )
     : [];
-}
-
-/**
- * Returns the index of the partition that a row belongs to, so that a program can put it into the right dataset.
- *
- * @param schema any of the partitions; for an undivided table the result is 0
- * @param row an object with at least the key fields, in the forms that `Dataset.fromObjects` accepts
- * @throws `VALUE_INVALID` if a key field is missing or invalid
- * @category Partitions
- * @experimental
- */
-export function partitionOf(schema: Schema, row: object): number {
-  return rangeOf(schema, readKey(schema, row));
 }

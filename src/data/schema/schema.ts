@@ -30,9 +30,6 @@ export type { AbsencePolicy, Schema, SchemaBody } from './schema-types.js';
 
 /**
  * The `detail` of the error for an invalid schema. `path` locates the problem, for example `fields.balance.scale`.
- *
- * @category Errors
- * @stable
  */
 export type SchemaError = {
   /** The schema is malformed, or its members contradict each other. */
@@ -41,7 +38,7 @@ export type SchemaError = {
   readonly reason: string;
 };
 
-/** Throws a typed {@link SchemaError}. */
+/** Throws a typed `SchemaError`. */
 export function schemaError(path: string, reason: string): never {
   const place = path === '' ? '' : ` at ${path}`;
   throw new ConcordatError<SchemaError>(
@@ -75,7 +72,7 @@ function completeSchema(members: Omit<Schema, '~standard'>): Schema {
 
 /**
  * Validates a schema definition, and returns it frozen with its key indexes and digest.
- * @throws {@link SchemaError}
+ * @throws `SchemaError`
  */
 export function buildSchema(body: SchemaBody): Schema {
   const problem = body.name === '' ? 'is empty' : labelProblem(body.name, MAX_NAME_BYTES);
@@ -237,7 +234,7 @@ const bodyCodec = withOptionalMember<SchemaBody, 'matching'>(
 
 /**
  * The canonical codec for a schema. A manifest signs these bytes, never the JSON. Decoding validates as
- * strictly as `defineSchema`, and throws a {@link SchemaError} or an `EncodingError`.
+ * strictly as `defineSchema`, and throws a `SchemaError` or an `EncodingError`.
  */
 export const schemaCodec: Codec<Schema> = {
   write: (writer, schema) => bodyCodec.write(writer, schema),

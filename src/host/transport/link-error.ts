@@ -1,10 +1,6 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/**
- * The errors from creating or starting a transport.
- * @category Transports
- * @experimental
- */
+/** The errors from creating or starting a transport. */
 export type LinkError =
   /** The named option or argument, such as `peers.north` or `limits.silenceMs`, is invalid. */
   | { readonly code: 'LINK_OPTION'; readonly option: string }

@@ -33,7 +33,7 @@ export interface TransportFactory {
 export interface PeerTransport extends Transport {
   /**
    * Starts listening and dialing, without waiting for any peer.
-   * @throws `LinkError`, or the error of the bank's hardware token
+   * @throws a `LINK_…` code, or the error of the bank's hardware token
    */
   start(receive: (from: number, bytes: Uint8Array) => void): Promise<void>;
   /**
@@ -106,8 +106,6 @@ export interface TcpTransport extends TransportFactory {
 /**
  * Every reason for dropping a connection or a message, with its description. The set is closed, so the names
  * can label a metric.
- * @category Transports
- * @stable
  */
 export const LINK_REFUSALS = {
   /** Caused by garbage or a port scan. */

@@ -48,7 +48,7 @@ export interface ReconciledTotal {
  * - `grouped`: at least one party has several rows, and the amounts add up.
  * - `manual`: both parties have approved the match.
  * @category Matching rows
- * @experimental
+ * @stable
  */
 export type MatchKind = 'exact' | 'within-tolerance' | 'with-differences' | 'grouped' | 'manual';
 

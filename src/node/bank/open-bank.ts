@@ -13,7 +13,7 @@ import type { BankHandle, OpenBankOptions } from './types.js';
  * installs no signal handlers, never prompts, and writes no output except to `logger`. It computes on the calling
  * thread, so for large tables call it in a worker thread.
  *
- * @throws {@link BankError} `CONFIG_INVALID` or `SCHEMA_MISMATCH`; `USAGE_INVALID` for a wrong option; `LOG_LOCKED` if
+ * @throws `CONFIG_INVALID` or `SCHEMA_MISMATCH`; `USAGE_INVALID` for a wrong option; `LOG_LOCKED` if
  * the bank already runs; the errors of the transport. Nothing is then left open.
  * @example
  * ```ts

@@ -243,7 +243,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    *
    * The iteration ends when the bank has closed. If the bank fails, it yields the remaining results and then
    * throws the bank's error.
-   * @throws {@link BankError} `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a seal or its folder was altered
+   * @throws `RESULT_PRUNED` or `SCHEMA_MISMATCH`; `INPUT_UNREADABLE` if a seal or its folder was altered
    */
   results(options?: {
     readonly after?: number | undefined;
@@ -252,7 +252,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
   /**
    * Requests the next epoch, and returns its number without waiting for it. The epoch begins once f + 1 banks
    * have requested it. While an epoch runs, the request is for that one. A request does not survive a restart.
-   * @throws {@link BankError} `BANK_CLOSED`; `USAGE_INVALID` if the bank has no records
+   * @throws `BANK_CLOSED`; `USAGE_INVALID` if the bank has no records
    */
   requestEpoch(options?: { readonly signal?: AbortSignal | undefined }): Promise<number>;
   /**
@@ -266,8 +266,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * @param changes the changes in the order of their commits
    * @param watermark the time up to which all changes have now been given. A time in the future counts as now.
    * @throws `DATASET_ROW_INVALID` with the number of the change, after which the bank calls `records` again;
-   * `USAGE_INVALID` without `records`; {@link BankError} `BANK_CLOSED`
-   * @experimental
+   * `USAGE_INVALID` without `records`; `BANK_CLOSED`
    */
   apply(changes: Iterable<TableChange<S>>, watermark: Date): void;
   /**
@@ -277,7 +276,7 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
    * A key that is not in the result gets a receipt only with `absence`, because under the `shared` profile the
    * reader could test guesses of up to six neighbouring keys. Under the `private` profile, a key without a row
    * costs one OPRF evaluation from a quorum.
-   * @throws {@link BankError} `RESULT_UNAVAILABLE` or `RESULT_PRUNED`; `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`,
+   * @throws `RESULT_UNAVAILABLE` or `RESULT_PRUNED`; `RECEIPT_KEY_ABSENT`, `RECEIPT_NOT_SIGNED`,
    * `VALUE_INVALID`; `OPRF_UNAVAILABLE` if that evaluation cannot be obtained now
    */
   receipt(options: {

@@ -12,7 +12,7 @@ import type { Feed, FeedChange, FeedSink } from './feed.js';
  * One change to a bank's table, for {@link BankHandle.apply}.
  *
  * @category Running a bank
- * @experimental
+ * @stable
  */
 export type TableChange<S extends Schema = Schema> = (
   | {

@@ -4,9 +4,6 @@ import type { ConfigProblem } from './config.js';
 /**
  * The failures that are particular to a bank that {@link openBank} has opened. Each is the `detail` of a
  * `ConcordatError`.
- *
- * @category Running a bank
- * @stable
  */
 export type BankError =
   /** The configuration, or a file that it names, is invalid. `problems` lists every mistake. */
@@ -41,7 +38,7 @@ export type BankError =
   /** The bank is closing, or has stopped. If it failed, the error's `cause` says why. */
   | { readonly code: 'BANK_CLOSED' };
 
-/** Creates a {@link BankError}. */
+/** Creates a `BankError`. */
 export const bankError = (
   detail: BankError,
   message: string,

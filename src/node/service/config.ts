@@ -152,12 +152,7 @@ export interface ConfigObject {
 /** The origin of a configuration: the path of a JSON file, or an object. */
 export type ConfigSource = string | ConfigObject;
 
-/**
- * An error in a configuration. The line and column are null if it was given as an object.
- *
- * @category Running a bank
- * @stable
- */
+/** An error in a configuration. The line and column are null if it was given as an object. */
 export interface ConfigProblem {
   /** The name of the configuration file. */
   readonly file: string;

@@ -13,4 +13,4 @@
 
 export { type PartitionedEpoch, type RunEpochOptions, runEpoch } from './run-epoch.js';
 export { type RunWorkerOptions, runWorker } from './run-worker.js';
-export type { TemporalError, TemporalOptions } from './sdk.js';
+export type { TemporalOptions } from './sdk.js';

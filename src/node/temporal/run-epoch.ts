@@ -58,7 +58,7 @@ export interface PartitionedEpoch {
  * else starts another, which keeps the partitions that are sealed. If the exports have changed meanwhile, run the
  * next epoch with a new cut instead.
  *
- * @throws {@link TemporalError}; `USAGE_INVALID`; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
+ * @throws a `TEMPORAL_…` code; `USAGE_INVALID`; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
  * @example
  * ```ts
  * import { runEpoch } from 'concordat/temporal';

@@ -39,7 +39,7 @@ let bundle: Promise<WorkflowBundle> | undefined;
  * while the old node may still run: a lock that a node left on another machine stays until a worker on that machine,
  * or the operator, removes it.
  *
- * @throws {@link TemporalError}; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
+ * @throws a `TEMPORAL_…` code; `INPUT_UNREADABLE` if the folder is not that of a partitioned bank
  * @category Temporal
  * @experimental
  */

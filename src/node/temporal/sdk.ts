@@ -6,12 +6,7 @@ import type { PartitionedBank } from '../setup/partitions.js';
 const INSTALL =
   'npm install @temporalio/activity@1.24.0 @temporalio/client@1.24.0 @temporalio/worker@1.24.0 @temporalio/workflow@1.24.0';
 
-/**
- * The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`.
- *
- * @category Temporal
- * @experimental
- */
+/** The failures of {@link runWorker} and {@link runEpoch}. Each is the `detail` of a `ConcordatError`. */
 export type TemporalError =
   /** The optional packages are missing. `install` is the command that adds them. */
   | { readonly code: 'TEMPORAL_PACKAGE_MISSING'; readonly install: string }

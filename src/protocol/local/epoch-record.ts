@@ -110,12 +110,7 @@ export interface ExcessDifference {
   readonly limit: number;
 }
 
-/**
- * The cost of proofs for one bank in one epoch.
- *
- * @category Reports
- * @stable
- */
+/** The cost of proofs for one bank in one epoch. */
 export interface ProofCost {
   /** The number of Groth16 proofs that the bank made, for all drafts. */
   proofs: number;

@@ -293,10 +293,7 @@ function proverOf(
   const conflict = proofsConflict(schema, parameters);
   if (conflict) optionError('proofs', conflict);
   if (prover === 'stand-in' || typeof prover?.proveSync === 'function') return prover;
-  return optionError(
-    'prover',
-    "is needed for proofs: openProver({ keys: 'development' }) of concordat/zk, or 'stand-in'",
-  );
+  return optionError('prover', "is needed for proofs: openProver({ keys: 'development' }), or 'stand-in'");
 }
 
 function oprfLimitsOf(

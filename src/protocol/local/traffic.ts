@@ -1,9 +1,4 @@
-/**
- * A number of messages and their total size.
- *
- * @category Reports
- * @experimental
- */
+/** A number of messages and their total size. */
 export interface Volume {
   /** The number of messages. */
   readonly messages: number;
@@ -15,9 +10,6 @@ export interface Volume {
  * The traffic of a dry run, in message bytes without transport headers. Every transmission counts, including
  * retransmissions and duplicates. A message that was lost or is still in flight appears in `sent` but not in
  * `received`.
- *
- * @category Reports
- * @experimental
  */
 export interface Traffic {
   /** All transmissions. */

@@ -92,8 +92,6 @@ export function sealDocument(manifest: Manifest, seal: Seal): SealDocument {
  *
  * @param document parsed JSON of any shape, such as that of `seal.json`
  * @throws `SEAL_WRONG_CONSORTIUM`, or a `DOCUMENT_…` or `ENCODING_…` code
- * @category Manifests and seals
- * @experimental
  */
 export function readSeal(document: unknown, manifest: Manifest): Seal {
   const seal = decodeSeal(canonicalBytes('seal', document), manifest);

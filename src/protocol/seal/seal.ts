@@ -272,6 +272,7 @@ export interface VerifiedSeal {
   /**
    * The input banks that were due to disclose record versions that nobody disclosed. This is not proof of a
    * fault.
+   * @internal
    */
   readonly unopened: readonly UnopenedVersions[];
   /** The banks that the seal proves faulty, each with the kind of fault, such as `two-commitments` or `bad-slices`. */

@@ -77,7 +77,7 @@ export async function verifyReceipt(
  * @throws the errors of {@link verifyPartitions}
  *
  * @category Partitions
- * @experimental
+ * @stable
  */
 export async function sealOverSeals(
   parts: readonly { readonly manifest: unknown; readonly seal: unknown }[],
@@ -103,7 +103,7 @@ export async function sealOverSeals(
  * as `partition`
  *
  * @category Partitions
- * @experimental
+ * @stable
  */
 export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
   const { suite } = await loadFullVerifier();

@@ -80,7 +80,7 @@ export class EpochSync {
   #waiting = false;
   #extensions = 0;
 
-  /** @throws {@link BankError} */
+  /** @throws `BankError` */
   constructor(
     private readonly context: BankContext & { readonly incarnation: Uint8Array | undefined },
     private readonly host: EpochSyncHost,

@@ -171,24 +171,18 @@ export class ManifestSetup {
 
   /**
    * This bank's secret share of the OPRF key, 32 bytes. It exists after {@link ManifestSetup.sign} under the
-   * `private` profile. Store it before you send the signature, with `saveOprfShare` of `concordat/node`.
+   * `private` profile. Store it before you send the signature. A node
+   * cannot load it, so create the consortium with the command line if its banks run `openBank` or `concordat node`.
    */
   get oprfShare(): Uint8Array | undefined {
     return this.#oprfShare;
-  }
-
-  /** @internal Returns the share with everything that storing it needs, or null under the `shared` profile. */
-  heldShare() {
-    const { bank, secrets } = this.#options;
-    const terms = (this.#signed ?? tooEarly('saveOprfShare', 'sign')).body.oprf;
-    return terms ? { bank, secrets, terms, share: this.#oprfShare!, after: this.#predecessor?.oprf } : null;
   }
 
   /**
    * Checks the keys of all banks, and returns the second document to send. It reveals this bank's random value for
    * exactly these keys, so a later call with other keys is refused.
    * @param keys the first document of every bank, this one included, in any order
-   * @throws {@link SetupError}; an `OPRF_KEY_…` code if the banks disagree on the profile or the predecessor
+   * @throws a `SETUP_…` code; an `OPRF_KEY_…` code if the banks disagree on the profile or the predecessor
    */
   reveal(keys: readonly unknown[]): object {
     const { bank, secrets } = this.#options;
@@ -209,7 +203,7 @@ export class ManifestSetup {
    * Checks the reveals of all banks, and returns the third document to send: this bank's signature of the manifest.
    * A bank signs once, so later calls return the same document.
    * @param reveals the second document of every bank, in any order
-   * @throws {@link SetupError}, such as `SETUP_OTHER_PROPOSAL` if a bank used other terms or keys; an `OPRF_KEY_…`
+   * @throws a `SETUP_…` code, such as `SETUP_OTHER_PROPOSAL` if a bank used other terms or keys; an `OPRF_KEY_…`
    * code that names a bank whose part of the OPRF key is invalid
    */
   sign(reveals: readonly unknown[]): object {
@@ -232,7 +226,7 @@ export class ManifestSetup {
   /**
    * Checks the signatures of all banks, and returns the manifest. `manifestDocument` turns it into JSON.
    * @param signatures the third document of every bank, this one included, in any order
-   * @throws {@link SetupError}
+   * @throws a `SETUP_…` code
    */
   finish(signatures: readonly unknown[]): Manifest {
     const { body } = this.#signed ?? tooEarly('finish', 'sign');

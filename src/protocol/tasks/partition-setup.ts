@@ -12,10 +12,8 @@ import { partitionBodies } from '../seal/partitions.js';
  *
  * @param manifest the manifest of any one partition
  * @param secrets the secret keys of one of its banks
- * @returns one public JSON document for each partition, to pass to {@link assemblePartitions}
+ * @returns one public JSON document for each partition, to pass to `assemblePartitions`
  * @throws `PARTITIONS_MALFORMED` for the manifest of a whole table; `SETUP_SIGNER_UNKNOWN` if no bank has these keys
- * @category Partitions
- * @experimental
  */
 export function signPartitions(manifest: Manifest, secrets: BankSecrets): object[] {
   const publicKey = secrets.publicIdentity();
@@ -32,11 +30,9 @@ export function signPartitions(manifest: Manifest, secrets: BankSecrets): object
 /**
  * Builds and verifies the manifests of all partitions of a table, in the order of their indices. It needs no secret.
  *
- * @param manifest the manifest that the banks passed to {@link signPartitions}
+ * @param manifest the manifest that the banks passed to `signPartitions`
  * @param signatures the documents that it returned at all banks, as one list in any order
- * @throws {@link SetupError}; `PARTITIONS_MALFORMED` for the manifest of a whole table
- * @category Partitions
- * @experimental
+ * @throws `SetupError`; `PARTITIONS_MALFORMED` for the manifest of a whole table
  */
 export async function assemblePartitions(
   manifest: Manifest,

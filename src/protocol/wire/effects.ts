@@ -135,8 +135,10 @@ interface NodeInputs {
   };
 }
 
-/** The outputs that only a manifest with a reconcile function causes. All are internal, so the published interface is empty. */
-interface FunctionOutputs {
+/** The outputs that only a manifest with proofs or a reconcile function causes. All are internal, so the published interface is empty. */
+interface NodeOutputs {
+  /** @internal A request to make or verify proofs. */
+  readonly proof: ProofRequest;
   /**
    * Asks the host to call the reconcile function with the rows of this base, and to answer with `function-answer`. The host
    * ends the call at `function-failed` or `sealed`.
@@ -189,16 +191,15 @@ export interface HistoryRequest {
  * @stable
  */
 export type Output =
-  /** A request to make or verify proofs. It occurs only if the manifest requires them, and `concordat/node` answers it. */
-  | ProofRequest
-  /** The outputs about the reconcile function, which a host of your own cannot run. */
-  | FunctionOutputs[keyof FunctionOutputs]
+  /** The outputs about proofs and the reconcile function, which a host of your own cannot run. */
+  | NodeOutputs[keyof NodeOutputs]
   /** This bank entered a view. */
   | { readonly type: 'view'; readonly epoch: number; readonly view: number }
   /** The inputs of the epoch are agreed: a commit certificate exists. */
   | {
       readonly type: 'agreed';
       readonly epoch: number;
+      /** @internal */
       readonly slot: Slot;
       readonly value: Uint8Array;
     }
@@ -226,7 +227,10 @@ export type Output =
        */
       readonly draft?: DraftProposal;
       readonly outcome: Outcome | null;
-      /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
+      /**
+       * The status of each input's proof, if the manifest requires proofs and this bank has the result.
+       * @internal
+       */
       readonly proofs?: readonly ProofStatus[];
       /** @internal The executors' answers, if the epoch called for the reconcile function and this bank took part. */
       readonly executorReports?: readonly ExecutorReport[];

@@ -28,9 +28,6 @@ export const proofMessageCodec = struct({
 /**
  * A request to the host to make or verify proofs, which takes too long for `Bank.step`. The host answers with
  * an input that has the same `job`, unless `view` has ended.
- *
- * @category Hosting a bank
- * @stable
  */
 export type ProofRequest =
   /**
@@ -54,7 +51,7 @@ export type ProofRequest =
       readonly claims: readonly Claim[];
     };
 
-/** The host's answer to a {@link ProofRequest}. An answer that is no longer awaited is ignored. */
+/** The host's answer to a `ProofRequest`. An answer that is no longer awaited is ignored. */
 export type ProofAnswer =
   /**
    * One proof for each witness. The host must verify them first: the bank signs them, and a false one is
@@ -64,12 +61,7 @@ export type ProofAnswer =
   /** The index of a false claim, or null if all claims hold. */
   | { readonly type: 'verified'; readonly job: string; readonly falseClaim: number | null };
 
-/**
- * The outcome of one input's proof. It is the same at every bank that has the result.
- *
- * @category Hosting a bank
- * @stable
- */
+/** The outcome of one input's proof. It is the same at every bank that has the result. */
 export interface ProofStatus {
   /** The bank index of the input. */
   readonly bank: number;

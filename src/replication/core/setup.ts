@@ -210,7 +210,7 @@ export function verifyAuditDocument(
  * @param manifest the manifest under which the log was exported
  * @param document untrusted parsed JSON
  * @param options `predecessors` are the earlier manifests of the log, oldest first
- * @throws `AuditExportError`, `AUDIT_BROKEN`, or an encoding error
+ * @throws an `AUDIT_…` code, or an encoding error
  * @category Auditing
  * @experimental
  */

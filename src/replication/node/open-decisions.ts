@@ -19,7 +19,7 @@ export interface OpenDecisionsOptions extends MemberOptions {
    * contradict itself, so a missing log is never replaced silently.
    */
   readonly log?: 'new' | 'existing' | 'lost';
-  /** The number of equal votes that decide, the same at all banks; `byzantineRule` by default. */
+  /** The number of equal votes that decide, the same at all banks; the Byzantine quorum by default. */
   readonly rule?: DecisionRule;
   /** The rounds of votes in each attempt, from 3 to 15 and the same at all banks; 3 by default. */
   readonly rounds?: number;

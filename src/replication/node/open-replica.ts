@@ -79,13 +79,14 @@ export interface ReplicaHandle {
   readonly state: StateReader;
   /** The replica's position in the log. */
   readonly status: ReplicaHostStatus;
-  /** The replica's health score, and its weakest factor. */
+  /** @internal The replica's health score, and its weakest factor. */
   readonly health: Health;
   /**
    * Submits 1 to 100 operations in this bank's name, and waits until this replica has executed them. With an
    * idempotency key, the call can be repeated safely after any error or restart.
    * @returns the outcome of each operation. Check that its `type` is `done`.
-   * @throws `SubmissionError`. Only after `SUBMISSION_UNKNOWN` may the operations have been executed, or be
+   * @throws a `SUBMISSION_…` or `IDEMPOTENCY_KEY_…` code, or `REPLICA_STOPPED`.
+   * Only after `SUBMISSION_UNKNOWN` may the operations have been executed, or be
    * executed later.
    */
   submit(
@@ -129,7 +130,7 @@ export interface ReplicaHandle {
  * engine's timeouts scale with the manifest's `delta`. Run at most one log for each engine under a manifest,
  * because the signatures of two such logs would be valid in both.
  *
- * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, `StoreError`, or an error of the transport
+ * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`, a `STORE_…` code, or an error of the transport
  * @example
  * ```ts
  * import { localTransport, openReplica } from 'concordat/node';

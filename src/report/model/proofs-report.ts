@@ -6,12 +6,7 @@ import type { ProofCost } from '../../protocol/local/epoch-record.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proofs.js';
 
-/**
- * The status and cost of one input's proof of its statistics.
- *
- * @category Reports
- * @stable
- */
+/** The status and cost of one input's proof of its statistics. */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
   /** The bank's name. */
   readonly bank: string;

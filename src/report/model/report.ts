@@ -79,9 +79,6 @@ export interface KeyCounts extends Totals {
 
 /**
  * A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs.
- *
- * @category Reports
- * @stable
  */
 export interface SuspicionReport {
   /** The name of the suspect. */
@@ -92,12 +89,7 @@ export interface SuspicionReport {
   readonly by: readonly string[];
 }
 
-/**
- * A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows.
- *
- * @category Reports
- * @stable
- */
+/** A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows. */
 export interface DifferenceReport {
   /**
    * The name of the bank: one whose records a leader could not use, or a leader that differs from more than f
@@ -114,8 +106,6 @@ export interface DifferenceReport {
 
 /**
  * The column statistics that the banks opened in an epoch. Numbers are decimal texts in the field's scale.
- * @category Reports
- * @stable
  */
 export interface StatisticsReport {
   /** States whether only the sum over all banks was opened, or each bank's figures. */
@@ -196,26 +186,29 @@ export interface EpochReport {
    * and key. `ofRecords` counts the records in all datasets.
    */
   readonly disclosed: { readonly rawRecords: number; readonly ofRecords: number };
-  /** The column statistics that were opened, or null if none were. */
+  /** @internal The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
   /**
    * A sentence on why the result has no totals although the statistics mode is `on`; otherwise
    * null.
+   * @internal
    */
   readonly statisticsWithheld: string | null;
   /**
    * Each input's proof of its statistics. Present if proofs are required and an honest bank has the result.
+   * @internal
    */
   readonly proofs?: readonly ProofReport[];
   /** The start barrier that preceded the epoch. It is absent for naive broadcast, and where crashes are simulated. */
   readonly barrier?: BarrierRecord;
-  /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
+  /** @internal The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
-  /** The suspicions of honest banks, sorted by suspect and reason. */
+  /** @internal The suspicions of honest banks, sorted by suspect and reason. */
   readonly suspicions: readonly SuspicionReport[];
   /**
    * The banks whose records differ from a leader's on more than `maxDifferences` keys. Such a bank cannot be
    * an input under that leader, and its inclusion is not guaranteed.
+   * @internal
    */
   readonly tooDifferent: readonly DifferenceReport[];
   /**
@@ -327,9 +320,6 @@ export interface SimulationReport extends Report {
 /**
  * A group of messages with the same type, sender, receiver and sending time. Times are in milliseconds since
  * the epoch began.
- *
- * @category Reports
- * @stable
  */
 export interface Flow {
   /** The message type. */
@@ -348,11 +338,7 @@ export interface Flow {
   readonly bytes: number;
 }
 
-/**
- * The messages of one simulated epoch over time. Messages that never arrived are not included.
- * @category Reports
- * @stable
- */
+/** The messages of one simulated epoch over time. Messages that never arrived are not included. */
 export interface Timeline {
   /** The network's delay bound Δ in milliseconds. */
   readonly deltaMs: number;

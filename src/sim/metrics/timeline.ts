@@ -12,7 +12,7 @@ const MAX_FLOWS = 6000;
 type Merged = { -readonly [K in keyof Flow]: Flow[K] };
 
 /**
- * Records a {@link Timeline} in bounded memory. If there are too many flows, it first merges their receivers,
+ * Records a `Timeline` in bounded memory. If there are too many flows, it first merges their receivers,
  * and then repeatedly doubles the interval to which times are rounded.
  */
 export class TimelineRecorder {

@@ -27,7 +27,7 @@ export interface DataOptions {
 /**
  * The options of {@link generateDatasets}.
  * @category Test data
- * @experimental
+ * @stable
  */
 export interface GenerateDatasetsOptions<Name extends string = string> extends DataOptions {
   /** The names of the banks. */
@@ -50,7 +50,7 @@ export interface GenerateDatasetsOptions<Name extends string = string> extends D
  * console.log(schema.key, Object.keys(datasets), truth.size); // [ 'payment' ] [ 'north', 'south' ] 100
  * ```
  * @category Test data
- * @experimental
+ * @stable
  */
 export function generateDatasets<const Name extends string>(
   options: GenerateDatasetsOptions<Name>,

@@ -20,7 +20,7 @@ export interface SimulationResult<S extends Schema = Schema> extends ReconciledT
   readonly manifest: ManifestDocument;
   /** The seal of the last epoch as JSON. It is null, and the table is empty, if no honest bank has a result. */
   readonly seal: SealDocument | null;
-  /** The messages of the last epoch over time. */
+  /** @internal The messages of the last epoch over time. */
   readonly timeline: Timeline;
 }
 

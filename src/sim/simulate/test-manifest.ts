@@ -9,7 +9,7 @@ import { Random } from '../../protocol/local/random.js';
 /**
  * The options of {@link createTestManifest}.
  * @category Test data
- * @experimental
+ * @stable
  */
 export interface TestManifestOptions {
   /** The names of the banks, in the order of the manifest. */
@@ -29,7 +29,7 @@ export interface TestManifestOptions {
 /**
  * A manifest together with the secret keys of all its banks.
  * @category Test data
- * @experimental
+ * @stable
  */
 export interface TestManifest {
   /** The manifest, signed by all banks. */
@@ -52,7 +52,7 @@ export interface TestManifest {
  * console.log(manifest.faults, manifest.quorum, secrets.length); // 1 3 4
  * ```
  * @category Test data
- * @experimental
+ * @stable
  */
 export async function createTestManifest(options: TestManifestOptions): Promise<TestManifest> {
   expectKnownOptions(options, {

@@ -38,7 +38,7 @@ export type DialectError = {
  * with different formats can agree on the same records. Create one with {@link defineDialect}.
  *
  * @category Formats
- * @experimental
+ * @stable
  */
 export interface Dialect {
   /** The cell delimiter: a comma, a semicolon, a tab, `|`, `~`, `^` or U+0001. */
@@ -201,7 +201,7 @@ export interface Dialect {
  * A column of debit/credit indicators, such as `D` and `C`, or `S` and `H`.
  *
  * @category Formats
- * @experimental
+ * @stable
  */
 export interface DebitMarks {
   /** The name of the indicator column. */
@@ -417,7 +417,7 @@ function listOf(item: v.GenericSchema, most: number, what: string): Check {
  * console.log(german.encoding, german.skipLines); // windows-1252 0
  * ```
  * @category Formats
- * @experimental
+ * @stable
  */
 export function defineDialect(json: unknown): Dialect {
   if (!isPlainObject(json)) return refuse('', 'is not an object');

@@ -44,7 +44,7 @@ const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
  * no valid multi-byte character at all, it is read as windows-1252, with a notice. A file that mixes valid
  * and invalid UTF-8 is refused, because another encoding would corrupt its valid characters.
  *
- * @throws {@link TableError} `CSV_ENCODING` with the position of the first invalid byte; `CSV_NOT_A_TABLE`
+ * @throws `CSV_ENCODING` with the position of the first invalid byte; `CSV_NOT_A_TABLE`
  * for another format, such as a spreadsheet
  */
 export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {

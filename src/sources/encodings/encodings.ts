@@ -28,7 +28,7 @@ export const ENCODINGS: readonly Encoding[] = [
  * windows-1252, which has printable characters in place of the C1 controls.
  *
  * @category Formats
- * @experimental
+ * @stable
  */
 export type Encoding =
   | `utf-${'8' | '16' | '16le' | '16be'}`

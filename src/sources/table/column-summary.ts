@@ -8,12 +8,7 @@ import { nullWords } from '../dialects/dialect.js';
 /** The number of sample cells kept for each column. */
 const SAMPLES = 3;
 
-/**
- * A sample cell, with its original text and its parsed value.
- *
- * @category Reading
- * @experimental
- */
+/** A sample cell, with its original text and its parsed value. */
 export interface CellSample {
   /** The physical line, from 1. */
   readonly line: number;
@@ -23,12 +18,7 @@ export interface CellSample {
   readonly value: string;
 }
 
-/**
- * A summary of how one column of a file was read.
- *
- * @category Reading
- * @experimental
- */
+/** A summary of how one column of a file was read. */
 export interface ColumnSummary {
   /** The field's name. */
   readonly field: string;
@@ -63,7 +53,7 @@ export interface ColumnSummary {
   readonly nullWords: { readonly count: number; readonly first: CellSample } | null;
 }
 
-/** Builds a {@link ColumnSummary} while rows are read. */
+/** Builds a `ColumnSummary` while rows are read. */
 export class ColumnSummariser {
   readonly #field: Field;
   readonly #decimal: string;

@@ -25,7 +25,7 @@ export interface ColumnMapping {
  * Maps the schema's fields to the columns of a header. Names are compared by `columnKey`, which ignores case
  * and extra space.
  *
- * @throws {@link TableError} `CSV_COLUMN_MISSING` if a required field or a debit column is missing;
+ * @throws `CSV_COLUMN_MISSING` if a required field or a debit column is missing;
  * `CSV_COLUMN_AMBIGUOUS` if two columns, or a column and a constant, match one field
  */
 export function matchHeader(schema: Schema, info: TableInfo, dialect: Dialect): ColumnMapping {

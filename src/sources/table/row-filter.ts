@@ -26,7 +26,7 @@ export class RowFilter {
 
   /**
    * @param read parses the value of a field in a row, and may throw `ValueError`
-   * @throws {@link TableError} `CSV_FILTER_INVALID`
+   * @throws `CSV_FILTER_INVALID`
    */
   constructor(
     private readonly schema: Schema,

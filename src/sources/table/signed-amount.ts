@@ -70,7 +70,7 @@ export class SignedAmount {
   /**
    * Refuses the table if the signs that were read have no certain meaning. Skipping rows would not help,
    * because nothing shows which of them are the refunds.
-   * @throws {@link TableError} `CSV_SIGNS_MIXED`
+   * @throws `CSV_SIGNS_MIXED`
    */
   expectClearSigns(file: string): void {
     const { plainDebit, minusDebit, minusCredit } = this.#firstLines;

@@ -25,7 +25,7 @@ import { SorterInput } from './sorter-input.js';
  * The result of reading a table: the dataset, and everything about the table that a person should check.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface ReadTable<S extends Schema = Schema> {
   /** The records of all rows that were read. */
@@ -39,7 +39,7 @@ export interface ReadTable<S extends Schema = Schema> {
    * are not redacted. The list is empty under `absence: 'abstain'`, where a copy says nothing new.
    */
   readonly repeats: readonly { readonly key: string; readonly line: number }[];
-  /** A summary of each field's column, in schema order. */
+  /** @internal A summary of each field's column, in schema order. */
   readonly columns: readonly ColumnSummary[];
   /**
    * @internal Whether each row was read without regard to the others, so that adding or removing such rows changes
@@ -60,7 +60,7 @@ export interface NoticeFacts {
   readonly rulesOutThousands: readonly boolean[];
 }
 
-/** The facts about a table that a person should check. */
+/** @internal The facts about a table that a person should check. */
 export type TableFindings = Pick<ReadTable, 'notices' | 'badRows' | 'columns'>;
 
 /** Loads the rows of any source into a dataset or a book, with the rules and errors that `readCsv` documents. */
@@ -154,7 +154,7 @@ export class TableLoader<S extends Schema = Schema> {
     return { dataset, ...findings, repeats, hasIndependentRows, noticeFacts };
   }
 
-  /** Ends a table whose destination is `book`. */
+  /** @internal Ends a table whose destination is `book`. */
   endBook(book: BookBuilder): TableFindings {
     this.#rows.checkTable();
     return this.#findings(book.rows.length);

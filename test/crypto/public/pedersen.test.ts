@@ -5,7 +5,7 @@ import * as pedersen from '../../../src/crypto/public/pedersen.js';
 import { codeOf } from '../../code-of.js';
 import { TORSION } from '../fixtures/sharing-fixture.js';
 
-const { MAX_AMOUNT } = pedersen;
+const MAX_AMOUNT = 2n ** 128n - 1n;
 const { commitment, opening } = pedersen.commit(-5n);
 
 describe('pedersen', () => {

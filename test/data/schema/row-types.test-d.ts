@@ -6,7 +6,6 @@ import {
   Dataset,
   defineSchema,
   parseSchema,
-  partition,
   perField,
   perKey,
   type ReconcileFunction,
@@ -169,7 +168,6 @@ export async function resultsAreTyped(dataset: Dataset<Accounts>, fromFile: Data
     if (each.field === null) expectTypeOf(each.sides[0]!.value).toEqualTypeOf<Row<Accounts> | undefined>();
   }
   await reconcile({ schema: parseSchema(42), datasets: { north: dataset } });
-  expectTypeOf(partition(schema, 2)).toEqualTypeOf<Accounts[]>();
 }
 
 export async function wrongOptionsDoNotCompile(datasets: Record<string, Dataset<Accounts>>) {

@@ -5,7 +5,7 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { partition } from '../../../src/index.js';
+import { partition } from '../../../src/data/schema/partition.js';
 import { commitmentStatement, type SignedCommitment } from '../../../src/protocol/commitment/commitment.js';
 import { headerOf } from '../../../src/protocol/dispersal/slice-store.js';
 import { commitmentsDigest, proposalStatement } from '../../../src/protocol/draft/draft.js';

@@ -7,7 +7,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
-import { partition } from '../../../src/index.js';
+import { partition } from '../../../src/data/schema/partition.js';
 import { PageFile, StorageFault } from '../../../src/node/datasets/page-file.js';
 import { loadDataset, readDataset } from '../../../src/node/datasets/read-dataset.js';
 import { OwnData } from '../../../src/protocol/commitment/own-data.js';

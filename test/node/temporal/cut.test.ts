@@ -1,6 +1,7 @@
 import { statSync, utimesSync } from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { parseSchema, partition } from '../../../src/index.js';
+import { partition } from '../../../src/data/schema/partition.js';
+import { parseSchema } from '../../../src/index.js';
 import { locateExport } from '../../../src/node/service/data-source.js';
 import { Folder } from '../../cli/folder.js';
 

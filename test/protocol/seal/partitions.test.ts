@@ -4,10 +4,11 @@ import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { entryOf } from '../../../src/data/records/dataset.js';
-import { partitionOf } from '../../../src/data/schema/partition.js';
+import { rangeOf } from '../../../src/data/schema/key-range.js';
+import { partition } from '../../../src/data/schema/partition.js';
 import { encodeRecord } from '../../../src/data/schema/record.js';
 import { type Schema, schemaCodec } from '../../../src/data/schema/schema.js';
-import { Dataset, parseSchema, partition } from '../../../src/index.js';
+import { Dataset, parseSchema } from '../../../src/index.js';
 import { checkSeal } from '../../../src/protocol/seal/check-seal.js';
 import { sealDocument } from '../../../src/protocol/seal/documents.js';
 import type { PartitionsDocument } from '../../../src/protocol/seal/partitions.js';
@@ -34,7 +35,7 @@ describe('partitions of a schema', () => {
             () => Dataset.fromRecords(part, [[id]]),
             () => entryOf(part, encodeRecord(whole, [id])),
           ];
-          const isOwn = partitionOf(parts[0]!, { id }) === i;
+          const isOwn = rangeOf(parts[0]!, [id]) === i;
           if (isOwn) sizes[i]!++;
           for (const way of ways)
             if (isOwn) way();
@@ -59,7 +60,7 @@ describe('partitions of a schema', () => {
       'a',
       '\uff21',
     ]);
-    expect(['Z', 'a', '\u{1f600}'].map((id) => partitionOf(part!, { id }))).toEqual([0, 1, 2]);
+    expect(['Z', 'a', '\u{1f600}'].map((id) => rangeOf(part!, [id]))).toEqual([0, 1, 2]);
   });
 
   it.each([

@@ -52,7 +52,7 @@ function refuse(code: PairResultError['code']): never {
  * A pair's co-signed result as JSON. `canonical` is the proof, and every other member is a summary for people. A
  * document whose summary disagrees with its bytes is refused.
  * @category Verifying
- * @experimental
+ * @stable
  */
 export interface PairResultDocument {
   /** The kind of document. */
@@ -174,7 +174,7 @@ export function checkSigners(
 /**
  * The facts that a valid result of a pair establishes.
  * @category Verifying
- * @experimental
+ * @stable
  */
 export interface VerifiedPairResult extends Omit<PairResultDocument, 'format' | 'version' | 'canonical'> {
   /** Whether one process made all keys, as in a test. Such a result proves nothing to others. */
@@ -218,7 +218,7 @@ export function checkPairResult(
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or
  * `BLS_…` for an invalid manifest, and `RESULT_WRONG_CONSORTIUM`, `RESULT_UNSIGNED` or `RESULT_BALANCE_INVALID`
  * @category Verifying
- * @experimental
+ * @stable
  */
 export async function verifyPairResult(
   manifest: unknown,

@@ -51,8 +51,6 @@ export type SubmissionStatus =
 /**
  * The reason why a submission has no outcomes. Only after `SUBMISSION_UNKNOWN` may the call have had an
  * effect, or still have one.
- * @category Running a replica
- * @experimental
  */
 export type SubmissionError =
   /** The operations can never fit in a batch. `what` is the exceeded limit: `operations` or `bytes`. */
@@ -110,7 +108,7 @@ const KEY_OVERHEAD = 8;
 
 /**
  * Checks the form of a submission, and returns the bytes that it takes in a batch.
- * @throws {@link SubmissionError}, or an encoding error if a field of an operation is out of bounds
+ * @throws `SubmissionError`, or an encoding error if a field of an operation is out of bounds
  */
 export function measureSubmission({ operations, idempotencyKey: key }: Submission): number {
   const refuse = (what: string, limit: number, got: number): never => {

@@ -70,7 +70,7 @@ export interface Decision {
   /**
    * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
    * the certificate is ignored.
-   * @throws {@link DecisionError} for an invalid input of the host, before anything changes; never for a
+   * @throws `DecisionError` for an invalid input of the host, before anything changes; never for a
    * message's contents
    */
   step(input: DecisionInput): StepEffects<DecisionOutput>;
@@ -82,7 +82,7 @@ export interface Decision {
  *
  * With no more Byzantine banks than the rule tolerates, `approved` and `rejected` are never both certified,
  * whatever the network does. If the banks disagree, neither may be.
- * @throws {@link DecisionError}, `TOO_MANY_FAULTS`
+ * @throws `DecisionError`, `TOO_MANY_FAULTS`
  */
 export function proposeDecision(voter: DecisionVoter, options: DecisionOptions): Decision {
   const {

@@ -10,11 +10,7 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { identity } from '../../../crypto/keys/identity.js';
 
-/**
- * An error in a decision's terms, inputs, log or proofs.
- * @category Decisions
- * @experimental
- */
+/** An error in a decision's terms, inputs, log or proofs. */
 export interface DecisionError {
   /**
    * The kind of error.
@@ -29,7 +25,7 @@ export interface DecisionError {
   readonly reason: string;
 }
 
-/** Throws a {@link DecisionError}. */
+/** Throws a `DecisionError`. */
 export function decisionError(code: DecisionError['code'], reason: string): never {
   throw new ConcordatError<DecisionError>({ code, reason }, reason);
 }
@@ -85,7 +81,7 @@ export function committeeOf(
 
 /**
  * Returns the voter for the bank with this 32-byte secret identity key. The key is referenced, not copied.
- * @throws {@link DecisionError} if no bank in the manifest has the key
+ * @throws `DecisionError` if no bank in the manifest has the key
  */
 export function decisionVoter(manifest: Manifest, secretKey: Uint8Array): DecisionVoter {
   const key = identity.publicKey(secretKey);
@@ -174,8 +170,6 @@ export interface DecisionRule {
 /**
  * The Byzantine quorum of ⌈(n + f + 1)/2⌉ votes. It is safe with f Byzantine banks and can decide without
  * them.
- * @category Decisions
- * @experimental
  */
 export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quorum };
 
@@ -183,8 +177,6 @@ export const byzantineRule: DecisionRule = { name: 'byzantine', threshold: quoru
  * A simple majority, as in Raft, for banks that may crash but are never Byzantine. With an odd number of
  * banks, one Byzantine bank can get both outcomes certified. Only the threshold comes from Raft: there is no
  * leader or log.
- * @category Decisions
- * @experimental
  */
 export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math.floor(banks / 2) + 1 };
 
@@ -192,9 +184,7 @@ export const raftRule: DecisionRule = { name: 'raft', threshold: (banks) => Math
  * Returns a rule that requires a percentage of all banks, including absent ones. A threshold below the
  * Byzantine quorum does not tolerate f Byzantine banks, and one above n − f lets them block the decision.
  * @param percent an integer from 51 to 100
- * @throws {@link DecisionError}
- * @category Decisions
- * @experimental
+ * @throws `DecisionError`
  */
 export function quorumRule(percent = 67): DecisionRule {
   expectWithin('the percentage', percent, 51, 100);

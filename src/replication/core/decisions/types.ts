@@ -14,7 +14,7 @@ export interface DecisionOptions {
   readonly id: string;
   /** The question, up to 4,096 bytes. */
   readonly subject: string;
-  /** The voting rule. Default: `byzantineRule`. */
+  /** The voting rule. The default is the Byzantine quorum. */
   readonly rule?: DecisionRule | undefined;
   /**
    * The number of voting rounds in each attempt to decide, 3 to 15. If an attempt fails, the hosts may start
@@ -89,7 +89,7 @@ export interface DecisionRecord {
   readonly terms: DecisionTerms;
   /** A quorum of last-round votes, sorted by bank, or null while the decision is not final. */
   readonly certificate: readonly DecisionVote[] | null;
-  /** One proof for each bank that equivocated, sorted by bank. */
+  /** @internal One proof for each bank that equivocated, sorted by bank. */
   readonly proofs: readonly ChangedVote[];
 }
 

@@ -57,12 +57,7 @@ export interface DecisionVote {
   readonly signature: Uint8Array;
 }
 
-/**
- * A proof of equivocation: one bank signed two different choices in the same attempt.
- *
- * @category Decisions
- * @experimental
- */
+/** A proof of equivocation: one bank signed two different choices in the same attempt. */
 export interface ChangedVote {
   /** One vote. */
   readonly first: DecisionVote;

@@ -134,12 +134,7 @@ export type EngineError =
    */
   | { readonly code: 'STATE_DIVERGED'; readonly index: number; readonly replicas: readonly number[] };
 
-/**
- * A commitment to the replicated state at one index, on which the replicas agree.
- *
- * @category Auditing
- * @experimental
- */
+/** A commitment to the replicated state at one index, on which the replicas agree. */
 export interface Checkpoint {
   /** The index of the last payload that the state includes. */
   readonly index: number;

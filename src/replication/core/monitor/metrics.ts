@@ -118,12 +118,7 @@ export class ReplicationMetrics {
   }
 }
 
-/**
- * An aspect of a replica's health.
- *
- * @category Running a replica
- * @experimental
- */
+/** An aspect of a replica's health. */
 export type HealthFactor =
   | 'leader'
   | 'state'
@@ -136,11 +131,7 @@ export type HealthFactor =
   | 'checkpoints'
   | 'faults';
 
-/**
- * A replica's health score and its factors.
- * @category Running a replica
- * @experimental
- */
+/** A replica's health score and its factors. */
 export interface Health {
   /** The lowest factor's score, 0 to 100. No factor compensates for another. */
   readonly score: number;

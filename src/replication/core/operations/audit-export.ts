@@ -44,11 +44,7 @@ export interface AuditDocument {
   readonly signature: string;
 }
 
-/**
- * The reason why an audit log could not be exported, or why an export was refused.
- * @category Auditing
- * @experimental
- */
+/** The reason why an audit log could not be exported, or why an export was refused. */
 export type AuditExportError =
   /** No checkpoint has become stable at this replica yet. */
   | { readonly code: 'AUDIT_NOT_ANCHORED' }
@@ -71,7 +67,7 @@ export interface VerifiedAudit {
   readonly engine: string;
   /** The index of the bank that exported and signed the log. */
   readonly bank: number;
-  /** The checkpoint at which the export ends. Later ones may exist. */
+  /** @internal The checkpoint at which the export ends. Later ones may exist. */
   readonly checkpoint: Checkpoint;
   /** Whether a quorum signed that checkpoint. If not, the export rests on the exporter's word alone. */
   readonly certified: boolean;
@@ -122,7 +118,7 @@ const statementOf = (engine: string, anchor: Uint8Array, records: number): Uint8
 /**
  * Exports a store's audit log from entry `from` to the last stable checkpoint. A replica has no records for
  * the entries that it skipped by state transfer, so its export begins after the last such gap.
- * @throws {@link AuditExportError}, or `AUDIT_BROKEN` if the store was altered, in which case nothing is
+ * @throws `AuditExportError`, or `AUDIT_BROKEN` if the store was altered, in which case nothing is
  * signed
  */
 export function exportAudit(options: {
@@ -166,7 +162,7 @@ export function exportAudit(options: {
  * @param json untrusted parsed JSON
  * @param consortium the 32-byte consortium id with which the replicas were opened
  * @param checksOf returns the verifiers for an engine's name, or null for an unknown engine
- * @throws {@link AuditExportError}, `AUDIT_BROKEN`, or an encoding error
+ * @throws `AuditExportError`, `AUDIT_BROKEN`, or an encoding error
  */
 export function checkAudit(
   json: unknown,

@@ -115,11 +115,7 @@ class MemoryLog implements DurableEntries {
   }
 }
 
-/**
- * The reason why a store cannot be used.
- * @category Stores
- * @experimental
- */
+/** The reason why a store cannot be used. */
 export type StoreError =
   /** The value under `name` is not what was written. The replica must fetch its state from its peers. */
   | { readonly code: 'STORE_CORRUPT'; readonly name: string; readonly reason: string }
@@ -136,7 +132,7 @@ export function storeCorrupt(name: string, reason: string): never {
 
 /**
  * Decodes a stored value. The replica wrote it itself, so a decoding error means corruption.
- * @throws {@link StoreError} `STORE_CORRUPT`
+ * @throws `STORE_CORRUPT`
  */
 export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
   try {

@@ -7,4 +7,4 @@
  * Keep a replica's state and write-ahead log in a file.
  */
 
-export { type SqliteError, SqliteStore } from './sqlite-store.js';
+export { SqliteStore } from './sqlite-store.js';

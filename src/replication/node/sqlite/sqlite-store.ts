@@ -4,11 +4,7 @@ import { isBusy } from '../../../host/storage/sqlite.js';
 import { keyInSpace, SqliteFile, wholeSpace } from '../../../host/storage/sqlite-file.js';
 import { type DurableEntries, type ReplicaStore, storeCorrupt } from '../../core/state/store.js';
 
-/**
- * The errors from opening an SQLite store.
- * @category Stores
- * @experimental
- */
+/** The errors from opening an SQLite store. */
 export type SqliteError =
   /** This Node.js has no SQLite, and the optional package that replaces it is missing. */
   | { readonly code: 'SQLITE_PACKAGE_MISSING'; readonly install: string }
@@ -64,7 +60,7 @@ export class SqliteStore implements ReplicaStore {
 
   /**
    * Opens or creates a file. A new one can be read only by its owner.
-   * @throws {@link SqliteError}, `OUTPUT_FAILED`, or an error whose cause is SQLite's
+   * @throws an `SQLITE_…` code, `OUTPUT_FAILED`, or an error whose cause is SQLite's
    */
   static async open(path: string): Promise<SqliteStore> {
     return new SqliteStore(path);

@@ -24,8 +24,6 @@ export const DECISION_ADVERSARIES = [
  * - `hoard` helps some banks reach the last round, withholds the certificate, and shows old locks.
  * - `forge` sends false quorums and accusations.
  * - `flood` sends noise, and votes for attempts far in the future.
- * @category Adversaries
- * @experimental
  */
 export type DecisionAdversary = 'silent' | 'change-vote' | 'two-faced' | 'hoard' | 'forge' | 'flood';
 

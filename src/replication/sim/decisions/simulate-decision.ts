@@ -28,7 +28,7 @@ export interface SimulatedVoter {
   readonly votes: readonly (DecisionChoice | 'absent')[];
   /** The bank's reason in each attempt. Default: none. */
   readonly reasons?: readonly string[] | undefined;
-  /** Makes the bank Byzantine, in which case `votes` is ignored. */
+  /** @internal Makes the bank Byzantine, in which case `votes` is ignored. */
   readonly adversary?: DecisionAdversary | undefined;
 }
 
@@ -67,14 +67,14 @@ export interface SimulatedDecision {
   readonly attempts: readonly DecisionOutcome[];
   /** The invariant checker's findings. Empty if all guarantees held. */
   readonly violations: readonly string[];
-  /** The messages and bytes that were sent. */
+  /** @internal The messages and bytes that were sent. */
   readonly traffic: Traffic;
 }
 
 /**
  * Runs a decision among banks in this process, with real keys and signatures on a simulated network. The
  * banks make further attempts until all honest ones have a certificate or their `votes` run out.
- * @throws `OPTION_INVALID`, `DecisionError`, `TOO_MANY_FAULTS`
+ * @throws `OPTION_INVALID`, a `DECISION_…` code, `TOO_MANY_FAULTS`
  * @example
  * ```ts
  * import { simulateDecision } from 'concordat/sim';

@@ -20,7 +20,7 @@ export const BANK_STATEMENT_SCHEMAS: readonly string[] = [
  * sensitive fields.
  * @throws `SCHEMA_INVALID` for another name
  * @category Formats
- * @experimental
+ * @stable
  */
 export function bankStatementSchema(name: string): Record<string, unknown> {
   if (!BANK_STATEMENT_SCHEMAS.includes(name))

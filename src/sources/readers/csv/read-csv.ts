@@ -17,7 +17,7 @@ export const MAX_TABLE_BYTES = 268_435_456;
  * The options of {@link readCsv}.
  *
  * @category Reading
- * @experimental
+ * @stable
  */
 export interface ReadCsvOptions {
   /** The name of the file in errors and notices. */
@@ -40,7 +40,7 @@ export interface ReadCsvOptions {
  * row with the same key differs or is bad. None of the conflicting rows for a key is kept, because the reader
  * cannot know which is right.
  *
- * @throws {@link TableError} `CSV_EMPTY`, `CSV_TOO_LARGE`, `CSV_NOT_A_TABLE`, `CSV_ENCODING`,
+ * @throws `CSV_EMPTY`, `CSV_TOO_LARGE`, `CSV_NOT_A_TABLE`, `CSV_ENCODING`,
  * `CSV_MALFORMED`, `CSV_COLUMN_MISSING`, `CSV_COLUMN_AMBIGUOUS`, `CSV_SIGNS_MIXED`, `CSV_TOO_MANY_TO_NUMBER` or
  * `CSV_TOO_MANY_BAD_ROWS`; `CSV_ROW_INVALID`
  * unless `skipBadRows` is set; `DIALECT_INVALID` if the dialect names an unknown field
@@ -59,7 +59,7 @@ export interface ReadCsvOptions {
  * console.log(dataset.toObjects()); // [ { id: 1n, balance: '1200.50' } ]
  * ```
  * @category Reading
- * @experimental
+ * @stable
  */
 export function readCsv<S extends Schema>(
   schema: S,
@@ -79,7 +79,7 @@ export function readCsv<S extends Schema>(
 /**
  * Reads the header of a CSV text, and returns it with a lazy iterator over the rows.
  * @param schema lets errors suggest dialect settings
- * @throws {@link TableError}
+ * @throws `TableError`
  */
 export function csvTable(
   file: string,
