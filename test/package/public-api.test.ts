@@ -6,9 +6,11 @@ import {
   publicDeclarations,
   stabilityProblems,
   tagProblems,
+  tutorialProblems,
 } from '../../tools/api/rules.js';
 import { type Declaration, readSurfaces, type Surface, unexportedBehind } from '../../tools/api/surface.js';
 import { build, ROOT } from '../cli/built.js';
+import { blocksOf, markdownFiles, textOf } from './documents.js';
 import { SamplePackage } from './sample-package.js';
 
 describe('the public API', () => {
@@ -21,7 +23,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 450 in all, and at most 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, a quarter of them experimental, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -35,6 +37,24 @@ describe('the public API', () => {
 
   it('exposes nothing experimental in a stable signature', () => {
     expect(problems(stabilityProblems)).toEqual([]);
+  });
+
+  it('has only stable names in the code of the README, of the tutorials and of their examples', () => {
+    const pages = markdownFiles().filter((file) => /^(README|docs.tutorials)/.test(file));
+    const examples = pages
+      .filter((file) => file !== 'README.md')
+      .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.mjs/g) ?? []);
+    expect(examples).toContain('examples/embedded/bank.mjs');
+    const codeOf = (file: string): string =>
+      file.endsWith('.md')
+        ? blocksOf(textOf(file))
+            .map(({ code }) => code)
+            .join('\n')
+        : textOf(file);
+    const found = [...pages, ...examples].flatMap((file) =>
+      tutorialProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
+    );
+    expect(found).toEqual([]);
   });
 
   it('has a runnable example on every function and class of the root, and on the main names of each subpath', () => {
@@ -141,6 +161,14 @@ describe('the rules for the public API', () => {
     ]);
   });
 
+  it('find the experimental names and members that a tutorial uses', () => {
+    expect(tutorialProblems("import { shown, type Honest } from 'sample';", surfaces)).toEqual([]);
+    expect(tutorialProblems("import { shown, type Trial } from 'sample'; honest.inner;", surfaces)).toEqual([
+      'Trial is experimental',
+      'Honest.inner is experimental',
+    ]);
+  });
+
   it('do not accept an example that promises no output', () => {
     expect(exampleProblems(surfaces[0]!)).toEqual([expect.stringMatching(/^silent needs an @example/)]);
   });
@@ -171,15 +199,20 @@ describe('the rules for the public API', () => {
 
   it('allow exactly the budgets', () => {
     const trial = surfaces[0]!.exports.get('Trial')!;
-    const sized = (name: string, length: number): Surface => ({
+    const shown = surfaces[0]!.exports.get('shown')!;
+    const sized = (name: string, length: number, model = shown): Surface => ({
       name,
       docstring: '',
-      exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...trial }])),
+      exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...model }])),
     });
-    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 395)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 395)])).toEqual([
+    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 295)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 295)])).toEqual([
       'the root has 56 names, more than 55',
-      'the package has 451 names, more than 450',
+      'the package has 351 names, more than 350',
+    ]);
+    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 10, trial)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 10, trial)])).toEqual([
+      '10 of 39 names are experimental, more than a quarter',
     ]);
   });
 });

@@ -4,6 +4,7 @@ import {
   ambiguityProblems,
   budgetProblems,
   exampleProblems,
+  isExperimental,
   publicDeclarations,
   stabilityProblems,
   tagProblems,
@@ -38,6 +39,9 @@ for (const surface of surfaces) {
     for (const problem of problems) console.log(`  ${problem}`);
 }
 const all = publicDeclarations(surfaces);
-console.log(`total: ${all.size} names, ${unexportedBehind(all).length} unexported types`);
+const experimental = [...all].filter(isExperimental).length;
+console.log(
+  `total: ${all.size} names, ${experimental} of them experimental, ${unexportedBehind(all).length} unexported types`,
+);
 for (const problem of [...budgetProblems(surfaces), ...ambiguityProblems(surfaces)])
   console.log(`  ${problem}`);

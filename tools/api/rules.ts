@@ -5,7 +5,10 @@ import { type Declaration, type Surface, unexportedBehind } from './surface.js';
 const MAX_ROOT_NAMES = 55;
 
 /** The most names in all. */
-const MAX_NAMES = 450;
+const MAX_NAMES = 350;
+
+/** The largest share of all names that may be experimental. */
+const MAX_EXPERIMENTAL_SHARE = 1 / 4;
 
 /**
  * The most declarations that public signatures may mention although no entry point exports them. The allowance is for
@@ -22,14 +25,9 @@ const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/matching': ['match'],
   'concordat/node': ['openBank', 'secureTransport'],
   'concordat/sources': ['readSource'],
-  'concordat/sources/xlsx': ['openXlsx'],
-  'concordat/sources/parquet': ['openParquet'],
-  'concordat/sources/duckdb': ['openDuckdb'],
-  'concordat/sources/postgres': ['openPostgres'],
   'concordat/testing': ['createTestConsortium'],
   'concordat/sqlite': ['SqliteStore'],
   'concordat/temporal': ['runEpoch'],
-  'concordat/zk': ['openProver'],
   'concordat/sim': ['simulate', 'defineAdversary'],
 };
 
@@ -44,6 +42,10 @@ const stabilityOf = ({ docstring }: Declaration): string[] => [
   ...new Set(docstring.match(/(?<=^|\s)@(stable|experimental)\b/g)),
 ];
 
+/** Returns whether a declaration is tagged as experimental. */
+export const isExperimental = (declaration: Declaration): boolean =>
+  stabilityOf(declaration).includes('@experimental');
+
 /** Returns a message for each budget that the API exceeds. */
 export function budgetProblems(surfaces: readonly Surface[]): string[] {
   const problems: string[] = [];
@@ -52,6 +54,9 @@ export function budgetProblems(surfaces: readonly Surface[]): string[] {
   const unexported = unexportedBehind(all).length;
   if (inRoot > MAX_ROOT_NAMES) problems.push(`the root has ${inRoot} names, more than ${MAX_ROOT_NAMES}`);
   if (all.size > MAX_NAMES) problems.push(`the package has ${all.size} names, more than ${MAX_NAMES}`);
+  const experimental = [...all].filter(isExperimental).length;
+  if (experimental > all.size * MAX_EXPERIMENTAL_SHARE)
+    problems.push(`${experimental} of ${all.size} names are experimental, more than a quarter`);
   if (unexported > MAX_UNEXPORTED)
     problems.push(
       `public signatures use ${unexported} types that cannot be imported, more than ${MAX_UNEXPORTED}`,
@@ -104,10 +109,30 @@ export function stabilityProblems({ exports }: Surface): string[] {
       if (declaration === start || !declaration.isPublic) {
         for (const next of declaration.stableMentions)
           if (!paths.has(next)) paths.set(next, `${path} > ${next.name}`);
-      } else if (stabilityOf(declaration).includes('@experimental'))
+      } else if (isExperimental(declaration))
         problems.push(`${name} is stable but exposes an experimental name: ${path}`);
     }
   }
+  return problems;
+}
+
+/**
+ * Returns a message for each experimental name that a tutorial's code imports, and for each experimental member that it
+ * accesses. Members are recognized by their names alone, as in `.periods`.
+ */
+export function tutorialProblems(code: string, surfaces: readonly Surface[]): string[] {
+  const problems: string[] = [];
+  for (const [, list, path] of code.matchAll(/import (?:type )?\{([^}]*)\} from '([^']+)'/g)) {
+    const exports = surfaces.find(({ name }) => name === path)?.exports;
+    for (const name of list!.match(/\w+/g) ?? []) {
+      const declaration = exports?.get(name);
+      if (declaration && isExperimental(declaration)) problems.push(`${name} is experimental`);
+    }
+  }
+  for (const { name, experimentalMembers } of publicDeclarations(surfaces))
+    for (const member of experimentalMembers)
+      if (new RegExp(`(?<!console)\\.${member}\\b`).test(code))
+        problems.push(`${name}.${member} is experimental`);
   return problems;
 }
 

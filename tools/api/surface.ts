@@ -27,6 +27,8 @@ export interface Declaration {
   readonly mentions: Set<Declaration>;
   /** The subset of `mentions` that occurs outside members marked as experimental. */
   readonly stableMentions: Set<Declaration>;
+  /** The names of its members that are marked as experimental. */
+  readonly experimentalMembers: Set<string>;
 }
 
 /** The public API of one entry point. */
@@ -132,6 +134,7 @@ class SurfaceReader {
       isPublic: exported !== undefined,
       mentions: new Set(),
       stableMentions: new Set(),
+      experimentalMembers: new Set(),
     };
     this.declarations.set(symbol, declaration);
     return declaration;
@@ -139,7 +142,9 @@ class SurfaceReader {
 
   private visit(node: ts.Node, owner: Declaration, isStable: boolean): void {
     const isMember = ts.isClassElement(node) || ts.isTypeElement(node);
-    const staysStable = isStable && !(isMember && /@experimental\b/.test(docstringOf(node)));
+    const isExperimental = isMember && /@experimental\b/.test(docstringOf(node));
+    if (isExperimental && node.name) owner.experimentalMembers.add(node.name.getText());
+    const staysStable = isStable && !isExperimental;
     const mentioned = this.mentionedBy(node);
     if (mentioned && mentioned !== owner) {
       owner.mentions.add(mentioned);
