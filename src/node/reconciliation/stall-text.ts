@@ -1,25 +1,44 @@
 /** Puts a stall of the start barrier into words, for the log and for `/ready`. */
 
 import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
+import type { BarrierStage } from '../../protocol/barrier/status.js';
 
-/** Says which epoch waits, and what each bank last announced. */
-export const describeStall = (stall: Stall, nameOf: (bank: number) => string): string =>
-  `epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
+/** Says first what keeps each bank from starting, then which epoch waits and which start each bank asks for. */
+export function describeStall(stall: Stall, nameOf: (bank: number) => string): string {
+  const causes = stall.banks.flatMap((bank, index) => {
+    const obstacle = obstacleOf(bank, stall.epoch);
+    return obstacle === undefined ? [] : [`${nameOf(index)} ${obstacle}`];
+  });
+  const cause = causes.join('; ') || 'the banks have no common start time, or still read their exports';
+  return `${cause}. Epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
+}
 
-/** Says what each bank last announced, and how far its clock is from this bank's. */
-export const describeBanks = (
-  { epoch, banks }: Omit<Stall, 'waitedMs'>,
-  nameOf: (bank: number) => string,
-): string => banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank, epoch)})`).join(', ');
+/** The stages that keep a bank from starting, each as the predicate of a sentence. */
+const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
+  unavailable: 'cannot take part, for example because its export is missing or too old',
+  withdrawn: 'has withdrawn its records and needs a later start',
+  'out-of-budget': 'has used up its OPRF budget',
+  evaluating: 'still waits for OPRF evaluations',
+};
 
-function describeBank({ isPresent, status, clockOffsetMs }: StalledBank, epoch: number): string {
+function obstacleOf({ isPresent, status }: StalledBank, epoch: number): string | undefined {
+  if (!isPresent) return 'is not linked';
+  if (!status) return 'has sent no status';
+  if (status.epoch !== epoch) return `is in epoch ${status.epoch}`;
+  if (status.decision === 'stop') return 'has stopped for a new manifest';
+  return OBSTACLES[status.stage] ?? (status.wish === 0 ? 'has not asked for the epoch' : undefined);
+}
+
+/** Says which start each bank last asked for, whether it is ready, and how far its clock is from this bank's. */
+export const describeBanks = ({ banks }: Pick<Stall, 'banks'>, nameOf: (bank: number) => string): string =>
+  banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank)})`).join(', ');
+
+function describeBank({ isPresent, status, clockOffsetMs }: StalledBank): string {
   const facts = isPresent ? [] : ['not linked'];
   if (!status) return [...facts, 'no status'].join(', ');
-  if (status.epoch !== epoch) facts.push(`in epoch ${status.epoch}`);
+  facts.push(status.stage === 'ready' || status.stage === 'go' ? 'ready' : 'not ready');
   // A Byzantine bank may name a run that no date can represent.
-  const wish = new Date(status.wish).toJSON() ?? status.wish;
-  facts.push(`wish ${status.wish > 0 ? wish : 'none'}`, `stage ${status.stage}`);
-  if (status.decision === 'stop') facts.push('stopped for a new manifest');
+  if (status.wish > 0) facts.push(`asks to start at ${new Date(status.wish).toJSON() ?? status.wish}`);
   if (clockOffsetMs !== null) {
     const seconds = Math.round(clockOffsetMs / 1000);
     facts.push(`clock offset ${seconds > 0 ? '+' : ''}${seconds} s`);

@@ -56,7 +56,7 @@ describe('scheduled times', () => {
 });
 
 describe('a stall', () => {
-  it("names each bank's wish, stage and clock offset, until the epoch is sealed", () => {
+  it("gives the causes first, then each bank's start time and clock offset, until the epoch is sealed", () => {
     const bank = new Driver().at(NOON);
     const unavailable = statusOf({ stage: 'unavailable' });
     const absurd = statusOf({ epoch: 0, wish: Number.MAX_SAFE_INTEGER });
@@ -65,14 +65,30 @@ describe('a stall', () => {
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
     expect(describeStall(bank.barrier.stall(later)!, (index) => 'abcd'[index]!)).toBe(
-      'epoch 1 is due and has not begun: a (wish 2030-01-01T12:00:00.000Z, stage waiting), ' +
-        'b (wish none, stage unavailable, clock offset +11 s), ' +
-        'c (in epoch 0, wish 9007199254740991, stage waiting, clock offset -3 s), d (not linked, no status)',
+      'b cannot take part, for example because its export is missing or too old; c is in epoch 0; d is not linked. ' +
+        'Epoch 1 is due and has not begun: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
+        'b (not ready, clock offset +11 s), ' +
+        'c (not ready, asks to start at 9007199254740991, clock offset -3 s), d (not linked, no status)',
     );
     const corrected = { ...later, wall: later.wall + 11_000 };
     expect(bank.barrier.stall(corrected)!.banks[1]!.clockOffsetMs).toBe(0);
     expect(bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON }).barrier.stall(later)).toBeNull();
   });
+});
+
+it.each([
+  [null, 'a has sent no status'],
+  [statusOf({ wish: 0 }), 'a has not asked for the epoch'],
+  [statusOf({ decision: 'stop' }), 'a has stopped for a new manifest'],
+  [statusOf({ run: NOON, stage: 'withdrawn' }), 'a has withdrawn its records and needs a later start'],
+  [statusOf({ run: NOON, stage: 'out-of-budget' }), 'a has used up its OPRF budget'],
+  [statusOf({ run: NOON, stage: 'evaluating' }), 'a still waits for OPRF evaluations'],
+  [statusOf({ wish: NOON }), 'the banks have no common start time, or still read their exports'],
+])('the text of a stall opens with its cause, case %#', (status, cause) => {
+  const banks = [{ isPresent: true, status, clockOffsetMs: null }];
+  const text = describeStall({ epoch: EPOCH, waitedMs: 0, banks }, () => 'a');
+  expect(text.split('. ')[0]).toBe(cause);
+  expect(text).not.toMatch(/wish|stage/);
 });
 
 describe('a run number', () => {

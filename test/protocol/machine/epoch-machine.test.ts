@@ -162,11 +162,7 @@ describe('the machine of an epoch', () => {
         'sealed table unavailable',
         { reason: expect.stringMatching(/^no bank has the .* --empty-start/) },
       ],
-      [
-        'warn',
-        'epoch not begun',
-        { reason: expect.stringContaining('bank-0 (wish none, stage unavailable)') },
-      ],
+      ['warn', 'epoch not begun', { reason: expect.stringMatching(/^bank-0 cannot take part/) }],
     ]);
     expect(inputs.at(-1)).toMatchObject({ type: 'stalled', epoch: 1 });
   });
