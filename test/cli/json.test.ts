@@ -4,7 +4,7 @@ import { concordat, ROOT } from './built.js';
 /** The help of a command and of all below it, of those that do something themselves. */
 async function helps(...words: string[]): Promise<[command: string, help: string][]> {
   const { stdout } = await concordat(ROOT, ...words, '--help');
-  const listed = /^Commands:\n((?: .*\n)+)/m.exec(stdout)?.[1] ?? '';
+  const listed = stdout.match(/^(Commands|For .*):\n( .*\n)+/gm)?.join('') ?? '';
   const names = [...listed.matchAll(/^ {2}(?!help)([\w-]+)/gm)].map(([, name]) => name!);
   if (names.length === 0) return [[words.join(' '), stdout]];
   const all = [];

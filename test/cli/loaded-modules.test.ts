@@ -65,9 +65,7 @@ describe('the command line', () => {
 
   it('loads only the named command, and the simulator only if that command simulates', async () => {
     const { stdout } = await concordat(ROOT, '--help');
-    const names = [...stdout.split('Commands:')[1]!.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(
-      ([, name]) => name!,
-    );
+    const names = [...stdout.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(([, name]) => name!);
     expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'match', 'node']));
     for (const name of names) {
       const loaded = loadedBy('help', name);

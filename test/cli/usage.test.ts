@@ -48,9 +48,12 @@ describe('help', () => {
     for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
   });
 
-  it('lists the commands, and says how to list the adversaries where they can be named', async () => {
+  it('groups the commands by who uses them, and says how to list the adversaries where they can be named', async () => {
     const { stdout } = await concordat(cwd, '--help');
-    for (const command of ['reconcile', 'simulate', 'verify']) expect(stdout).toContain(command);
+    expect(stdout).toMatch(
+      /analysts.*:\n {2}reconcile .*evaluators:\n {2}simulate .*auditors:\n {2}verify .*consortium:\n {2}keygen .*operators.*:\n {2}node /s,
+    );
+    expect(stdout).not.toContain('Commands:');
     for (const command of ['reconcile', 'simulate'])
       expect((await concordat(cwd, command, '--help')).stdout).toContain('--list-adversaries');
   });
