@@ -99,7 +99,7 @@ ${[...grid, ...ticks, ...lines].join('\n')}
 const node = (...args) =>
   execFileSync(process.execPath, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
 
-/** Renders the first and the last epoch of each run as a Markdown table. */
+/** Renders the first and the last epoch of each run as a Markdown table. Five columns still fit a phone. */
 function sweepTable(rows) {
   const lines = runsOf(rows)
     .flatMap((run) => [run[0], run.at(-1)])
@@ -107,11 +107,12 @@ function sweepTable(rows) {
       const sizes = [row.bytes, row.naiveBytes, row.naiveCompressedBytes, row.naiveChangesBytes].map(
         (bytes) => byteSize(bytes),
       );
-      return `| ${[row.banks, grouped(row.records), `\`${row.profile}\``, row.epoch, ...sizes].join(' | ')} |`;
+      const run = `${row.banks} banks, ${grouped(row.records)} records, ${row.profile}, epoch ${row.epoch}`;
+      return `| ${[run, ...sizes].join(' | ')} |`;
     });
   return [
-    '| banks | records | profile | epoch | Concordat | naive broadcast | compressed | changed rows |',
-    '|--:|--:|---|--:|--:|--:|--:|--:|',
+    '| run | Concordat | naive | compressed | changed rows |',
+    '|---|--:|--:|--:|--:|',
     ...lines,
     '',
   ].join('\n');
