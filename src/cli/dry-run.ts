@@ -19,9 +19,10 @@ import {
 export interface DryRunFlags
   extends Pick<DryRunOptions, 'faults' | 'statistics' | 'proofs' | 'profile' | 'disclosureRateLimit'> {
   readonly compress?: boolean;
+  readonly verbose?: boolean;
 }
 
-/** Adds the options that configure the consortium of a dry run. */
+/** Adds the options that configure the consortium of a dry run, and its summary. */
 export function addDryRunOptions(command: Command): Command {
   return command
     .option(
@@ -33,7 +34,8 @@ export function addDryRunOptions(command: Command): Command {
     .addOption(proofsOption())
     .addOption(profileOption())
     .addOption(rateLimitOption())
-    .addOption(compressOption());
+    .addOption(compressOption())
+    .option('--verbose', 'also print the tables of all banks and of the messages, and further costs');
 }
 
 /** Converts the flags into library options, and opens the prover if proofs are required. */

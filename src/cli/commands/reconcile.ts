@@ -21,14 +21,12 @@ import { dryRun } from '../../report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../report/model/dry-run-report.js';
 import { withRepeatBreaks } from '../../report/model/repeat-breaks.js';
 import { breakLines } from '../../report/terminal/break-lines.js';
-import { recapLines } from '../../report/terminal/overview-lines.js';
 import { summarise } from '../../report/terminal/summary.js';
 import type { Findings } from '../../report/text/findings.js';
 import { isSound } from '../../report/text/findings.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label } from '../../report/text/layout.js';
 import { counted } from '../../report/text/numbers.js';
-import { overviewOfDryRun } from '../../report/text/overview.js';
 import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
 import { printable } from '../../report/text/printable.js';
 import {
@@ -228,7 +226,7 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
             parseWarnings: findings.parseWarnings,
             beyondLimits: exceeded,
           })
-        : terminalText(outcome, tables, findings, flags.out),
+        : terminalText(outcome, tables, findings, flags),
     );
     failUnlessSound(report);
     if (isSound(report) && outcome.rowCounts.all === 0 && !flags.failOn?.includes('empty'))
@@ -308,6 +306,7 @@ function commandOf(files: readonly string[], flags: ReconcileFlags): string {
     'reconcile',
     {
       ...same,
+      verbose: undefined,
       ...elsewhere,
       adversary: assigned,
       maxBadRows: maxBadRows?.text,
@@ -359,7 +358,7 @@ function terminalText(
   outcome: ReconcileOutcome,
   tables: BankTables,
   findings: Findings,
-  out: string,
+  { out, verbose }: ReconcileFlags,
 ): string {
   const paint = stdoutPaint();
   const notices = noticeLines(tables);
@@ -368,17 +367,15 @@ function terminalText(
       `no bank holds ${counted(outcome.composed, 'agreed row')}: see "composed" in explain.jsonl`,
     );
   const purposes = FILE_PURPOSES.filter(([name]) => name !== 'rejects.csv' || tables.badRows.length > 0);
-  const written = isSound(outcome.report)
-    ? [out, ...purposes.map(([name, purpose]) => `  ${name.padEnd(15)} ${purpose}`)]
-    : ['nothing: existing files are unchanged'];
+  const files = verbose
+    ? purposes.map(([name, purpose]) => `  ${name.padEnd(15)} ${purpose}`)
+    : ['reconciled.csv, breaks.csv, report.html and more: see --verbose'];
+  const written = isSound(outcome.report) ? [out, ...files] : ['nothing: existing files are unchanged'];
   return `${[
-    ...summarise(outcome.report, outcome.schema.name, paint, findings),
-    ...(isSound(outcome.report) ? breakLines(outcome, paint) : ['']),
+    ...summarise(outcome.report, outcome.schema.name, paint, findings, { verbose }),
+    ...(isSound(outcome.report) ? breakLines(outcome, paint) : []),
     ...notices.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint)),
-    ...(notices.length > 0 ? [''] : []),
     ...written.map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`),
-    '',
-    ...recapLines(overviewOfDryRun(outcome.report, findings, 'reconcile'), paint),
   ].join('\n')}\n\n`;
 }
 

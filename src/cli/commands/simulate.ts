@@ -5,11 +5,9 @@ import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';
-import { recapLines } from '../../report/terminal/overview-lines.js';
-import { summariseSimulation } from '../../report/terminal/summary.js';
+import { summarise } from '../../report/terminal/summary.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label, widthOf, wrapped } from '../../report/text/layout.js';
-import { overviewOfDryRun } from '../../report/text/overview.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
@@ -88,7 +86,8 @@ function listAdversaries({ json }: SimulateFlags): void {
 }
 
 async function run(flags: SimulateFlags): Promise<void> {
-  const { adversary, latency, report: pageFile, breaks: breaksFile, json, protocol, ...libraryFlags } = flags;
+  const { adversary, latency, report: pageFile, breaks: breaksFile, json, protocol, ...others } = flags;
+  const { verbose, ...libraryFlags } = others;
   if (breaksFile !== undefined && flags.protocol === 'naive')
     usageError('--breaks: naive broadcast reports no breaks');
   const files = [pageFile, breaksFile].filter((file) => file !== undefined);
@@ -123,7 +122,7 @@ async function run(flags: SimulateFlags): Promise<void> {
       isSimulation: true,
       command: commandLine(
         'simulate',
-        { ...flags, report: undefined, breaks: undefined, json: undefined },
+        { ...flags, report: undefined, breaks: undefined, json: undefined, verbose: undefined },
         [],
       ),
       ...pageDetails(details, defaults),
@@ -143,9 +142,8 @@ async function run(flags: SimulateFlags): Promise<void> {
       skippedRows: 0,
       breaksLocation: breaksFile ?? 'the file of `--breaks FILE.csv`',
     };
-    const lines = summariseSimulation(report, paint, findings);
+    const lines = summarise(report, 'Simulation', paint, findings, { command: 'simulate', verbose });
     for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
-    lines.push('', ...recapLines(overviewOfDryRun(report, findings, 'simulate'), paint));
     process.stdout.write(`${lines.join('\n')}\n\n`);
   }
   failUnlessSound(report);

@@ -14,7 +14,6 @@ export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
   ...reasonLines(outcome.breaks, paint),
   ...(outcome.breaks.length > 0 ? label('', whoseInWords(outcome), paint) : []),
   ...patternLines(outcome, paint),
-  '',
 ];
 
 /** Lists the systematic errors behind breaks. */
@@ -39,7 +38,7 @@ function breaksInWords(breaks: OutcomeDetails['breaks']): string {
 
 const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
   reportOf === null
-    ? 'all datasets are shown, which only a dry run can do; --for BANK shows what one bank would learn'
+    ? 'all datasets are shown; --for BANK shows what one bank would learn'
     : `as ${reportOf} would see it: its own records, the agreed ones, and those opened to all`;
 
 /** The most reasons or patterns that are listed in the terminal. */

@@ -9,25 +9,20 @@ export function overviewLines(answers: readonly Answer[], paint: Paint): string[
   return answers.flatMap((answer, i) => [...(i === 0 ? [] : ['']), ...answerLines(answer, paint)]);
 }
 
-/** Repeats the headlines in short, because the top of a long summary scrolls out of a terminal's window. */
-export function recapLines(answers: readonly Answer[], paint: Paint): string[] {
-  return answers.flatMap((answer, i) => headlineLines(i === 0 ? 'In short' : '', answer, paint));
-}
-
 const INDENT = ' '.repeat(LABEL_WIDTH);
 
 function answerLines(answer: Answer, paint: Paint): string[] {
-  const { topic, root, details } = answer;
+  const { root, details } = answer;
   return [
-    ...headlineLines(topic, answer, paint),
+    ...headlineLines(answer, paint),
     ...(root === undefined ? [] : label('', root, paint)),
     ...barLines(answer, paint),
     ...details.flatMap((sentence) => label('', sentence, paint)),
   ];
 }
 
-function headlineLines(name: string, { headline, tone }: Answer, paint: Paint): string[] {
-  const start = `  ${paint.bold(name.padEnd(LABEL_WIDTH - 2))}`;
+function headlineLines({ topic, headline, tone }: Answer, paint: Paint): string[] {
+  const start = `  ${paint.bold(topic.padEnd(LABEL_WIDTH - 2))}`;
   return wrapped(printable(headline), PAGE_WIDTH - LABEL_WIDTH).map(
     (line, i) => (i === 0 ? start : INDENT) + paint.bold(colourOf(tone, paint)(line)),
   );

@@ -43,18 +43,9 @@ import {
   wrapped,
 } from '../text/layout.js';
 import { nextSteps } from '../text/next-steps.js';
-import {
-  byteSize,
-  comparedWith,
-  counted,
-  duration,
-  grouped,
-  groupedText,
-  percent,
-  ratio,
-} from '../text/numbers.js';
-import { comparedWithOprf, oprfFacts } from '../text/oprf-words.js';
-import { overviewOfDryRun } from '../text/overview.js';
+import { byteSize, counted, duration, grouped, groupedText, percent, ratio } from '../text/numbers.js';
+import { oprfFacts } from '../text/oprf-words.js';
+import { type DryRunCommand, overviewOfDryRun } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
@@ -66,73 +57,54 @@ import { overviewLines } from './overview-lines.js';
  */
 const MAX_LISTED = 20;
 
-/** Returns the summary of a run on the user's own data, for a terminal of 80 columns. It opens with the verdict. */
+/** The choices that shape a summary. */
+export interface SummaryOptions {
+  /** The default is `reconcile`. A simulation suggests no next steps, because its data is generated. */
+  readonly command?: DryRunCommand;
+  /** Whether to add the tables of all banks and of the messages, and the facts that few readers need. */
+  readonly verbose?: boolean | undefined;
+}
+
+/**
+ * Returns the summary of a dry run, for a terminal of 80 columns. It opens with the verdict, and states each
+ * fact once unless it is verbose. Violations and suspicions are never left out.
+ */
 export function summarise(
   report: Report,
   title: string,
   paint: Paint,
   findings: Findings = NO_FINDINGS,
+  { command = 'reconcile', verbose = false }: SummaryOptions = {},
 ): string[] {
-  return [
-    '',
-    ...headline(report, title, paint, findings),
-    '',
-    ...overviewLines(overviewOfDryRun(report, findings, 'reconcile'), paint),
-    '',
-    paint.dim(`  ${'─'.repeat(PAGE_WIDTH - 2)}`),
-    '',
-    ...labelledLines(
-      [...resultFacts(report, findings), ...listed('Next', nextSteps(report, findings))],
-      paint,
-    ),
-    '',
-    ...(report.keys.total > 0 ? [...keyLines(report.keys, paint), ''] : []),
-    ...bankTable(report, findings, TRAFFIC_COLUMNS, paint),
-    '',
-    ...stepTable(report, paint),
-    '',
-    ...labelledLines(
-      [
-        ...roundFacts(report),
-        ...trafficFacts(report),
-        ...otherFacts(report),
-        ...rootFacts(report),
-        timeFact(report),
-        ...problemFacts(report),
-      ],
-      paint,
-    ),
+  const facts: Fact[] = [
+    ...problemFacts(report),
+    ['Warning', command === 'simulate' ? slownessInWords(report) : null],
+    ...epochFacts(report),
+    ...resultFacts(report, findings),
+    ...(command === 'reconcile' ? listed('Next', nextSteps(report, findings)) : []),
   ];
-}
-
-/**
- * Returns the summary of a simulation, for a terminal of 80 columns. It opens with the verdict and the
- * final state of each bank. It suggests no next steps, because the data is generated.
- */
-export function summariseSimulation(
-  report: Report,
-  paint: Paint,
-  findings: Findings = NO_FINDINGS,
-): string[] {
-  const scope: Fact = ['Epochs', report.epochs > 1 ? 'all figures are those of the last epoch' : null];
-  const hasNote = report.protocol !== 'naive' && report.perBank.some(isAttacker);
+  // The answer on the attack already gives the state of each attacker.
+  const troubled = report.perBank.filter((bank) => !isAttacker(bank) && isNotable(bank, findings));
   const blocks = [
-    headline(report, 'Simulation', paint, findings),
-    overviewLines(overviewOfDryRun(report, findings, 'simulate'), paint),
-    [
-      ...bankTable(report, findings, FINAL_STATE_COLUMNS, paint),
-      ...(hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : []),
-    ],
-    labelledLines(problemFacts(report), paint),
-    labelledLines([scope, ...trafficFacts(report), ...roundFacts(report), ...rootFacts(report)], paint),
-    stepTable(report, paint),
-    report.keys.total > 0 ? keyLines(report.keys, paint) : [],
-    labelledLines(
-      [...resultFacts(report, findings), ...otherFacts(report), timeFact(report), ...processorFacts(report)],
-      paint,
-    ),
+    headline(report, title, paint, findings),
+    overviewLines(overviewOfDryRun(report, findings, command), paint),
+    ...(verbose
+      ? detailBlocks(report, findings, command, paint)
+      : [bankTable(troubled, findings, COLUMNS[command], paint)]),
+    [...labelledLines(facts, paint), ...(report.keys.total > 0 ? keyLines(report.keys, paint) : [])],
   ];
   return blocks.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
+}
+
+/** Returns the blocks of lines that only a verbose summary has. */
+function detailBlocks(report: Report, findings: Findings, command: DryRunCommand, paint: Paint): string[][] {
+  const hasNote = command === 'simulate' && report.protocol !== 'naive' && report.perBank.some(isAttacker);
+  return [
+    bankTable(report.perBank, findings, COLUMNS[command], paint),
+    hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : [],
+    stepTable(report, paint),
+    labelledLines([...costFacts(report), ...differenceFacts(report, findings)], paint),
+  ];
 }
 
 /** Returns one fact for each text. Only the first carries the label. */
@@ -142,24 +114,23 @@ const listed = (name: string, texts: readonly string[]): Fact[] =>
 /** The most banks whose differences are described. */
 const MAX_DIFFERING = 3;
 
-/** Returns the facts about the result: how much is agreed, what is open, and which banks differ. */
+/** Returns the facts on how much is agreed. */
 function resultFacts(report: Report, { differences }: Findings): Fact[] {
-  const open = openInWords(report);
-  const facts: Fact[] = [];
-  if (isSound(report) && differences !== null) {
-    facts.push(['Rows', rowsInWords(report, differences)]);
-    if (open !== null) facts.push(['Open', open]);
-    const { byBank } = differences;
-    const rest = byBank.length - MAX_DIFFERING;
-    const banks = [
-      ...byBank.slice(0, MAX_DIFFERING).map(bankInWords),
-      ...(rest > 0 ? [`and ${counted(rest, 'other bank')}`] : []),
-    ];
-    facts.push(...listed('Differences', banks));
-    const tolerated = toleratedInWords(differences);
-    if (tolerated !== null) facts.push(['Tolerated', tolerated]);
-  }
-  return facts;
+  if (!isSound(report) || differences === null) return [];
+  return [
+    ['Rows', rowsInWords(report, differences)],
+    ['Tolerated', toleratedInWords(differences)],
+  ];
+}
+
+/** Returns the facts on which keys are open and which banks differ. */
+function differenceFacts(report: Report, { differences }: Findings): Fact[] {
+  if (!isSound(report) || differences === null) return [];
+  const { byBank } = differences;
+  const rest = byBank.length - MAX_DIFFERING;
+  const banks = byBank.slice(0, MAX_DIFFERING).map(bankInWords);
+  if (rest > 0) banks.push(`and ${counted(rest, 'other bank')}`);
+  return [['Open', openInWords(report)], ...listed('Differences', banks)];
 }
 
 /** Names the BLS backend and, if it is a fallback, the reason. */
@@ -197,32 +168,32 @@ function stateCell(_: BankReport, state: ShownState, paint: Paint): Cell {
   return { text: `${STATE_MARK[state]} ${STATE_WORD[state]}`, paint: colour };
 }
 
-const TRAFFIC_COLUMNS: readonly BankColumn[] = [
-  { title: 'state', align: 'left', cell: stateCell },
-  { title: 'sent', align: 'right', cell: ({ bytesSent }) => ({ text: byteSize(bytesSent) }) },
-  { title: 'received', align: 'right', cell: ({ bytesReceived }) => ({ text: byteSize(bytesReceived) }) },
-];
+/** The columns that each command shows. */
+const COLUMNS: Readonly<Record<DryRunCommand, readonly BankColumn[]>> = {
+  reconcile: [
+    { title: 'state', align: 'left', cell: stateCell },
+    { title: 'sent', align: 'right', cell: ({ bytesSent }) => ({ text: byteSize(bytesSent) }) },
+    { title: 'received', align: 'right', cell: ({ bytesReceived }) => ({ text: byteSize(bytesReceived) }) },
+  ],
+  simulate: [
+    { title: 'role', align: 'left', cell: (bank) => ({ text: isAttacker(bank) ? 'Byzantine' : 'honest' }) },
+    { title: 'final state', align: 'left', cell: stateCell },
+    { title: 'root', align: 'left', cell: (bank) => ({ text: shortRoot(bank) }) },
+  ],
+};
 
-const FINAL_STATE_COLUMNS: readonly BankColumn[] = [
-  {
-    title: 'role',
-    align: 'left',
-    cell: (bank) => ({ text: isAttacker(bank) ? 'Byzantine' : 'honest' }),
-  },
-  { title: 'final state', align: 'left', cell: stateCell },
-  { title: 'root', align: 'left', cell: (bank) => ({ text: shortRoot(bank) }) },
-];
+/** Returns true if a bank attacked, did not simply agree, or had rows left out. */
+const isNotable = (bank: BankReport, { skippedByBank }: Findings): boolean =>
+  bank.state !== 'agreed' || isAttacker(bank) || skippedByBank?.has(bank.id) === true;
 
 function bankTable(
-  { perBank }: Report,
-  { skippedByBank = new Map(), differences }: Findings,
+  perBank: readonly BankReport[],
+  findings: Findings,
   middle: readonly BankColumn[],
   paint: Paint,
 ): string[] {
-  const differing = differingKeysByBank({ differences });
-  const isNotable = ({ id, state, adversary }: BankReport): boolean =>
-    state !== 'agreed' || adversary !== null || skippedByBank.has(id);
-  const candidates = perBank.length <= MAX_LISTED ? perBank : perBank.filter(isNotable);
+  const differing = differingKeysByBank(findings);
+  const candidates = perBank.filter((bank) => perBank.length <= MAX_LISTED || isNotable(bank, findings));
   const shown = candidates.filter((bank, i) => i < MAX_LISTED || isAttacker(bank));
   const rows = shown.map((bank): Cell[] => {
     const keys = differing.get(bank.id) ?? 0;
@@ -230,7 +201,7 @@ function bankTable(
       bank.adversary === null ? '' : `strategy ${bank.adversary}`,
       evidenceOf(bank),
       differingInWords(keys),
-      skippedInWords(skippedByBank.get(bank.id) ?? 0),
+      skippedInWords(findings.skippedByBank?.get(bank.id) ?? 0),
     ];
     return [
       { text: truncated(printable(bank.id), MAX_NAME) },
@@ -284,7 +255,7 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
   );
   return [
     `  ${paint.bold('Keys'.padEnd(LABEL_WIDTH - 2))}${bars.map((bar, i) => colours[i]!(bar)).join('')}`,
-    ' '.repeat(LABEL_WIDTH) + legend.join('   '),
+    ' '.repeat(LABEL_WIDTH) + legend.join('  '),
     ...(keys.disputed > 0
       ? label(
           '',
@@ -295,7 +266,7 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
   ];
 }
 
-/** Compares the traffic with the baselines. A run that failed achieved nothing, so it is not compared. */
+/** Compares the traffic with the baselines that the answer on bytes lacks. A run that failed is not compared. */
 function baselineLines(report: Report): string[] {
   const { bytes, naive, lowerBoundBytes, protocol } = report;
   if (naive === null) return [];
@@ -303,71 +274,49 @@ function baselineLines(report: Report): string[] {
   if (protocol === 'naive')
     return compressedBytes === null ? [] : [`${byteSize(compressedBytes)} when compressed`];
   if (!isSound(report)) return [];
-  const saving = comparedWith(bytes.total, naive.bytes, 'naive broadcast');
-  const compressed =
-    compressedBytes === null
-      ? '--compress also compares it with compressed broadcast'
-      : `${comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast')} (${byteSize(compressedBytes)})`;
   const bound = ratio(bytes.total, lowerBoundBytes ?? 0);
-  const withOprf = comparedWithOprf(report);
-  const scope = withOprf === null ? '' : 'without the OPRF, ';
   return [
-    ...(saving === null ? [] : [`${scope}${saving} (${byteSize(naive.bytes)})`, compressed]),
+    ...(compressedBytes === null ? ['--compress also compares it with compressed broadcast'] : []),
     ...(bound === null
       ? []
       : [`${bound} the lower bound, the records that banks lacked (${byteSize(lowerBoundBytes!)})`]),
-    ...(withOprf === null ? [] : [withOprf]),
   ];
 }
 
-function trafficFacts(report: Report): Fact[] {
-  const { bytes, messages } = report;
-  return listed('Traffic', [
-    `${byteSize(bytes.total)} in ${counted(messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
-    ...baselineLines(report),
-  ]);
-}
-
-function roundFacts({ agreement, protocol, rounds, roundsToSeal, views }: Report): Fact[] {
+function roundsInWords({ agreement, protocol, rounds, views }: Report): string {
   const inViews = protocol === 'naive' ? '' : ` in ${counted(views, 'view')}`;
-  if (!agreement) return [['Rounds', `no agreement${inViews}`]];
-  return listed('Rounds', [
-    `${counted(rounds, 'message delay')} to agree${inViews && `,${inViews}`}`,
-    ...(protocol === 'naive' || roundsToSeal === null
-      ? []
-      : [`${counted(roundsToSeal, 'message delay')} until every honest bank has the seal`]),
-  ]);
+  if (!agreement) return `no agreement${inViews}`;
+  return `${counted(rounds, 'message delay')} to agree${inViews && `,${inViews}`}`;
 }
 
-const rootFacts = ({ resultRoot, resolution }: Report): Fact[] => [
-  ['Result root', resultRoot || null],
-  ['Function', resolution && (resolution.problem ?? resolutionInWords(resolution))],
-];
+/** Returns the processor time of each honest bank in milliseconds, in ascending order. Empty if it was not measured. */
+const honestTimes = ({ processorTime, perBank }: Report): number[] =>
+  (processorTime?.perBankMs ?? []).filter((_, bank) => !isAttacker(perBank[bank]!)).sort((a, b) => a - b);
 
-const timeFact = ({ durationMs }: Report): Fact => ['Run time', duration(durationMs)];
-
-/** Returns the processor time of the honest banks, with a warning if some need more than Δ. */
-function processorFacts({ processorTime, perBank }: Report): Fact[] {
-  if (!processorTime) return [];
-  const { perBankMs, deltaMs } = processorTime;
-  const times = perBankMs.filter((_, bank) => !isAttacker(perBank[bank]!)).sort((a, b) => a - b);
-  if (times.length === 0) return [];
+function processorInWords(report: Report): string | null {
+  const times = honestTimes(report);
+  if (times.length === 0) return null;
   const median = times[Math.floor((times.length - 1) / 2)]!;
-  const slow = times.filter((ms) => ms > deltaMs).length;
-  const warning = `${counted(slow, 'bank')} needed more than Δ = ${duration(deltaMs)} for the epoch. Computing takes no simulated time, but real banks this slow may time out unless the consortium raises Δ.`;
-  return [
-    [
-      'Processor',
-      `${duration(median)} for the median bank on its own, ${duration(times.at(-1)!)} for the busiest`,
-    ],
-    ['Warning', slow > 0 ? warning : null],
-  ];
+  return `${duration(median)} for the median bank on its own, ${duration(times.at(-1)!)} for the busiest`;
 }
 
-/** Returns the facts about the start barrier, the certificate, privacy, statistics and accuracy. */
-function otherFacts(report: Report): Fact[] {
-  const { barrier, certificateBytes, cryptography, disclosed } = report;
+/** Returns a warning if some honest banks computed for longer than Δ. */
+function slownessInWords(report: Report): string | null {
+  const deltaMs = report.processorTime?.deltaMs ?? 0;
+  const slow = honestTimes(report).filter((ms) => ms > deltaMs).length;
+  if (slow === 0) return null;
+  return `${counted(slow, 'bank')} needed more than Δ = ${duration(deltaMs)} for the epoch. Computing takes no simulated time, but real banks this slow may time out unless the consortium raises Δ.`;
+}
+
+/** Returns the facts about traffic and time beyond the total of bytes and the rounds to agreement. */
+function costFacts(report: Report): Fact[] {
+  const { barrier, bytes, certificateBytes, cryptography, messages, roundsToSeal } = report;
+  const isSealed = report.agreement && report.protocol !== 'naive' && roundsToSeal !== null;
   return [
+    ...listed('Traffic', [
+      `${byteSize(bytes.total)} in ${counted(messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
+      ...baselineLines(report),
+    ]),
     [
       'Barrier',
       barrier
@@ -378,10 +327,26 @@ function otherFacts(report: Report): Fact[] {
       'Certificate',
       certificateBytes > 0 ? `${byteSize(certificateBytes)}, signatures by ${backend(cryptography)}` : null,
     ],
-    ['Profile', report.protocol === 'naive' ? null : report.profile],
+    [
+      'Seal',
+      isSealed ? `${counted(roundsToSeal, 'message delay')} until every honest bank has the seal` : null,
+    ],
+    ['Run time', duration(report.durationMs)],
+    ['Processor', processorInWords(report)],
+  ];
+}
+
+/** Returns the facts about rounds, the reconcile function, privacy, statistics and accuracy. */
+function epochFacts(report: Report): Fact[] {
+  const { disclosed, resolution } = report;
+  const profile = report.protocol === 'naive' ? '' : ` (${report.profile} profile)`;
+  return [
+    ['Epochs', report.epochs > 1 ? 'all figures are those of the last epoch' : null],
+    ['Rounds', roundsInWords(report)],
+    ['Function', resolution && (resolution.problem ?? resolutionInWords(resolution))],
     [
       'Disclosed',
-      `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank`,
+      `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank${profile}`,
     ],
     ...statisticsFacts(report.statistics),
     ['Statistics', report.statisticsWithheld],

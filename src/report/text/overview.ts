@@ -79,9 +79,6 @@ function subjectOf(names: readonly string[], banks: number): string {
   return quoted.length === 0 ? last : `${quoted.join(', ')} and ${last}`;
 }
 
-/** The most strategies that are described. The table of banks names the others. */
-const MAX_STRATEGIES = 4;
-
 function attackAnswer(report: Report, findings: Findings, command: DryRunCommand): Answer {
   const attackers = report.perBank.filter(isAttacker);
   if (attackers.length === 0)
@@ -94,7 +91,7 @@ function attackAnswer(report: Report, findings: Findings, command: DryRunCommand
   const names = attackers.map(({ id }) => id);
   const strategies = [...new Set(attackers.map(({ adversary }) => adversary))];
   const differing = differingKeysByBank(findings);
-  const details = strategies.slice(0, MAX_STRATEGIES).map((strategy) => {
+  const details = strategies.map((strategy) => {
     const group = attackers.filter(({ adversary }) => adversary === strategy);
     const first = group[0]!;
     const who = names.length === 1 ? 'Strategy' : `${fewNames(group.map(({ id }) => id))}, strategy`;
@@ -102,9 +99,6 @@ function attackAnswer(report: Report, findings: Findings, command: DryRunCommand
     const fate = group.length === 1 ? fateOf(first, differing.get(first.id) ?? 0) : fatesOf(group, differing);
     return `${who} “${strategy}”${how}. ${fate}.`;
   });
-  const rest = strategies.length - MAX_STRATEGIES;
-  if (rest > 0)
-    details.push(`The table of banks lists ${counted(rest, 'more strategy', 'more strategies')}.`);
   if (command === 'simulate') details.push(...unusedStrategiesInWords(report));
   const headline = `${subjectOf(names, report.banks)} ${names.length === 1 ? 'was an attacker' : 'were attackers'}`;
   return { topic: 'Attack', headline, tone: 'bad', details };
@@ -138,19 +132,21 @@ function howToAttack(report: Report, command: DryRunCommand): string {
 /** Describes what became of an attacker that differs from the result on `keys` keys. */
 function fateOf(bank: BankReport, keys: number): string {
   if (bank.state === 'faulty') return `It is proven faulty: it ${evidenceOf(bank)}`;
-  if (keys > 0) return `It was outvoted on ${counted(keys, 'key')}`;
   const state = shownState(bank, keys);
+  if (state === 'outvoted') return `It was outvoted on ${counted(keys, 'key')}`;
+  const outvoted = keys > 0 ? `: it was outvoted on ${counted(keys, 'key')}` : '';
   // A strategy for leaders does nothing in a dry run in which its bank never leads.
-  const reason = state === 'not-caught' ? ': it left no proof, or had no chance to attack' : '';
+  const reason = state === 'not-caught' ? ': it left no proof, or had no chance to attack' : outvoted;
   return `Its final state is “${STATE_WORD[state]}”${reason}`;
 }
 
-/** Counts the final states of several attackers. */
+/** Counts the final states of several attackers, and names the banks in each state if the states differ. */
 function fatesOf(group: readonly BankReport[], differing: ReadonlyMap<string, number>): string {
   const words = group.map((bank) => STATE_WORD[shownState(bank, differing.get(bank.id) ?? 0)]);
-  const counts = [...new Set(words)].map(
-    (word) => `${grouped(words.filter((each) => each === word).length)} × “${word}”`,
-  );
+  const counts = [...new Set(words)].map((word) => {
+    const names = group.filter((_, i) => words[i] === word).map(({ id }) => id);
+    return `${grouped(names.length)} × “${word}”${names.length < group.length ? ` (${fewNames(names)})` : ''}`;
+  });
   return `Their final states: ${counts.join(', ')}`;
 }
 

@@ -14,7 +14,24 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
+/** The most lines that a first command prints, so that they fit on one screen. */
+const MAX_LINES = 40;
+
+const linesOf = (text: string): number => text.split('\n').length - 1;
+
+it('the evaluators’ command prints at most 40 lines, with each fact once and each attacker’s state', async () => {
+  const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
+  const { stdout } = await concordat(cwd, .../^npx concordat (.*)/m.exec(page)![1]!.split(' '));
+  expect(linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
+  const [root] = /\b[0-9a-f]{8}(?=[0-9a-f]{56})/.exec(stdout)!;
+  const text = stdout.replaceAll(/\s+/g, ' ');
+  for (const fact of [root, 'less than naive', ' kB', ' MB', 'to agree', '“differs much”', 'proven faulty'])
+    expect(text.split(fact), fact).toHaveLength(2);
+});
+
 describe('the README', () => {
+  it('has at most 1,200 words', () => expect(readme.match(/\S+/g)!.length).toBeLessThanOrEqual(1200));
+
   it('leads to a guide with every option of a command, and only to files that exist', async () => {
     for (const command of ['reconcile', 'simulate', 'verify']) {
       const { stdout } = await concordat(cwd, command, '--help');
@@ -26,18 +43,9 @@ describe('the README', () => {
 });
 
 describe('the example that npm start runs', () => {
-  it('decides disputed keys through slices, beats naive broadcast and gives a seal that verifies', async () => {
+  it('prints at most 40 lines, decides disputed keys, beats naive broadcast and gives a seal that verifies', async () => {
     const schema = join(ROOT, 'examples/bank-branches/schema.json');
-    const options = [
-      '--schema',
-      schema,
-      '--adversary',
-      'bank-4=falsify',
-      '--baseline',
-      '--seed',
-      '1',
-      '--json',
-    ];
+    const options = ['--schema', schema, '--adversary', 'bank-4=falsify', '--baseline', '--seed', '1'];
     const { code, stdout } = await concordat(
       cwd,
       'reconcile',
@@ -45,11 +53,16 @@ describe('the example that npm start runs', () => {
       ...writeSnapshots(join(cwd, 'data')),
     );
     expect(code).toBe(0);
-    const report = JSON.parse(stdout);
-    expect(report).toMatchObject({ banks: 7, faults: 2, agreement: true, violations: [], skippedRows: [] });
-    expect(report.keys.total).toBeGreaterThan(29_000);
-    expect(report.keys.disputed).toBeGreaterThan(10);
-    expect(report.bytes.total).toBeLessThan(report.naive.bytes / 20);
+    // Before the summary, npm prints four lines and the script prints its command.
+    expect(5 + linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
+    expect(stdout).toMatch(
+      /7 banks, of which 2 .*“differs\s+much”.*\n {2}Next .*\n {2}Keys .*\n {2}Written /s,
+    );
+    const figure = (pattern: RegExp): number => Number(pattern.exec(stdout)![1]!.replaceAll(',', ''));
+    expect(stdout).toContain('✔ agreed\n');
+    expect(figure(/of ([\d,]+) keys/)).toBeGreaterThan(29_000);
+    expect(figure(/▒ disputed (\d+)/)).toBeGreaterThan(10);
+    expect(figure(/(\d+)× less than naive/)).toBeGreaterThan(20);
     const rows = readFileSync(join(cwd, 'out/reconciled.csv'), 'utf8').trimEnd().split('\n');
     expect(rows.length).toBeGreaterThan(28_900);
     expect(rows).toContainEqual(expect.stringMatching(/^0001,001,/));

@@ -91,7 +91,7 @@ describe('a tick', () => {
     writeFileSync(join(cwd, 'bank-4.csv'), table({ 2: ['3', 'Owner 3', 'bad'] }));
     const skipped = await run('--skip-bad-rows');
     expect(skipped.stdout).toContain('! agreed, 1 row left out');
-    expect(skipped.stdout).toMatch(/rejects\.csv +rows that were left out/);
+    expect(skipped.stdout).toContain('listed in rejects.csv');
     expect(skipped.stdout).not.toContain('✔');
     expect(read('out/report.html')).not.toContain('✔');
     const seal = ['verify', '--manifest', 'out/manifest.json', 'out/seal.json'];
@@ -131,7 +131,7 @@ describe('names of banks', () => {
   it('that hold what separates names are told apart in all that is written', async () => {
     files[3] = 'a, b;c.csv';
     writeFileSync(join(cwd, files[3]!), table({ 2: ['3', 'Else', '9.00'] }));
-    const { code, stdout } = await run();
+    const { code, stdout } = await run('--verbose');
     expect(code).toBe(0);
     const [first] = breaks();
     expect(first!.dissenters).toBe('"a, b;c"');

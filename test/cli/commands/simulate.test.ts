@@ -14,7 +14,7 @@ const SMALL = ['simulate', '--banks', '4', '--records', '60'];
 
 describe('simulate', () => {
   it('prints a summary in 80 columns without colour on a pipe', async () => {
-    const { code, stdout, stderr } = await concordat(cwd, ...SMALL);
+    const { code, stdout, stderr } = await concordat(cwd, ...SMALL, '--verbose');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(
       /✔ agreed.*No attacker was simulated.*--adversary.*than naive broadcast.*bank-1 │ honest │ = agreed +│ [0-9a-f]{8} .*Traffic.*Rounds/s,
@@ -29,10 +29,7 @@ describe('simulate', () => {
     const { code, stdout } = await concordat(cwd, 'simulate', ...options);
     expect(code).toBe(0);
     expect(stdout).toContain('7 banks, of which 1 may be Byzantine');
-    expect(stdout).toMatch(/“falsify”: alters 5% of its records.*Byzantine │ ! outvoted/s);
-    expect(stdout).toMatch(
-      /In short +bank-\d was an attacker\n +All 6 honest banks hold the same root\n.*naive broadcast\n\n$/,
-    );
+    expect(stdout).toMatch(/“falsify”: alters 5% of its records.*It was outvoted on/s);
   });
 
   it('says that no attacker ran if a strategy is named but no bank is Byzantine', async () => {

@@ -3,8 +3,9 @@ import { progressOn } from '../../../src/cli/progress.js';
 import { REPEATABLE, STATEMENT_TYPES } from '../../../src/consortium/signing/statement.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
 import { evidenceName } from '../../../src/protocol/evidence/format.js';
+import type { Report } from '../../../src/report/model/report.js';
 import { exitCodeOf, failureLine } from '../../../src/report/terminal/failure.js';
-import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
+import { summarise } from '../../../src/report/terminal/summary.js';
 import { evidenceInWords } from '../../../src/report/text/bank-words.js';
 import { drawTable, label, stackedBar, widthOf } from '../../../src/report/text/layout.js';
 import {
@@ -17,12 +18,15 @@ import {
   percent,
   ratio,
 } from '../../../src/report/text/numbers.js';
+import type { DryRunCommand } from '../../../src/report/text/overview.js';
 import { paintFor } from '../../../src/report/text/paint.js';
 import { printable } from '../../../src/report/text/printable.js';
 import { inputError, usageError } from '../../../src/system/errors.js';
 import { sampleBank, sampleReport } from '../../report/html/sample-report.js';
 
 const plain = paintFor({}, {});
+const verbose = (report: Report, command: DryRunCommand = 'reconcile'): string[] =>
+  summarise(report, 't', plain, undefined, { command, verbose: true });
 
 it('distances are told in a unit that people read, with their figures grouped', () => {
   const told = ['7633.64', '1 day', '2300 days', '1.5 s', '172799 s', '172800 s', '206405735.037 s'].map(
@@ -284,16 +288,16 @@ describe('the summary of a simulation', () => {
   ];
 
   it('opens with the verdict and the banks, and suggests no next step', () => {
-    const lines = summariseSimulation(sampleReport(), plain);
+    const lines = verbose(sampleReport(), 'simulate');
     expect(lines[4]).toMatch(/^ {2}Attack +bank-04 was an attacker/);
     expect(lines.join('\n')).toMatch(
-      /the same root.*43× less than naive.*final state.*Traffic.*Rounds +7.*Result root.*message type.*Keys/s,
+      /the same root.*43× less than naive.*final state.*message type.*Traffic.*Rounds +7.*Keys/s,
     );
     expect(lines.join('\n')).not.toContain('Next');
   });
 
   it('shows the role, final state and own root of every bank within 80 columns', () => {
-    const lines = summariseSimulation(sampleReport({ perBank }), plain);
+    const lines = verbose(sampleReport({ perBank }), 'simulate');
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     const text = lines.join(' ').replace(/[\s│]+/g, ' ');
     for (const row of [
@@ -306,8 +310,22 @@ describe('the summary of a simulation', () => {
       expect(text).toContain(row);
   });
 
+  it('gives the state of each attacker by default, and lists only the honest banks that did not agree', () => {
+    const more = [
+      sampleBank('e', { adversary: 'equivocate', state: 'behind' }),
+      sampleBank('f', { adversary: 'crash', state: 'silent' }),
+      sampleBank('g', { adversary: 'crash' }),
+      sampleBank('h', { state: 'behind' }),
+    ];
+    const lines = summarise(sampleReport({ perBank: [...perBank, ...more] }), 't', plain);
+    expect(lines.join(' ').replace(/\s+/g, ' ')).toMatch(
+      /b, .*“not caught”.*c, .*“silent”.*d, .*“differs much”.*e, .*“behind”.*“silent” \(f\), 1 × “not caught” \(g\)/,
+    );
+    expect(lines.flatMap((line) => /^ {2}│ (\w) /.exec(line)?.[1] ?? [])).toEqual(['h']);
+  });
+
   it('explains Byzantine banks and names the last epoch only where that applies', () => {
-    const text = (changes: object) => summariseSimulation(sampleReport(changes), plain).join('\n');
+    const text = (changes: object) => verbose(sampleReport(changes), 'simulate').join('\n');
     expect(text({ perBank: [sampleBank('a')] })).not.toMatch(/The guarantees cover|last epoch/);
     expect(text({ epochs: 2 })).toContain('those of the last epoch');
   });
@@ -317,8 +335,7 @@ describe('the summary of a simulation', () => {
       Array.from({ length: 100 }, (_, i) =>
         sampleBank(`bank-${i}`, { state: i < silent ? 'silent' : 'agreed' }),
       );
-    const text = (silent: number) =>
-      summariseSimulation(sampleReport({ perBank: many(silent) }), plain).join('\n');
+    const text = (silent: number) => verbose(sampleReport({ perBank: many(silent) }), 'simulate').join('\n');
     expect(text(0)).toContain('  100 banks, which agreed');
     expect(text(33)).toContain('and 80 other banks; --json lists all');
   });
@@ -326,7 +343,7 @@ describe('the summary of a simulation', () => {
 
 describe('the summary', () => {
   it('fits 80 columns and says what matters', () => {
-    const lines = summarise(sampleReport(), 'accounts', plain);
+    const lines = verbose(sampleReport());
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     const text = lines.join('\n');
     for (const part of [
@@ -334,7 +351,7 @@ describe('the summary', () => {
       '✘ faulty',
       'strategy equivocate',
       '43× less than naive broadcast',
-      '16× less than compressed naive broadcast',
+      'Naive, compressed',
       '11 message delays until every honest bank has the seal',
       '1,234 messages',
       '567 kB',
@@ -346,7 +363,9 @@ describe('the summary', () => {
   it('keeps its places with names of 64 bytes', () => {
     const name = 'ü'.repeat(32);
     const perBank = [sampleBank(name, { adversary: 'equivocate' }), sampleBank('b', { state: 'silent' })];
-    const lines = summarise(sampleReport({ perBank }), 'title '.repeat(20), plain);
+    const lines = summarise(sampleReport({ perBank }), 'title '.repeat(20), plain, undefined, {
+      verbose: true,
+    });
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.join('\n')).toContain(`${'ü'.repeat(23)}…`);
     expect(lines.join('\n')).toContain('! agreed, 7 keys open');
@@ -362,7 +381,7 @@ describe('the summary', () => {
   it('fits with a hundred banks, and lists those that did not agree', () => {
     const perBank = Array.from({ length: 100 }, (_, i) => sampleBank(`bank-${i}-${'x'.repeat(30)}`));
     perBank[70] = sampleBank('bank-70', { state: 'silent' });
-    const lines = summarise(sampleReport({ banks: 100, perBank }), 'accounts', plain);
+    const lines = verbose(sampleReport({ banks: 100, perBank }));
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.join('\n')).toContain('· silent');
     expect(lines.join('\n')).toContain('and 99 other banks');
@@ -415,7 +434,7 @@ describe('the summary', () => {
     );
     const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const nothing = { certificateBytes: 0, resultRoot: '', accuracy: 0, keys };
-    const failed = summarise(sampleReport({ perBank, agreement: false, ...nothing }), 't', plain).join('\n');
+    const failed = verbose(sampleReport({ perBank, agreement: false, ...nothing })).join('\n');
     expect(failed).toContain('2 banks are Byzantine but the consortium tolerates 1, so no guarantee applies');
     expect(failed).not.toMatch(/Keys|Result|Certificate|Accuracy|less than naive/);
     const broken = summarise(sampleReport({ perBank, violations: ['x'] }), 't', plain).join('\n');
@@ -435,14 +454,14 @@ describe('the summary', () => {
 
   it('says how to get the compressed baseline where it was not measured', () => {
     const naive = { messages: 24, bytes: 24_400_000, compressedBytes: null };
-    expect(summarise(sampleReport({ naive }), 't', plain).join('\n')).toMatch(/--compress also compares/);
+    expect(verbose(sampleReport({ naive })).join('\n')).toMatch(/--compress also compares/);
   });
 
   it('of naive broadcast has no certificate, no views and no comparison with itself', () => {
     const keys = { total: 60, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const naive = { protocol: 'naive', certificateBytes: 0, views: 0, slots: 0, keys };
-    const text = summarise(sampleReport(naive), 't', plain).join('\n');
-    expect(text).toMatch(/Keys +60\n/);
+    const text = verbose(sampleReport(naive)).join('\n');
+    expect(text).toMatch(/Keys +60$/);
     expect(text).toMatch(/Rounds +7 message delays to agree\n/);
     expect(text).not.toMatch(/Certificate|0 views|than naive broadcast|unanimous/);
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { perKey } from '../../../src/reconcile.js';
 import type { Report } from '../../../src/report/model/report.js';
-import { summarise, summariseSimulation } from '../../../src/report/terminal/summary.js';
+import { summarise } from '../../../src/report/terminal/summary.js';
 import { widthOf } from '../../../src/report/text/layout.js';
 import { nextSteps } from '../../../src/report/text/next-steps.js';
 import { overviewOfDryRun, overviewOfSeal } from '../../../src/report/text/overview.js';
@@ -79,9 +79,17 @@ describe('the answer on the attack', () => {
     const run = report({ banks: 100, faults: 33, perBank });
     expect(answersOf(run).attack).toMatchObject({
       headline: '33 of 100 banks were attackers',
-      details: [expect.stringMatching(/and 29 more, strategy “crash”.*30 × “silent”, 3 × “not caught”/)],
+      details: [
+        expect.stringMatching(
+          /and 29 more, strategy “crash”.*30 × “silent” \(.*\), 3 × “not caught” \(.+, .+, .+\)/,
+        ),
+      ],
     });
-    expect(summariseSimulation(run, plain).filter((line) => line.includes('│ Byzantine'))).toHaveLength(33);
+    expect(
+      summarise(run, 't', plain, undefined, { command: 'simulate', verbose: true }).filter((line) =>
+        line.includes('│ Byzantine'),
+      ),
+    ).toHaveLength(33);
   });
 
   it('of a node claims only what the seal proves', () => {

@@ -56,7 +56,9 @@ describe('the reason for the slower backend', () => {
       expect(report.cryptography.bls).toBe('noble');
       expect(report.cryptography.fallback).toMatch(/^blst does not load: /);
       // Naive broadcast, which this runs as it is fast, has no certificate.
-      const lines = summarise({ ...report, certificateBytes: 145 }, 'a run', paintFor({}, {}));
+      const lines = summarise({ ...report, certificateBytes: 145 }, 'a run', paintFor({}, {}), undefined, {
+        verbose: true,
+      });
       expect(lines.join(' ').replaceAll(/\s+/g, ' ')).toContain(
         'signatures by noble, since blst does not load',
       );

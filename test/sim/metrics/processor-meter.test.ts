@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { BaseWriter } from '../../../src/data/base/base-writer.js';
-import { summariseSimulation } from '../../../src/report/terminal/summary.js';
+import { summarise } from '../../../src/report/terminal/summary.js';
 import { paintFor } from '../../../src/report/text/paint.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { ProcessorMeter } from '../../../src/sim/metrics/processor-meter.js';
@@ -34,7 +34,10 @@ async function withVerificationsOf(ms: number) {
       identity: { ...identity, verify: (...all) => counted(identity.verify(...all)) },
     },
   });
-  const summary = summariseSimulation(finished.report, paintFor(process.stdout, { NO_COLOR: '1' }));
+  const summary = summarise(finished.report, 't', paintFor({}, {}), undefined, {
+    command: 'simulate',
+    verbose: true,
+  });
   return { ...finished, computed, summary: summary.join(' ').replaceAll(/\s+/g, ' ') };
 }
 
