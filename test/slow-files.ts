@@ -130,6 +130,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',
   'test/package/figures.test.ts',
+  'test/package/phase-table.test.ts',
   'test/package/guides.test.ts',
   'test/package/replication-guides.test.ts',
   'test/package/package.test.ts',

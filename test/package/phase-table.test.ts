@@ -1,0 +1,63 @@
+import { expect, it } from 'vitest';
+import { countingSuite } from '../../src/consortium/signing/counting-suite.js';
+import { grouped } from '../../src/report/text/numbers.js';
+import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
+import { ProcessorMeter } from '../../src/sim/metrics/processor-meter.js';
+import { planOnGeneratedData } from '../../src/sim/simulate/generated-plan.js';
+import { textOf } from './documents.js';
+
+/** The message types of each step of the overview. */
+const PHASES: Readonly<Record<string, readonly string[]>> = {
+  Elect: ['new-view'],
+  Commit: ['commitment'],
+  Compare: ['draft'],
+  Disperse: ['slices'],
+  Agree: ['vote', 'certificate'],
+  Open: ['release', 'records'],
+  Seal: ['result', 'seal', 'compact-seal'],
+};
+
+/** Every message takes equally long, so the time at which it is sent gives its round. */
+const LATENCY_MS = 10;
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+it('the evaluators’ table has the rounds, bytes and verifications of each phase of a real epoch', async () => {
+  const plan = await planOnGeneratedData({ banks: 7, records: 1000, disputed: 0.01, seed: 1 });
+  const work = { signatures: 0, verifications: 0 };
+  // With verifications as its clock, the meter also counts those that the simulator computes only once.
+  const meter = new ProcessorMeter(7, () => work.verifications);
+  const phases = Object.entries(PHASES).map(([name, types]) => {
+    return { name, types, rounds: [] as number[], bytes: 0, verified: 0 };
+  });
+  let current = phases[0]!;
+  const record = new SimulatedConsortium({
+    schema: plan.schema,
+    banks: plan.epochs[0]!,
+    faults: plan.faults,
+    adversaries: plan.adversaries,
+    parameters: plan.manifestParameters,
+    seed: 1,
+    meter,
+    suite: countingSuite(plan.suite, work),
+    network: { ...plan.network, latencyMs: { min: LATENCY_MS, max: LATENCY_MS }, jitterMs: 0 },
+    onTrace(event) {
+      current.verified += sum(meter.take());
+      if (event.kind !== 'deliver') return;
+      current = phases.find(({ types }) => types.includes(event.label))!;
+      current.rounds.push(event.sentAt / LATENCY_MS + 1);
+      current.bytes += event.bytes.length;
+    },
+  }).runEpoch();
+  current.verified += sum(meter.take());
+
+  expect(sum(phases.map(({ bytes }) => bytes))).toBe(record.traffic.total.bytes);
+  expect(sum(phases.map(({ verified }) => verified))).toBe(
+    sum(record.work.map((each) => each.verifications)),
+  );
+  const rows = phases.map(({ name, rounds, bytes, verified }) => {
+    const span = [...new Set([Math.min(...rounds), Math.max(...rounds)])].join('–');
+    return `| ${name} | ${span} | ${rounds.length} | ${grouped(bytes)} | ${verified} |\n`;
+  });
+  expect(textOf('docs/evaluation.md')).toContain(rows.join(''));
+});
