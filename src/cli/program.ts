@@ -7,124 +7,116 @@ import { exitCodeOf, failureLine } from '../report/terminal/failure.js';
 
 /** A row of the table of commands. */
 interface CommandEntry {
+  /** Begins a group in the help, and names who uses its commands. */
+  readonly heading?: string;
   readonly summary: string;
   /** Imports the command's file, whose `define` adds its arguments, options, subcommands and action. */
   load(): Promise<{ define(command: Command): void }>;
 }
 
-type Commands = Readonly<Record<string, CommandEntry>>;
-
 /**
- * The commands under the headings of the help. A command's file is imported only when the command is named, so that
- * `--help` and `--version` load none of the library.
+ * Every command, in the order in which the help lists them. A command's file is imported only when the command is named, so
+ * that `--help` and `--version` load none of the library.
  */
-const COMMANDS_BY_USER: Readonly<Record<string, Commands>> = {
-  'For analysts who have the files:': {
-    reconcile: {
-      summary: 'Reconcile the banks’ copies of a table, one file each.',
-      load: () => import('./commands/reconcile.js'),
-    },
-    match: {
-      summary: 'Match the records that parties have with each other.',
-      load: () => import('../matching/cli/match.js'),
-    },
-    check: {
-      summary: 'Show how reconcile or match would read each file.',
-      load: () => import('./commands/check.js'),
-    },
-    schema: {
-      summary: 'Infer a schema from sample files, or write a ready-made one.',
-      load: () => import('./commands/schema.js'),
-    },
+export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
+  reconcile: {
+    heading: 'For analysts who have the files:',
+    summary: 'Reconcile the banks’ copies of a table, one file each.',
+    load: () => import('./commands/reconcile.js'),
   },
-  'For evaluators:': {
-    simulate: {
-      summary: 'Simulate a consortium with generated data and Byzantine banks.',
-      load: () => import('./commands/simulate.js'),
-    },
-    sweep: {
-      summary: 'Compare bytes with naive broadcast over a grid of settings.',
-      load: () => import('./commands/sweep.js'),
-    },
-    decide: {
-      summary: 'Simulate a vote among banks to approve or reject a question.',
-      load: () => import('../replication/cli/decide.js'),
-    },
-    compare: {
-      summary: 'Compare reconciliation and replication protocols under faults.',
-      load: () => import('../replication/cli/compare.js'),
-    },
-    playground: {
-      summary: 'Watch a simulated consortium under attack, in a browser.',
-      load: () => import('./commands/playground.js'),
-    },
+  match: {
+    summary: 'Match the records that parties have with each other.',
+    load: () => import('../matching/cli/match.js'),
   },
-  'For auditors:': {
-    verify: {
-      summary: 'Verify a seal, a receipt, a decision or an audit log offline.',
-      load: () => import('./commands/verify.js'),
-    },
-    receipt: {
-      summary: 'Write a proof of what a sealed result says about one key or match.',
-      load: () => import('./commands/receipt.js'),
-    },
+  check: {
+    summary: 'Show how reconcile or match would read each file.',
+    load: () => import('./commands/check.js'),
   },
-  'For banks that create a consortium:': {
-    keygen: {
-      summary: 'Generate a bank’s encrypted keystore and its public-key file.',
-      load: () => import('./commands/keygen.js'),
-    },
-    token: {
-      summary: 'Move a bank’s keys into a hardware token (PKCS#11).',
-      load: () => import('./commands/token.js'),
-    },
-    ceremony: {
-      summary: 'Run the trusted setup for zero-knowledge proofs of statistics.',
-      load: () => import('./commands/ceremony.js'),
-    },
-    manifest: {
-      summary: 'Propose a consortium’s manifest, or assemble the signed one.',
-      load: () => import('./commands/manifest.js'),
-    },
-    reveal: {
-      summary: 'Reveal this bank’s share of the genesis seed for a proposal.',
-      load: () => import('./commands/reveal.js'),
-    },
-    sign: {
-      summary: 'Sign the manifest, once all banks have revealed their shares.',
-      load: () => import('./commands/sign.js'),
-    },
+  schema: {
+    summary: 'Infer a schema from sample files, or write a ready-made one.',
+    load: () => import('./commands/schema.js'),
   },
-  'For operators of a node:': {
-    node: {
-      summary: 'Set up, check and run the node of one bank.',
-      load: () => import('./commands/node.js'),
-    },
-    partitions: {
-      summary: 'Run the partitions of a bank’s table on Temporal workers.',
-      load: () => import('./commands/partitions.js'),
-    },
-    export: {
-      summary: 'Write an epoch’s table and reports from a node’s store.',
-      load: () => import('./commands/export.js'),
-    },
-    breaks: {
-      summary: 'List, assign and resolve a bank’s breaks.',
-      load: () => import('./commands/breaks.js'),
-    },
-    rotate: {
-      summary: 'Replace a bank’s keys or the OPRF key shares while nodes run.',
-      load: () => import('./commands/rotate.js'),
-    },
-    log: {
-      summary: 'Verify a bank’s write-ahead log and history.',
-      load: () => import('./commands/log.js'),
-    },
+  simulate: {
+    heading: 'For evaluators:',
+    summary: 'Simulate a consortium with generated data and Byzantine banks.',
+    load: () => import('./commands/simulate.js'),
+  },
+  sweep: {
+    summary: 'Compare bytes with naive broadcast over a grid of settings.',
+    load: () => import('./commands/sweep.js'),
+  },
+  decide: {
+    summary: 'Simulate a vote among banks to approve or reject a question.',
+    load: () => import('../replication/cli/decide.js'),
+  },
+  compare: {
+    summary: 'Compare reconciliation and replication protocols under faults.',
+    load: () => import('../replication/cli/compare.js'),
+  },
+  playground: {
+    summary: 'Watch a simulated consortium under attack, in a browser.',
+    load: () => import('./commands/playground.js'),
+  },
+  verify: {
+    heading: 'For auditors:',
+    summary: 'Verify a seal, a receipt, a decision or an audit log offline.',
+    load: () => import('./commands/verify.js'),
+  },
+  receipt: {
+    summary: 'Write a proof of what a sealed result says about one key or match.',
+    load: () => import('./commands/receipt.js'),
+  },
+  keygen: {
+    heading: 'For banks that create a consortium:',
+    summary: 'Generate a bank’s encrypted keystore and its public-key file.',
+    load: () => import('./commands/keygen.js'),
+  },
+  token: {
+    summary: 'Move a bank’s keys into a hardware token (PKCS#11).',
+    load: () => import('./commands/token.js'),
+  },
+  ceremony: {
+    summary: 'Run the trusted setup for zero-knowledge proofs of statistics.',
+    load: () => import('./commands/ceremony.js'),
+  },
+  manifest: {
+    summary: 'Propose a consortium’s manifest, or assemble the signed one.',
+    load: () => import('./commands/manifest.js'),
+  },
+  reveal: {
+    summary: 'Reveal this bank’s share of the genesis seed for a proposal.',
+    load: () => import('./commands/reveal.js'),
+  },
+  sign: {
+    summary: 'Sign the manifest, once all banks have revealed their shares.',
+    load: () => import('./commands/sign.js'),
+  },
+  node: {
+    heading: 'For operators of a node:',
+    summary: 'Set up, check and run the node of one bank.',
+    load: () => import('./commands/node.js'),
+  },
+  partitions: {
+    summary: 'Run the partitions of a bank’s table on Temporal workers.',
+    load: () => import('./commands/partitions.js'),
+  },
+  export: {
+    summary: 'Write an epoch’s table and reports from a node’s store.',
+    load: () => import('./commands/export.js'),
+  },
+  breaks: {
+    summary: 'List, assign and resolve a bank’s breaks.',
+    load: () => import('./commands/breaks.js'),
+  },
+  rotate: {
+    summary: 'Replace a bank’s keys or the OPRF key shares while nodes run.',
+    load: () => import('./commands/rotate.js'),
+  },
+  log: {
+    summary: 'Verify a bank’s write-ahead log and history.',
+    load: () => import('./commands/log.js'),
   },
 };
-
-/** Every command, in the order of the help. */
-export const COMMANDS: Commands = Object.assign({}, ...Object.values(COMMANDS_BY_USER));
 
 /** The text with which every help ends. */
 export const EXIT_CODES = `
@@ -147,9 +139,10 @@ export async function run(args: readonly string[]): Promise<number> {
     .exitOverride()
     .configureOutput({ outputError: () => {}, writeErr: () => {} })
     .addHelpText('afterAll', EXIT_CODES);
-  for (const [heading, commands] of Object.entries(COMMANDS_BY_USER))
-    for (const [name, { summary }] of Object.entries(commands))
-      program.command(name).description(summary).helpGroup(heading);
+  for (const [name, { heading, summary }] of Object.entries(COMMANDS)) {
+    if (heading) program.commandsGroup(heading);
+    program.command(name).description(summary);
+  }
   program.commandsGroup('For everybody:').helpCommand(true);
   const named = args.find((arg) => Object.hasOwn(COMMANDS, arg));
   const command = program.commands.find((each) => each.name() === named);
