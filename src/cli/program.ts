@@ -7,6 +7,8 @@ import { exitCodeOf, failureLine } from '../report/terminal/failure.js';
 
 /** A row of the table of commands. */
 interface CommandEntry {
+  /** Begins a group in the help, and names who uses its commands. */
+  readonly heading?: string;
   readonly summary: string;
   /** Imports the command's file, whose `define` adds its arguments, options, subcommands and action. */
   load(): Promise<{ define(command: Command): void }>;
@@ -18,6 +20,7 @@ interface CommandEntry {
  */
 export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
   reconcile: {
+    heading: 'For analysts who have the files:',
     summary: 'Reconcile the banks’ copies of a table, one file each.',
     load: () => import('./commands/reconcile.js'),
   },
@@ -34,6 +37,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/schema.js'),
   },
   simulate: {
+    heading: 'For evaluators:',
     summary: 'Simulate a consortium with generated data and Byzantine banks.',
     load: () => import('./commands/simulate.js'),
   },
@@ -54,6 +58,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/playground.js'),
   },
   verify: {
+    heading: 'For auditors:',
     summary: 'Verify a seal, a receipt, a decision or an audit log offline.',
     load: () => import('./commands/verify.js'),
   },
@@ -61,11 +66,8 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Write a proof of what a sealed result says about one key or match.',
     load: () => import('./commands/receipt.js'),
   },
-  export: {
-    summary: 'Write an epoch’s table and reports from a node’s store.',
-    load: () => import('./commands/export.js'),
-  },
   keygen: {
+    heading: 'For banks that create a consortium:',
     summary: 'Generate a bank’s encrypted keystore and its public-key file.',
     load: () => import('./commands/keygen.js'),
   },
@@ -89,10 +91,18 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Sign the manifest, once all banks have revealed their shares.',
     load: () => import('./commands/sign.js'),
   },
-  node: { summary: 'Set up, check and run the node of one bank.', load: () => import('./commands/node.js') },
+  node: {
+    heading: 'For operators of a node:',
+    summary: 'Set up, check and run the node of one bank.',
+    load: () => import('./commands/node.js'),
+  },
   partitions: {
     summary: 'Run the partitions of a bank’s table on Temporal workers.',
     load: () => import('./commands/partitions.js'),
+  },
+  export: {
+    summary: 'Write an epoch’s table and reports from a node’s store.',
+    load: () => import('./commands/export.js'),
   },
   breaks: {
     summary: 'List, assign and resolve a bank’s breaks.',
@@ -129,7 +139,11 @@ export async function run(args: readonly string[]): Promise<number> {
     .exitOverride()
     .configureOutput({ outputError: () => {}, writeErr: () => {} })
     .addHelpText('afterAll', EXIT_CODES);
-  for (const [name, { summary }] of Object.entries(COMMANDS)) program.command(name).description(summary);
+  for (const [name, { heading, summary }] of Object.entries(COMMANDS)) {
+    if (heading) program.commandsGroup(heading);
+    program.command(name).description(summary);
+  }
+  program.commandsGroup('For everybody:').helpCommand(true);
   const named = args.find((arg) => Object.hasOwn(COMMANDS, arg));
   const command = program.commands.find((each) => each.name() === named);
   try {
