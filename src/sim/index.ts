@@ -15,6 +15,8 @@
  * Generate datasets, keys and a manifest for tests and examples.
  */
 
+export type { ProofCost } from '../protocol/local/epoch-record.js';
+export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
 export {
   type SimulateDecisionOptions,
@@ -22,6 +24,7 @@ export {
   type SimulatedVoter,
   simulateDecision,
 } from '../replication/sim/decisions/simulate-decision.js';
+export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
   BankState,

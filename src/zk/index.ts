@@ -1,4 +1,18 @@
-// The Groth16 prover, which a bank needs if its manifest requires proofs of statistics. It needs Node.js and the
-// optional packages `snarkjs` and `circom2`, which run in child processes. Verifying needs none of these. The
-// command `concordat ceremony` generates the proving key.
-export { openProver, type SnarkProver } from './prover/prover.js';
+/**
+ * The Groth16 prover, which a bank needs if its manifest requires proofs of statistics. It needs Node.js and the
+ * optional packages `snarkjs` and `circom2`, which run in child processes. Verifying needs none of these. The
+ * command `concordat ceremony` generates the proving key.
+ *
+ * @module concordat/zk
+ *
+ * @categoryDescription Proving
+ * Load a proving key, and give the prover to a simulation.
+ *
+ * @categoryDescription Errors
+ * Find out why the prover could not be opened, or failed.
+ */
+
+export type { ChunkWitness, Prover } from '../crypto/proofs/chunk.js';
+export type { VerificationKey } from '../crypto/proofs/groth16.js';
+export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
+export type { ZkError } from './tools/zk-error.js';

@@ -8,7 +8,7 @@ import { ROOT } from '../cli/built.js';
 import { V8_FLAGS } from '../runner/v8-flags.js';
 import { transpiled } from './consumer.js';
 import { docstringExamples } from './documents.js';
-import { FIXTURES } from './example-fixtures.js';
+import { FIXTURES, type Surroundings } from './example-fixtures.js';
 import { Installed, PACKAGE } from './installed.js';
 
 const run = promisify(execFile);
@@ -52,9 +52,9 @@ for (const path of process.argv.splice(2)) {
 `;
 
 /** Runs examples in one process, which loads the package only once, and returns the output of each. */
-async function outputsOf(paths: readonly string[]): Promise<string[]> {
+async function outputsOf(paths: readonly string[], variables: Surroundings['env'] = {}): Promise<string[]> {
   const args = [...V8_FLAGS, project.write('runner.mjs', RUNNER), ...paths];
-  const env = { ...process.env, FORCE_COLOR: '0' };
+  const env = { ...process.env, FORCE_COLOR: '0', ...variables };
   // The limit kills an example that hangs, before the test's own limit abandons it.
   const { stdout } = await run(process.execPath, args, { env, timeout: TIMEOUT_MS - 20_000 });
   return stdout.split('\0');
@@ -99,12 +99,13 @@ describe('the examples in docstrings', () => {
   it.for(programs.filter(({ file }) => FIXTURES[file]))(
     'print what their comments say, and exit: $place',
     { timeout: TIMEOUT_MS },
-    async (program) => {
+    async (program, { skip }) => {
       const fixture = FIXTURES[program.file]!;
+      if (fixture.lacks) skip(`needs ${fixture.lacks}`);
       const path = write(program);
       const surroundings = await fixture.start(dirname(path));
       try {
-        const [output] = await outputsOf([path]);
+        const [output] = await outputsOf([path], surroundings.env);
         expectPromisedOutput(program, output);
       } finally {
         await surroundings.stop?.();

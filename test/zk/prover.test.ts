@@ -92,7 +92,7 @@ describe('the prover', () => {
     mkdirSync(folder.at('node_modules'));
     for (const path of ['node_modules/@noble', 'node_modules/valibot'])
       symlinkSync(inPackage(path), folder.at(path), 'junction');
-    const program = `import { openProver } from './dist/zk/index.js'; openProver({ keys: 'development' }).catch((e) => console.log(e.code, e.message));`;
+    const program = `import { openProver } from 'concordat/zk'; openProver({ keys: 'development' }).catch((e) => console.log(e.code, e.message));`;
     const { stdout, stderr } = spawnSync(process.execPath, [folder.write('program.js', program)], {
       encoding: 'utf8',
       env: {},

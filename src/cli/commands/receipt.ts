@@ -52,7 +52,7 @@ export function define(command: Command): void {
   command
     .argument(
       '[folder]',
-      'the output of reconcile or export, a party’s folder from match, or a node’s folder of one epoch or period',
+      'the output of reconcile or export, or a node’s folder of one epoch or period',
       'out',
     )
     .option('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated);

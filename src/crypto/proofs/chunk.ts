@@ -28,6 +28,9 @@ export interface ChunkRow {
 /**
  * The input of one Groth16 proof, which covers a chunk of up to 32 rows in two columns. It contains the rows' values,
  * so it must go only to the bank's own prover. It is plain data that can be posted to a worker.
+ *
+ * @category Proving
+ * @experimental
  */
 export interface ChunkWitness {
   /** A field element that binds the proof to its context, so that a copy is invalid elsewhere. */
@@ -49,7 +52,12 @@ export interface ChunkWitness {
 /** The public input for one chunk: its witness without the secrets. */
 export type ChunkInstance = Omit<ChunkWitness, 'rows' | 'blinding'>;
 
-/** A Groth16 prover for chunks of rows. `openProver` returns one. */
+/**
+ * A Groth16 prover for chunks of rows. {@link openProver} returns one.
+ *
+ * @category Proving
+ * @experimental
+ */
 export interface Prover {
   /**
    * Creates one proof per witness, in order.

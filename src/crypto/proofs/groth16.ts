@@ -30,7 +30,7 @@ export interface Claim {
   readonly proof: Uint8Array;
 }
 
-/** A verifier of claims: a `VerificationKey`, or a substitute in simulations. */
+/** A verifier of claims: a {@link VerificationKey}, or a substitute in simulations. */
 export interface Verifier {
   /** Verifies a claim. Returns false for malformed input and never throws. */
   verify(claim: Claim): boolean;
@@ -65,6 +65,9 @@ const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
  * Soundness requires that nobody knows the key's trapdoor, which the ceremony must ensure. Proofs are
  * malleable: anybody can derive another valid proof from one. Security is about 100 bits, and none against a
  * quantum computer.
+ *
+ * @category Proving
+ * @experimental
  */
 export class VerificationKey {
   readonly #bytes: Uint8Array;

@@ -162,7 +162,7 @@ function byPair<T>(items: readonly T[], columns: number): T[][] {
 }
 
 /**
- * A proof of statistics that still lacks its Groth16 proofs. A `Prover` creates them from `witnesses`.
+ * A proof of statistics that still lacks its Groth16 proofs. A {@link Prover} creates them from `witnesses`.
  */
 export interface PreparedProof {
   /** The public part. */

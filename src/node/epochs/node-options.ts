@@ -34,7 +34,7 @@ export interface NodeOptions extends StoreOptions {
   /** The cryptographic suite; by default `defaultSuite` with the fastest BLS backend. */
   readonly suite?: Suite;
   /**
-   * The prover, required if the manifest demands proofs: the result of `openProver` for
+   * The prover, required if the manifest demands proofs: the result of `openProver` from `concordat/zk` for
    * the manifest's keys. If it fails, `onOutput` receives `refused` with its error code or
    * `NODE_PROVING_FAILED`, and the epoch continues without this bank's slices.
    */

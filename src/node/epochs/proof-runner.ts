@@ -27,7 +27,7 @@ export function expectProver({
   if (!proofs || (prover && equalBytes(prover.key.bytes, proofs.key))) return;
   const text = prover
     ? 'the prover has other keys than the manifest'
-    : 'the manifest requires proofs, but the bank has no prover';
+    : 'the manifest requires proofs: pass a prover of concordat/zk';
   throw nodeError({ code: 'NODE_PROVER_UNFIT' }, text);
 }
 

@@ -110,7 +110,12 @@ export interface ExcessDifference {
   readonly limit: number;
 }
 
-/** The cost of proofs for one bank in one epoch. */
+/**
+ * The cost of proofs for one bank in one epoch.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface ProofCost {
   /** The number of Groth16 proofs that the bank made, for all drafts. */
   proofs: number;

@@ -293,7 +293,10 @@ function proverOf(
   const conflict = proofsConflict(schema, parameters);
   if (conflict) optionError('proofs', conflict);
   if (prover === 'stand-in' || typeof prover?.proveSync === 'function') return prover;
-  return optionError('prover', "is needed for proofs: openProver({ keys: 'development' }), or 'stand-in'");
+  return optionError(
+    'prover',
+    "is needed for proofs: openProver({ keys: 'development' }) of concordat/zk, or 'stand-in'",
+  );
 }
 
 function oprfLimitsOf(

@@ -6,7 +6,12 @@ import type { ProofCost } from '../../protocol/local/epoch-record.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { ProofStatus } from '../../protocol/wire/proofs.js';
 
-/** The status and cost of one input's proof of its statistics. */
+/**
+ * The status and cost of one input's proof of its statistics.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface ProofReport extends Readonly<ProofCost>, Omit<ProofStatus, 'bank'> {
   /** The bank's name. */
   readonly bank: string;

@@ -196,7 +196,6 @@ export interface EpochReport {
   readonly statisticsWithheld: string | null;
   /**
    * Each input's proof of its statistics. Present if proofs are required and an honest bank has the result.
-   * @internal
    */
   readonly proofs?: readonly ProofReport[];
   /** The start barrier that preceded the epoch. It is absent for naive broadcast, and where crashes are simulated. */

@@ -31,12 +31,12 @@ export interface ConsortiumSettings extends NetworkOptions {
   readonly disclosureRateLimit?: number;
   /**
    * Whether banks must prove their statistics in zero knowledge; `none` by default. `required` needs `prover`.
-   * @internal
+   * @experimental
    */
   readonly proofs?: 'none' | 'required';
   /**
-   * The prover: one from `openProver`, or `stand-in`, which is fast and proves nothing.
-   * @internal
+   * The prover: one from `openProver` of `concordat/zk`, or `stand-in`, which is fast and proves nothing.
+   * @experimental
    */
   readonly prover?: DryRunProver;
   /** Called with a short description of each stage of the simulation. */

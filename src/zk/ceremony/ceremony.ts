@@ -140,7 +140,7 @@ function resultOf({ transcript, head }: CeremonyState, zkey: Buffer) {
 
 /**
  * Starts a ceremony by writing its terms into the folder. The caller gains no influence on the keys.
- * @throws {@link CeremonyError}, `ZkError`
+ * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function startCeremony(
   options: CeremonyOptions,
@@ -198,7 +198,7 @@ async function takeStep(
  * Verifies the ceremony, and adds this bank's signed contribution to the open phase, unless the bank has
  * already contributed to it. The contribution's secret comes from the system's random generator, in a process
  * that exits after the step. The secret may still reach swap space or a core dump.
- * @throws {@link CeremonyError}, `ZkError`
+ * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function contribute(
   options: CeremonyOptions,
@@ -228,7 +228,7 @@ export async function contribute(
  * phase 2 writes `proving.zkey` and `verification-key.json`. Calling it again with the beacon of the last
  * step is safe: it adds no step, and rewrites those two files if the ceremony is finished.
  * @param beacon 16 to 128 bytes in lower-case hex
- * @throws {@link CeremonyError}, `ZkError`
+ * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function finishPhase(options: CeremonyOptions, beacon: string): Promise<CeremonyStatus> {
   if (!BEACON.test(beacon)) refused('a beacon is 16 to 128 bytes in hex');
@@ -271,7 +271,7 @@ function close(options: CeremonyOptions, state: CeremonyState, beacon: string) {
  * - that the output files of a finished ceremony are its result.
  * @param banks the banks that the terms must list. Without them the result says nothing about who
  * contributed, since anybody can invent banks.
- * @throws {@link CeremonyError}, `ZkError`
+ * @throws {@link CeremonyError}, {@link ZkError}
  */
 export async function verifyCeremony(
   options: CeremonyOptions,

@@ -16,7 +16,12 @@ import { zkError } from '../tools/zk-error.js';
 import { circuitInput } from './circuit-input.js';
 import { developmentZkey, developmentZkeyFile } from './development-zkey.js';
 
-/** The options of `openProver`. */
+/**
+ * The options of {@link openProver}.
+ *
+ * @category Proving
+ * @experimental
+ */
 export interface ProverOptions {
   /**
    * The proving key: a file, or `'development'`. The file must be the `proving.zkey` of a ceremony that this
@@ -45,6 +50,9 @@ export interface ProverOptions {
 /**
  * A Groth16 prover that uses snarkjs. Pass it to `simulate` as `prover`; a bank opens its own from `proofKeys` in
  * its configuration. Its processes exist only during a call, so it needs no closing.
+ *
+ * @category Proving
+ * @experimental
  */
 export interface SnarkProver extends Prover {
   /** The verification key for this prover's proofs. Compare it with the key that the banks agreed on. */
@@ -63,7 +71,17 @@ export interface SnarkProver extends Prover {
  * proofs verified afterwards, both on the caller's thread. Proving is not constant-time, and witnesses may
  * reach swap space.
  *
- * @throws `ZkError`, as proving does; a `PROOF_…` code for a key with an invalid point.
+ * @throws {@link ZkError}, as proving does; a `PROOF_…` code for a key with an invalid point.
+ * @example
+ * ```ts
+ * import { openProver } from 'concordat/zk';
+ *
+ * // `concordat ceremony` has written this file.
+ * const prover = await openProver({ keys: { file: 'ceremony/proving.zkey' }, workers: 2 });
+ * console.log(prover.key.bytes.length); // 1600
+ * ```
+ * @category Proving
+ * @experimental
  */
 export async function openProver(options: ProverOptions): Promise<SnarkProver> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');

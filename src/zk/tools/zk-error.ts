@@ -1,6 +1,11 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/** The details of the errors that opening a prover or proving throws. */
+/**
+ * The details of the errors that opening a prover or proving throws.
+ *
+ * @category Errors
+ * @experimental
+ */
 export type ZkError =
   /** An optional package is missing or has the wrong version. `install` is the command that installs it. */
   | { readonly code: 'ZK_PACKAGE_MISSING'; readonly install: string }
@@ -17,7 +22,7 @@ export type ZkError =
   /** The caller's signal stopped the work. */
   | { readonly code: 'ZK_ABORTED' };
 
-/** Throws a `ZkError`. */
+/** Throws a {@link ZkError}. */
 export function zkError(detail: ZkError, message: string): never {
   throw new ConcordatError<ZkError>(detail, message);
 }

@@ -1,5 +1,12 @@
-// The reader for Parquet files. It needs the optional package `hyparquet`, and for files
-// that are compressed with LZ4 also `lz4-napi`.
+/**
+ * The reader for Parquet files. It needs the optional package `hyparquet`, and for files
+ * that are compressed with LZ4 also `lz4-napi`.
+ *
+ * @module concordat/sources/parquet
+ *
+ * @categoryDescription Reading
+ * Open a source for `readSource` of `concordat/sources`.
+ */
 
 import { expectSupportedOptions } from '../../options.js';
 import { openSandboxed } from '../../sandbox/open.js';
@@ -11,6 +18,21 @@ import type { Source, SourceOptions } from '../../source.js';
  * nested, or is floating-point and the dialect's `floats` is not `round`. Page checksums are verified if
  * present. The file is decoded in a child process, limited by `memoryMiB` and `timeoutSeconds`.
  * @throws a `ConcordatError` with the details of a `SourceError`
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { readSource } from 'concordat/sources';
+ * import { openParquet } from 'concordat/sources/parquet';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const { dataset } = await readSource(schema, await openParquet('accounts.parquet'));
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
+ * ```
+ * @category Reading
+ * @stable
  */
 export async function openParquet(path: string, options: SourceOptions = {}): Promise<Source> {
   expectSupportedOptions(path, options);

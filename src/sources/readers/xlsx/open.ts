@@ -1,4 +1,11 @@
-// The reader for Excel workbooks. It needs the optional packages `yauzl` and `saxes`.
+/**
+ * The reader for Excel workbooks. It needs the optional packages `yauzl` and `saxes`.
+ *
+ * @module concordat/sources/xlsx
+ *
+ * @categoryDescription Reading
+ * Open a source for `readSource` of `concordat/sources`.
+ */
 
 import { expectSupportedOptions } from '../../options.js';
 import { openSandboxed } from '../../sandbox/open.js';
@@ -11,6 +18,21 @@ import type { Source, SourceOptions } from '../../source.js';
  * Precision that the spreadsheet lost before saving cannot be detected. The file is decoded in a child
  * process, limited by `memoryMiB` and `timeoutSeconds`.
  * @throws a `ConcordatError` with the details of a `SourceError`
+ * @example
+ * ```ts
+ * import { defineSchema } from 'concordat';
+ * import { readSource } from 'concordat/sources';
+ * import { openXlsx } from 'concordat/sources/xlsx';
+ *
+ * const schema = defineSchema({
+ *   name: 'accounts', version: 1, absence: 'vote', key: ['id'],
+ *   fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+ * });
+ * const { dataset } = await readSource(schema, await openXlsx('accounts.xlsx', { sheet: 'Book' }));
+ * console.log(dataset.toObjects()); // [ { id: 1n, balance: '12.50' } ]
+ * ```
+ * @category Reading
+ * @stable
  */
 export async function openXlsx(path: string, options: SourceOptions = {}): Promise<Source> {
   expectSupportedOptions(path, options, 'sheet', 'layout');
