@@ -62,14 +62,16 @@ describe('the documentation', () => {
     );
   });
 
-  it('has at most 70,000 written words, and at most 700 in a guide', () => {
+  it('has at most 54,000 written words in docs, 60,000 in all, and 700 in a guide', () => {
     const others = ['CHANGELOG.md', 'SECURITY.md', 'circuits/README.md', 'findings/README.md'];
     const forTests = ['test/mutation/README.md', 'test/vectors/README.md'];
     const written = [...markdownFiles(), ...others, ...forTests].filter(
       (file) => !/^docs.generated/.test(file) && existsSync(join(ROOT, file)),
     );
     const words = (file: string): number => textOf(file).match(/\S+/g)!.length;
-    expect(written.reduce((sum, file) => sum + words(file), 0)).toBeLessThanOrEqual(70_000);
+    const total = (files: string[]): number => files.reduce((sum, file) => sum + words(file), 0);
+    expect(total(written)).toBeLessThanOrEqual(60_000);
+    expect(total(written.filter((file) => file.startsWith('docs')))).toBeLessThanOrEqual(54_000);
     expect(written.filter((file) => /^docs.guides/.test(file) && words(file) > 700)).toEqual([]);
   });
 
