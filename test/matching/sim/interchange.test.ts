@@ -89,7 +89,8 @@ describeWithExternalData('one period among 62 grid operators', () => {
   });
 
   it('gives the honest pairs the same counts beside 20 Byzantine parties', { timeout: 600_000 }, async () => {
-    const strategies = MATCHING_ADVERSARIES;
+    // These rules have no free text, so a party with false mentions would be an honest one.
+    const strategies = MATCHING_ADVERSARIES.filter((name) => name !== 'false-mentions');
     const indexes = [...[...all].keys()].filter((i) => i % 3 === 2);
     const byzantine = new Map(
       indexes.map((party, i) => [party, new Adversary(strategies[i % strategies.length]!)]),
