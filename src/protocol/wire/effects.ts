@@ -227,10 +227,7 @@ export type Output =
        */
       readonly draft?: DraftProposal;
       readonly outcome: Outcome | null;
-      /**
-       * The status of each input's proof, if the manifest requires proofs and this bank has the result.
-       * @internal
-       */
+      /** The status of each input's proof, if the manifest requires proofs and this bank has the result. */
       readonly proofs?: readonly ProofStatus[];
       /** @internal The executors' answers, if the epoch called for the reconcile function and this bank took part. */
       readonly executorReports?: readonly ExecutorReport[];
