@@ -17,6 +17,8 @@ import { bothSides } from '../../../src/matching/core/rows.js';
 import { NO_EFFECTS, type StepFilter } from '../../matching/sim/matching-node.js';
 import type { ByzantineParty, PartyContext } from '../../matching/sim/simulation.js';
 
+const NO_MENTIONS = encode(mentionsCodec(0, 0), []);
+
 /** The names of all strategies of a Byzantine party. */
 export const MATCHING_ADVERSARIES = [
   'silent',
@@ -135,9 +137,13 @@ class ChangeRows extends Strategy {
       state.exchange ??= this.#createExchange(peer, state);
       const step = received ? state.exchange.receive(received) : state.exchange.start();
       if (step.type !== 'waiting') state.next = null;
-      if (step.type === 'failed' || !step.send) continue;
-      this.send(peer, { type: 'numbered', attempt, index: state.ours.length, payload: step.send });
-      state.ours.push(step.send);
+      if (step.type === 'failed') continue;
+      // Under rules with free text, the counterparty computes no result before it has the mentions.
+      const hasMentions = step.type === 'done' && this.context.book.rules.referenceIn !== null;
+      for (const reply of [step.send, hasMentions ? NO_MENTIONS : null].filter((each) => each !== null)) {
+        this.send(peer, { type: 'numbered', attempt, index: state.ours.length, payload: reply });
+        state.ours.push(reply);
+      }
     }
   }
 
@@ -268,8 +274,6 @@ class FalseParent extends Strategy {
     return !hasForged;
   }
 }
-
-const NO_MENTIONS = encode(mentionsCodec(0, 0), []);
 
 /** Sends random mentions, of which a few name a row that does not exist, and returns the counterparty's digest as its own. */
 class FalseMentions extends Strategy {
