@@ -40,6 +40,7 @@ const ALONE = [
   'test/protocol/attacks/colliding-ids.test.ts',
   'test/protocol/local/memoised-suite.test.ts',
   'test/sim/metrics/processor-meter.test.ts',
+  'test/package/phase-table.test.ts',
   'test/campaign/epochs/recovery-campaign.test.ts',
 ];
 
