@@ -9,7 +9,7 @@
  *    have signed it, and could go on with no other.
  *
  * A bank signs nothing that only its counterparty asserts. A result holds each bank's day apart, and its parent is
- * either this bank's last result or one that bears this bank's signature.
+ * either this bank's last result or one that this bank has signed.
  */
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
