@@ -53,11 +53,19 @@ export function outputError(path: string, reason: string, options?: ErrorOptions
   );
 }
 
-/** Runs `read`, and rethrows any `ConcordatError` as `INPUT_UNREADABLE` for `file`. */
+/** Rethrows `VERSION_UNSUPPORTED` with the member `file`, so that it is not reported as damage or forgery. Ignores other errors. */
+export function rethrowUnsupportedVersion(file: string, error: unknown): void {
+  if (!isConcordatError(error, 'VERSION_UNSUPPORTED')) return;
+  if ('file' in error.detail) throw error;
+  throw new ConcordatError({ ...error.detail, file }, `${file}: ${error.message}`, { cause: error });
+}
+
+/** Runs `read`, and rethrows any `ConcordatError` but `VERSION_UNSUPPORTED` as `INPUT_UNREADABLE` for `file`. */
 export function asInput<T>(file: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
+    rethrowUnsupportedVersion(file, error);
     if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
     throw error;
   }

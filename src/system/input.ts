@@ -1,6 +1,7 @@
 // Reads input files, with a bound on their size and errors that name the file.
 
-import { inputError, systemReason } from './errors.js';
+import { expectDocumentVersion } from '../crypto/encoding/versions.js';
+import { asInput, inputError, systemReason } from './errors.js';
 import {
   accessSync,
   closeSync,
@@ -106,8 +107,8 @@ export function readText(file: string, limit: number): string {
 }
 
 /**
- * Reads and parses a JSON file.
- * @throws `INPUT_UNREADABLE`, with the line and column of a syntax error
+ * Reads and parses a JSON file. If it is one of Concordat's documents, its version is checked here for every reader.
+ * @throws `INPUT_UNREADABLE`, with the line and column of a syntax error; `VERSION_UNSUPPORTED`
  */
 export function readJson(file: string): unknown {
   return readJsonText(file).json;
@@ -119,8 +120,14 @@ export function readJsonText(
   limit = MAX_JSON_BYTES,
 ): { readonly json: unknown; readonly text: string } {
   const text = readText(file, limit);
+  const json = parseJson(file, text);
+  asInput(file, () => expectDocumentVersion(json));
+  return { json, text };
+}
+
+function parseJson(file: string, text: string): unknown {
   try {
-    return { json: JSON.parse(text), text };
+    return JSON.parse(text);
   } catch {
     // The error of `JSON.parse` is dropped, because it quotes the text.
     const error = findSyntaxError(text);

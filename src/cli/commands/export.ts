@@ -51,11 +51,12 @@ async function exportTable(flags: ExportFlags): Promise<void> {
   process.umask(process.umask(0o027) | 0o027);
   const config = readConfig(flags.config).orThrow();
   const suite = defaultSuite(await loadBls());
+  // The manifest is read first, because the results of another protocol version would look damaged.
+  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
   const epoch =
     flags.epoch ??
     latestListFile(config.results)?.result.epoch ??
     inputError(config.results, 'it has no epoch with rows yet');
-  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
   const { manifest } = configurationAt(latestConfiguration(genesis, config.successors, suite), epoch);
   const folder = epochFolder(config.results, epoch);
   if (!existsSync(folder))

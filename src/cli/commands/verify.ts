@@ -4,7 +4,7 @@ import { readManifest } from '../../consortium/manifest/documents.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { MATCHING_VERIFIER } from '../../matching/cli/verify.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
@@ -83,16 +83,21 @@ export function define(command: Command): void {
 }
 
 async function run(file: string, flags: VerifyFlags): Promise<void> {
-  const manifestJson = readJson(flags.manifest);
-  const json = readJson(file);
-  expectConsistentFlags(file, json, flags);
-  const suite = defaultSuite(await loadBls());
   const progress = progressOn(process.stderr);
-  progress.show('checking the seal');
   try {
+    const manifestJson = readJson(flags.manifest);
+    const json = readJson(file);
+    expectConsistentFlags(file, json, flags);
+    const suite = defaultSuite(await loadBls());
+    progress.show('checking the seal');
     const verified = await verify({ file, json, manifestJson, flags, suite }).finally(progress.clear);
     printPage(flags, verified.json, verified.page);
   } catch (error) {
+    if (isConcordatError(error, 'VERSION_UNSUPPORTED')) {
+      // The document is neither valid nor shown to be invalid.
+      if (flags.json) printJson({ valid: null, ...error.detail, reason: error.message });
+      throw new ConcordatError(error.detail, `cannot check ${error.message}`, { cause: error });
+    }
     if (flags.json && isConcordatError(error, 'NOT_VERIFIED')) {
       const { file, cause, reason } = error.detail as Extract<InputOutputError, { code: 'NOT_VERIFIED' }>;
       printJson({ valid: false, file, code: cause, reason });

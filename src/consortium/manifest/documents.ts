@@ -2,6 +2,7 @@
 
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import type { SignatureSuite } from '../signing/suite.js';
 import { Manifest } from './manifest.js';
@@ -135,7 +136,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
 /**
  * Reads and verifies a manifest document.
  * @param document parsed JSON of any shape
- * @throws {@link DocumentError}, an encoding error, or the errors of {@link Manifest.assemble}
+ * @throws {@link DocumentError}, `VERSION_UNSUPPORTED`, an encoding error, or the errors of {@link Manifest.assemble}
  */
 export function readManifest(document: unknown, suite: SignatureSuite): Manifest {
   const canonical = canonicalBytes('manifest', document);
@@ -175,6 +176,7 @@ export function canonicalBytes(
   };
   const problem = formatProblem(document, json);
   if (problem) return malformed(problem);
+  expectDocumentVersion(json);
   const { version, canonical } = json as Record<string, unknown>;
   if (version !== 1) return malformed('"version" is not 1');
   if (typeof canonical !== 'string') return malformed('"canonical" is not text');

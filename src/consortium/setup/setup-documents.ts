@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { bankNameProblem } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
@@ -168,6 +169,7 @@ export const inHex = (value: object): object =>
  * @throws `SETUP_DOCUMENT_MALFORMED`
  */
 export function readSetupDocument(json: unknown): SetupDocument {
+  expectDocumentVersion(json);
   const format = typeof json === 'object' && json !== null && 'format' in json ? json.format : undefined;
   switch (format) {
     case SETUP_FORMATS.keys: {

@@ -1,5 +1,6 @@
 // Password-encrypted keystores of EIP-2335, version 4. Keystores with scrypt or PBKDF2 can be opened; new
 // ones always use scrypt.
+
 import { ctr } from '@noble/ciphers/aes.js';
 import { pbkdf2 } from '@noble/hashes/pbkdf2.js';
 import { scrypt } from '@noble/hashes/scrypt.js';
@@ -8,6 +9,7 @@ import * as v from 'valibot';
 import { expectFunction, expectObject } from '../encoding/argument.js';
 import { copyBytes, equalSecrets, eraseBytes, expectBytes, fromHex, toHex, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
+import { expectVersion } from '../encoding/versions.js';
 
 /**
  * The errors of creating or opening a keystore. They never contain any part of the secret or the password.
@@ -130,6 +132,9 @@ const keystoreShape = v.strictObject({
   /** The version of the format. */
   version: v.literal(4),
 });
+
+/** The members by which a keystore of any version is recognised. */
+const versionedShape = v.object({ crypto: v.object({}), version: v.unknown() });
 
 /** Limits on the work of opening a keystore. */
 export interface OpeningLimits {
@@ -289,6 +294,7 @@ function expectOpenable(document: unknown, limits: OpeningLimits): Keystore {
       { code: 'KEYSTORE_COST_INVALID', cost: maxCost },
       `the greatest cost is not from ${MIN_KEYSTORE_COST} to ${MAX_OPENING_COST}`,
     );
+  if (v.is(versionedShape, document)) expectVersion('EIP-2335 keystore', document.version, 4);
   const parsed = v.safeParse(keystoreShape, document, { abortEarly: true });
   if (!parsed.success) {
     const { path = [], message, expected } = parsed.issues[0];

@@ -9,8 +9,9 @@
  */
 
 import { crc32 } from 'node:zlib';
+import { expectVersion } from '../../crypto/encoding/versions.js';
 import { getOrInsert } from '../../data/maps.js';
-import { inputError, outputError } from '../../system/errors.js';
+import { asInput, inputError, outputError } from '../../system/errors.js';
 import { closeSync, existsSync, openSync, readSync } from '../../system/files.js';
 import { createFiles, SECRET_FILE } from '../../system/output.js';
 import {
@@ -268,9 +269,11 @@ export class SqliteFile {
     // One bit can hide the whole schema, so a new file must also have no pages for tables.
     const isNew = !readOnly && schema.length === 0 && this.#pragma('page_count') <= 1;
     if (!isNew) {
-      const wrongBits =
-        bitsIn(this.#pragma('application_id') ^ id) + bitsIn(this.#pragma('user_version') ^ VERSION);
+      const foundId = this.#pragma('application_id');
+      const version = this.#pragma('user_version');
+      const wrongBits = bitsIn(foundId ^ id) + bitsIn(version ^ VERSION);
       if (wrongBits === 1) throw damageError('its header has a flipped bit');
+      if (foundId === id) asInput(path, () => expectVersion('SQLite layout', version & 0xff, VERSION & 0xff));
       if (wrongBits > 1)
         (this.options.onForeign ?? inputError)(path, 'it is not of this version of concordat');
       if (tables.some((table, i) => schema[i]?.sql !== `CREATE TABLE ${table}`))

@@ -109,9 +109,7 @@ export class StateFolder {
       usageError(`--state: no file is named after ${listedNames(missing)}, as in the earlier runs`);
     this.books = names.map((name) => bookIn(store, schema, name));
     if (this.books.some(({ isOutdated }) => isOutdated))
-      usageError(
-        `--state: the rows in ${folder} have other fields than the schema, or another version wrote them; give a new folder`,
-      );
+      usageError(`--state: the rows in ${folder} have other fields than the schema; give a new folder`);
   }
 
   /**

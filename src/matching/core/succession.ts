@@ -14,6 +14,7 @@ import {
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 
 function malformed(reason: string): never {
   throw new ConcordatError<DocumentError>(
@@ -23,6 +24,7 @@ function malformed(reason: string): never {
 }
 
 function readSuccession(document: unknown, suite: Suite): Reconfiguration {
+  expectDocumentVersion(document);
   const { format, version, succession } = (document ?? {}) as Record<string, unknown>;
   if (format !== RECONFIGURATION_FORMAT || version !== 1 || typeof succession !== 'string')
     malformed('it is not a reconfiguration file');

@@ -7,6 +7,7 @@
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, struct, varint } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectVersion } from '../../crypto/encoding/versions.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { PackedBytes } from '../core/exchange/row-codec.js';
 import { leafContents } from '../core/pair/body.js';
@@ -19,6 +20,7 @@ export const PROOFS_FILE = 'proofs.jsonl';
 export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
 
 const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
+const ANY_HEADER = /^{"format":"concordat-match-proofs","version":(\d+)/;
 
 const pairCodec = struct<{ coSigned: CoSignedResult; bodyKey: Uint8Array; matches: number }>({
   coSigned: coSignedResultCodec,
@@ -60,7 +62,9 @@ export function findMatch(
   match: number,
 ): { source: ReceiptSource; leaf: number } | number {
   const lines = linesOf(bytes);
-  if (lines.next().value !== HEADER) damaged('its first line is not the header of a file of proofs');
+  const header = lines.next().value ?? '';
+  expectVersion('concordat-match-proofs', Number(ANY_HEADER.exec(header)?.[1]), 1);
+  if (header !== HEADER) damaged('its first line is not the header of a file of proofs');
   const unquoted = (line: string): Uint8Array => fromHex(line.slice(1, -1), 'line');
   let before = 0;
   for (const line of lines) {

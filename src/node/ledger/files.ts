@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
-import { inputError, systemReason } from '../../system/errors.js';
+import { expectVersion } from '../../crypto/encoding/versions.js';
+import { asInput, inputError, systemReason } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
 
@@ -36,7 +37,7 @@ export const epochFolders = (results: string): string[] => pathsIn(results, /^\d
 
 /**
  * Parses and validates JSON text. An error names the invalid member, but never quotes its value.
- * @throws `INPUT_UNREADABLE` for `source`
+ * @throws `INPUT_UNREADABLE` or `VERSION_UNSUPPORTED` for `source`
  */
 export function parseJsonAs<S extends v.GenericSchema>(
   shape: S,
@@ -44,7 +45,12 @@ export function parseJsonAs<S extends v.GenericSchema>(
   source: string,
 ): v.InferOutput<S> {
   const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text, { abortEarly: true });
-  return parsed.success ? parsed.output : inputError(source, describeIssue(parsed.issues[0]));
+  if (parsed.success) return parsed.output;
+  const [issue] = parsed.issues;
+  // Shapes begin with `version`, so another version is always the first issue.
+  if (issue.type === 'literal' && v.getDotPath(issue) === 'version')
+    asInput(source, () => expectVersion('format', issue.input, Number(issue.expected)));
+  return inputError(source, describeIssue(issue));
 }
 
 /** Describes a failed validation. Valibot's own message is not used, because it quotes the value. */

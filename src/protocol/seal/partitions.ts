@@ -9,6 +9,7 @@ import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Totals } from '../../data/outcome/totals.js';
 import { formatTimestamp } from '../../data/schema/date.js';
@@ -171,6 +172,7 @@ export const partitionsSummary = ({
 export function checkPartitions(trusted: Manifest, document: unknown, suite: Suite): VerifiedPartitions {
   if ((document as PartitionsDocument | null)?.format !== 'concordat-partitions')
     refuse({ code: 'PARTITIONS_MALFORMED' }, '"format" is not "concordat-partitions"');
+  expectDocumentVersion(document);
   const { partitions, ...summary } = document as Record<string, unknown>;
   const verified = checkPartitionSeals(trusted, partitions, suite);
   if (!matchesJson(summary, partitionsSummary(verified)))

@@ -10,6 +10,7 @@ import {
 import type { Suite } from '../../consortium/signing/suite.js';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { checkSeal } from './check-seal.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
@@ -32,6 +33,7 @@ export function followReconfiguration(
   document: unknown,
   suite: Suite,
 ): Configuration {
+  expectDocumentVersion(document);
   const { format, version, succession, seal: last } = (document ?? {}) as Record<string, unknown>;
   if (format !== RECONFIGURATION_FORMAT || version !== 1 || typeof succession !== 'string') {
     const reason = 'it is not a reconfiguration file';

@@ -20,7 +20,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * @param options `schema` types the key and the row. It must be the schema that the banks signed for the receipt's epoch.
  * @throws a `ConcordatError` with a code: `SCHEMA_MISMATCH` for another schema, `RECEIPT_…` or `MERKLE_…` for an invalid receipt,
  * `VALUE_…` for an invalid value in it, `OPRF_…` or `ENCODING_…` for an invalid transcript, and
- * the codes of `verifySeal` for an invalid manifest or reconfiguration
+ * the codes of `verifySeal` for an invalid manifest or reconfiguration, or an unknown version
  * @example
  * ```ts
  * import { readFileSync } from 'node:fs';

@@ -13,7 +13,8 @@ import type { VerifyOptions } from './verifier.js';
  * @param manifest the parsed JSON of `manifest.json`
  * @param seal the parsed JSON of `seal.json`
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or `BLS_…` for an
- * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal
+ * invalid manifest, `RECONFIGURATION_…` for an invalid reconfiguration, and `SEAL_…` for an invalid seal. Only
+ * `VERSION_UNSUPPORTED` is no verdict: this release cannot check that version, so treat the document as unverified.
  * @example
  * ```ts
  * import { defineSchema, reconcile } from 'concordat';

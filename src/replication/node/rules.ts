@@ -7,6 +7,7 @@ import {
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalOrAbsent, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { isTable } from '../../data/schema/schema.js';
 import type { ConsortiumRules } from '../../node/service/consortium-rules.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
@@ -52,6 +53,7 @@ export const logReconfiguration = (successor: Manifest, final: AuditAnchor): obj
  * @throws `INPUT_UNREADABLE` for `file`
  */
 function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, suite: Suite) {
+  asInput(file, () => expectDocumentVersion(json));
   const { format, version, manifest, checkpoint } = (json ?? {}) as Record<string, unknown>;
   if (
     format !== RECONFIGURATION_FORMAT ||

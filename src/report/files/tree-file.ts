@@ -23,6 +23,7 @@ import {
   u32,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { expectVersion } from '../../crypto/encoding/versions.js';
 import { rootOfLeaves } from '../../crypto/merkle/layers.js';
 import type { BaseStore } from '../../data/base/base.js';
 import { hashEncodedLeaves, MAX_LEAF_BYTES, rowOf } from '../../data/base/leaf.js';
@@ -33,7 +34,7 @@ import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { receiptError } from '../../protocol/seal/receipts/receipt.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
-import { inputError } from '../../system/errors.js';
+import { asInput, inputError } from '../../system/errors.js';
 import { InputFile, readJson } from '../../system/input.js';
 import type { FileContent } from '../../system/output.js';
 import { jsonText } from '../text/formats.js';
@@ -96,7 +97,10 @@ class TreeReader {
     private readonly seal: SealedRoots,
     private readonly file: InputFile,
   ) {
-    if (!equalBytes(file.read(FORMAT_LINE.length), FORMAT_LINE))
+    const line = file.read(FORMAT_LINE.length);
+    const version = /^concordat-tree (\d+)/.exec(String.fromCharCode(...line))?.[1];
+    asInput(file.path, () => expectVersion('concordat-tree', Number(version), 1));
+    if (!equalBytes(line, FORMAT_LINE))
       inputError(file.path, `it is not a ${TREE_FILE} as it is written beside a result`);
     this.header = this.#frame(headerCodec(format));
     if (

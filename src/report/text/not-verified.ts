@@ -1,6 +1,6 @@
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { formatPosition, type InputOutputError } from '../../system/errors.js';
+import { formatPosition, type InputOutputError, rethrowUnsupportedVersion } from '../../system/errors.js';
 import { counted, grouped } from './numbers.js';
 
 /** Explains why the canonical bytes of a document could not be decoded. Returns null for other errors. */
@@ -25,14 +25,15 @@ const WORDS: {
 };
 
 /**
- * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED`. This adds the name of `file` to the
- * error, which the verifiers themselves do not know.
+ * Runs `check`, and rethrows any `ConcordatError` but `VERSION_UNSUPPORTED` as `NOT_VERIFIED`. This adds the name of
+ * `file` to the error, which the verifiers themselves do not know.
  */
 export function asVerification<T>(file: string, check: () => T): T {
   try {
     return check();
   } catch (error) {
     if (!isConcordatError(error)) throw error;
+    rethrowUnsupportedVersion(file, error);
     const reason = `it does not verify: ${describeEncodingError(error) ?? error.message}`;
     throw new ConcordatError<InputOutputError>(
       { code: 'NOT_VERIFIED', file, cause: error.code, reason },

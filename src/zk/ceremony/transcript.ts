@@ -2,8 +2,10 @@ import * as v from 'valibot';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { identity } from '../../crypto/keys/identity.js';
+import { asInput } from '../../system/errors.js';
 import { unusable } from '../tools/zk-error.js';
 
 /** The errors of a ceremony. */
@@ -74,6 +76,7 @@ export function parseTranscript(json: string, file: string): Transcript {
   const result = v.safeParse(v.pipe(v.string(), v.parseJson(), SHAPE), json, { abortEarly: true });
   if (result.success) return result.output;
   const path = v.getDotPath(result.issues[0]);
+  if (path) asInput(file, () => expectDocumentVersion(JSON.parse(json)));
   return unusable(
     file,
     path ? `"${path.slice(0, 80)}" is not valid in a transcript` : 'it is not a transcript',

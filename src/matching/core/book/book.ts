@@ -4,6 +4,7 @@
  * docs/reference/matching.md has the rules. The book has no clock, and keeps nothing outside its store.
  */
 
+import { expectVersion } from '../../../crypto/encoding/versions.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { findMentions } from '../matcher/mentions.js';
 import { sideOf } from '../rows.js';
@@ -34,7 +35,7 @@ interface Head {
   readonly arrived: number;
 }
 
-/** The version of the stored values. A book of another version is outdated, like one with other fields. */
+/** The version of the stored values, which is the first item of the layout. */
 const STORE_VERSION = 3;
 
 const PARTIAL_RESTART =
@@ -60,7 +61,7 @@ export class Book {
   readonly #pairs = new Map<string, PairBook>();
   readonly #layout: string;
 
-  /** @throws `BOOK_INVALID` if the store is another bank's */
+  /** @throws `BOOK_INVALID` if the store is another bank's; `VERSION_UNSUPPORTED` */
   constructor(
     readonly rules: MatchingRules,
     readonly bank: string,
@@ -73,6 +74,7 @@ export class Book {
     this.#approved = store.table('approved');
     this.#changes = store.table('changes');
     this.#layout = layoutOf(rules);
+    expectVersion('book', JSON.parse(this.#head.layout)[0], STORE_VERSION);
     if (this.#head.bank !== bank) bookError(`the stored book is that of ${this.#head.bank}`);
   }
 

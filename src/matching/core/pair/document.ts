@@ -216,7 +216,8 @@ export function checkPairResult(
  * @param result the parsed JSON of the result
  * @param successions the parsed JSON of each `N.succession.json` that follows that manifest
  * @throws a `ConcordatError` with a code: `DOCUMENT_…` or `ENCODING_…` for a malformed document, `MANIFEST_…` or
- * `BLS_…` for an invalid manifest, and `RESULT_WRONG_CONSORTIUM`, `RESULT_UNSIGNED` or `RESULT_BALANCE_INVALID`
+ * `BLS_…` for an invalid manifest, and `RESULT_WRONG_CONSORTIUM`, `RESULT_UNSIGNED` or `RESULT_BALANCE_INVALID`.
+ * Only `VERSION_UNSUPPORTED` is no verdict: this release cannot check that version, so treat the document as unverified.
  * @category Verifying
  * @stable
  */

@@ -9,6 +9,7 @@ import { hexOf } from '../../../consortium/manifest/document-shapes.js';
 import { formatProblem } from '../../../consortium/manifest/documents.js';
 import { MAX_BANKS } from '../../../consortium/manifest/manifest.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../../crypto/encoding/versions.js';
 import { BASE_ENTRY_LENGTH } from '../../../data/base/opening.js';
 import { ENTRY_LENGTH } from '../../../data/outcome/result-tree.js';
 import type { Field } from '../../../data/schema/field.js';
@@ -161,6 +162,7 @@ const shape = v.strictObject({
  * @throws `RECEIPT_MALFORMED`
  */
 export function readReceipt(json: unknown): ReceiptDocument {
+  expectDocumentVersion(json);
   const read = v.safeParse(shape, json, { abortEarly: true });
   if (read.success) return read.output;
   const member = quoteText(v.getDotPath(read.issues[0]) ?? 'format');

@@ -94,7 +94,7 @@ export function decisionDocument(manifest: Manifest, record: DecisionRecord): De
  * @param document untrusted parsed JSON
  * @param options `allowWeakRule` accepts a certificate whose threshold does not tolerate the manifest's f
  * Byzantine banks
- * @throws a `DECISION_…` code, or an error of the document's format
+ * @throws a `DECISION_…` code, an error of the document's format, or `VERSION_UNSUPPORTED` if this release cannot check it
  * @category Decisions
  * @experimental
  */

@@ -3,6 +3,7 @@ import { hexOf } from '../../../consortium/manifest/document-shapes.js';
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import { decode, encode, u53 } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { expectDocumentVersion } from '../../../crypto/encoding/versions.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import type { Authenticator } from '../engine/authenticator.js';
 import type { Checkpoint } from '../engine/engine.js';
@@ -169,6 +170,7 @@ export function checkAudit(
   consortium: Uint8Array,
   checksOf: (engine: string) => AuditChecks | null,
 ): VerifiedAudit {
+  expectDocumentVersion(json);
   const parsed = v.safeParse(documentSchema, json, { abortEarly: true });
   if (!parsed.success)
     return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
