@@ -206,7 +206,7 @@ describe('every parameter of a manifest', () => {
     provenRows: 15,
     roles: 'roles.json',
   } satisfies Record<SettingName, unknown>;
-  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
+  type Chosen = Exclude<keyof ManifestBody, 'protocol' | 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
   type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
   const expected = {
     name: 'Four',

@@ -43,6 +43,8 @@ export interface ManifestDocument {
   readonly format: 'concordat-manifest';
   /** The version of the format. */
   readonly version: 1;
+  /** The protocol version of the consortium. */
+  readonly protocol: number;
   /** The name of the consortium. */
   readonly name: string;
   /**
@@ -94,6 +96,7 @@ export function manifestDocument(manifest: Manifest): ManifestDocument {
   return {
     format: 'concordat-manifest',
     version: 1,
+    protocol: manifest.protocol,
     name: manifest.body.name,
     consortiumId: toHex(manifest.consortiumId),
     faults: manifest.faults,

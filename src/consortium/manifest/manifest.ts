@@ -27,7 +27,6 @@ import { expectSchema } from '../../data/option-error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
 import type { VoteRoute } from '../consensus/committee.js';
-import { PROTOCOL_VERSION } from '../signing/statement.js';
 import type { IdentityScheme } from '../signing/suite.js';
 import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from './oprf-terms.js';
 import {
@@ -41,6 +40,7 @@ import {
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
+import { NEWEST_PROTOCOL, OLDEST_VERIFIED_PROTOCOL } from './protocol-version.js';
 import { executorCount, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
 import { expectTerms } from './terms.js';
@@ -85,6 +85,8 @@ export interface BankEntry extends BankPublicKeys {
 
 /** The signed contents of a manifest. */
 export interface ManifestBody {
+  /** The protocol version: see {@link Manifest.protocol}. */
+  readonly protocol: number;
   /** The name of the consortium. */
   readonly name: string;
   /** f, the number of Byzantine banks that are tolerated: n ≥ 3f + 1. */
@@ -119,8 +121,8 @@ export interface ManifestBody {
 /** The members of a body that share one byte. */
 type Flags = Pick<ManifestBody, 'dryRun' | 'emptyStart'>;
 
-/** A body in its encoded form, with the protocol version. */
-type SignedBody = Omit<ManifestBody, keyof Flags> & { readonly protocol: number; readonly flags: Flags };
+/** A body in its encoded form. */
+type SignedBody = Omit<ManifestBody, keyof Flags> & { readonly flags: Flags };
 
 /** The size of the largest consortium. Dispersal supports at most this many receivers. */
 export const MAX_BANKS = 256;
@@ -192,7 +194,7 @@ export function genesisCommitment(id: string, share: Uint8Array): Uint8Array {
 }
 
 const encodeBody = (codec: Codec<SignedBody>, body: ManifestBody): Uint8Array =>
-  encode(codec, { protocol: PROTOCOL_VERSION, ...body, flags: body });
+  encode(codec, { ...body, flags: body });
 
 /**
  * Returns the digest of a manifest's body, which every bank signs with its Ed25519 key. It omits the proofs of possession,
@@ -242,6 +244,11 @@ export class Manifest {
     this.sealQuorum = sealQuorum(this.faults);
     this.consortiumId = manifestDigest(body);
     this.genesisSeed = hash('genesis-seed', ...body.banks.map((bank) => bank.genesisShare));
+  }
+
+  /** The protocol version, which fixes messages, encodings and built-in rules. Only a successor can raise it. */
+  get protocol(): number {
+    return this.body.protocol;
   }
 
   /** The name of the consortium. */
@@ -347,12 +354,12 @@ export class Manifest {
     const { body, signatures } = decode(signedCodec, encoded);
     // Check the version first, because other versions encode the rest differently.
     const protocol = decode(u16, body.subarray(0, 2));
-    if (protocol !== PROTOCOL_VERSION)
+    if (protocol < OLDEST_VERIFIED_PROTOCOL || protocol > NEWEST_PROTOCOL)
       refuse({
         code: 'MANIFEST_MALFORMED',
-        reason: `it is of protocol version ${protocol}, and this software has version ${PROTOCOL_VERSION}`,
+        reason: `it is of protocol version ${protocol}, and this software has version ${NEWEST_PROTOCOL}`,
       });
-    const { protocol: _, flags, ...rest } = decode(bodyCodec, body);
+    const { flags, ...rest } = decode(bodyCodec, body);
     return Manifest.assemble({ ...rest, ...flags }, signatures, suite);
   }
 

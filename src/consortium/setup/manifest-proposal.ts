@@ -50,7 +50,9 @@ export interface ManifestProposal extends Omit<ManifestBody, 'banks' | 'dryRun' 
  * left out.
  */
 export interface ManifestProposalOptions
-  extends Omit<ManifestProposal, 'schema' | 'profile' | 'parameters' | 'oprf'> {
+  extends Omit<ManifestProposal, 'protocol' | 'schema' | 'profile' | 'parameters' | 'oprf'> {
+  /** The protocol version; the newest by default. */
+  readonly protocol?: number | undefined;
   /** The OPRF terms, under the `private` profile. By default the key is new, and each bank gets the allowance that it proposes. */
   readonly oprf?: (Omit<ProposedOprfTerms, 'allowances'> & OprfLimits) | undefined;
   /** The schema of the table. Leave it out if the consortium only replicates operations or takes decisions. */

@@ -64,6 +64,7 @@ const shapes = {
   proposal: v.strictObject({
     ...header(SETUP_FORMATS.proposal),
     digest: hex(32),
+    protocol: whole(1, 2 ** 16 - 1),
     name: v.pipe(
       v.string(),
       v.check((text) => labelProblem(text, 256) === null, 'is not a name'),
@@ -132,6 +133,7 @@ export function proposalDocument(proposal: ManifestProposal): object {
     format: SETUP_FORMATS.proposal,
     version: 1,
     digest: toHex(proposalDigest(proposal)),
+    protocol: proposal.protocol,
     name: proposal.name,
     faults: proposal.faults,
     profile: proposal.profile,

@@ -11,12 +11,6 @@ import { runOfStatement } from './run.js';
 import { type Slot, slotCodec, slotKey } from './slot.js';
 
 /**
- * The protocol version. It is part of every signed statement, so banks of different versions reject each
- * other's signatures.
- */
-export const PROTOCOL_VERSION = 7;
-
-/**
  * The types of statement that a bank signs. These strings are hashed and their order is encoded, so both are
  * part of the format. Some differ from the labels of their messages: `open` is signed in a new-view message,
  * `symbols` in a sketch request, `amendment` in an inclusion request, `missing` in a release request and
@@ -100,13 +94,12 @@ export function statementKey(statement: Omit<Statement, 'body'> & Partial<Statem
 const slotOrNone = nullable(slotCodec);
 
 /**
- * Returns the 32 bytes that are signed for a statement: a hash over protocol version, consortium, type,
- * epoch, slot and body, each length-prefixed.
+ * Returns the 32 bytes that are signed for a statement: a hash over consortium, type, epoch, slot and body,
+ * each length-prefixed. The consortium's id is a hash of its manifest, and so covers the protocol version.
  */
 export function statementDigest(consortiumId: Uint8Array, statement: Statement): Uint8Array {
   return hash(
     'statement',
-    uint64(PROTOCOL_VERSION),
     consortiumId,
     utf8(statement.type),
     uint64(statement.epoch),

@@ -62,7 +62,7 @@ export function successorTerms(
   change: MembershipChange,
   fingerprint?: string,
 ): { readonly ids: readonly string[] } & AgreedSettings {
-  const { name, parameters, proofs, oprf } = inForce.body;
+  const { protocol, name, parameters, proofs, oprf } = inForce.body;
   const file = change.type === 'remove' ? change.schema : undefined;
   const schema = file === undefined ? inForce.schema : readTableSchema(file);
   expectCanSucceed(inForce.schema, schema);
@@ -72,7 +72,7 @@ export function successorTerms(
   const ids = change.type === 'add' ? [...before, change.bank] : before.filter((id) => id !== change.bank);
   const most = maxFaults(ids.length);
   const faults = inForce.faults === maxFaults(inForce.size) ? most : Math.min(inForce.faults, most);
-  const terms = { name, faults, schema, parameters, profile: inForce.profile };
+  const terms = { protocol, name, faults, schema, parameters, profile: inForce.profile };
   expectTerms(terms, ids);
   const roles = successorRoles(inForce, change, ids);
   const contributors = proofs?.contributors.map((phase) => phase.filter((id) => ids.includes(id)));

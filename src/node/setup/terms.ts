@@ -17,6 +17,7 @@ import {
   defaultProvingTime,
   proofsConflict,
 } from '../../consortium/manifest/proof-terms.js';
+import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Role } from '../../consortium/manifest/roles.js';
 import { expectTerms } from '../../consortium/manifest/terms.js';
@@ -61,7 +62,8 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
   if (profile === 'shared' && predecessor?.profile === 'private')
     usageError('--profile shared: the manifest in force is private, and so are its successors');
   const parameters = { ...parametersOf(settings, profile, predecessor), ...functionOf(settings, context) };
-  const terms = { name, faults, schema, profile, parameters };
+  const protocol = before?.protocol ?? NEWEST_PROTOCOL;
+  const terms = { protocol, name, faults, schema, profile, parameters };
   const ids = banks.map(({ id }) => id);
   expectTerms({ ...terms, oprfAllowances: settings.oprfAllowances }, ids);
   const allowances = new Map(Object.entries(settings.oprfAllowances ?? {}));

@@ -12,6 +12,7 @@ import {
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
 import type { ProofTerms } from '../../consortium/manifest/proof-terms.js';
+import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
 import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { Bls } from '../../crypto/bls/bls.js';
@@ -160,6 +161,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
       suite,
     );
   const body: ManifestBody = {
+    protocol: before?.manifest.protocol ?? NEWEST_PROTOCOL,
     name: options.name,
     faults,
     schema,

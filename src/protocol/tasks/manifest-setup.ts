@@ -136,7 +136,8 @@ export class ManifestSetup {
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     this.#options = options;
     this.#suite = suite;
-    this.#terms = withProfileDefaults({ name, faults, schema, profile, parameters, banks: [] });
+    const protocol = predecessor?.manifest.protocol;
+    this.#terms = withProfileDefaults({ protocol, name, faults, schema, profile, parameters, banks: [] });
     expectTerms({ ...this.#terms, oprfAllowances: options.oprfAllowances }, banks);
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };
     const keyOffer =

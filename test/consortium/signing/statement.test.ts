@@ -58,13 +58,13 @@ describe('what is signed for a statement', () => {
     );
   });
 
-  it('is these bytes in protocol version 7', () => {
+  it('is these bytes in protocol version 8', () => {
     expect(digest(base)).toMatchInlineSnapshot(
-      `"cfc61ad06e077c0d418dd04fc7075ba68a042d1dbcb0d83f44aa95311e019c2c"`,
+      `"b1a59a3517514b2a49a166c9efae2b5778337312b7d1b151dc763d98e477552a"`,
     );
     expect(
       digest({ type: 'commitment', epoch: 0, slot: null, body: new Uint8Array(0) }),
-    ).toMatchInlineSnapshot(`"b2f2931163af06d50308913f8d6b37de8cb0c44cec84d712b2ebc613fcd46c8f"`);
+    ).toMatchInlineSnapshot(`"679788bb439d61e028fd6909c93930cd41fa02310902ed2a3c53deca6888f721"`);
   });
 
   it('does not slip from one field into the next', () => {

@@ -79,13 +79,12 @@ function createManifest({
     allowances: ids.map(() => allowance),
     commitments: polynomial.map(group.multiplyBase),
   };
-  const { parameters, banks } = consortium.manifest;
+  const { body: terms, banks } = consortium.manifest;
   const body = {
+    ...terms,
     name: 'oprf',
     faults,
     schema,
-    parameters,
-    dryRun: true,
     banks: ordered(banks),
     oprf,
   };

@@ -12,7 +12,7 @@ const read = (name: string) =>
 it('names both versions when it refuses the manifest and seal of an earlier protocol version', async () => {
   await expect(verifySeal(read('manifest.json'), read('seal.json'))).rejects.toMatchObject({
     code: 'MANIFEST_MALFORMED',
-    message: expect.stringContaining('it is of protocol version 5, and this software has version 7'),
+    message: expect.stringContaining('it is of protocol version 5, and this software has version 8'),
   });
 });
 

@@ -1,5 +1,6 @@
 import { genesisCommitment, Manifest, manifestDigest } from '../../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../../../src/consortium/manifest/parameters.js';
+import { NEWEST_PROTOCOL } from '../../../../src/consortium/manifest/protocol-version.js';
 import { defaultSuite } from '../../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { BankSecrets, publicKeys } from '../../../../src/crypto/keys/keys.js';
@@ -57,7 +58,15 @@ async function createTestBanks(): Promise<TestBanks> {
   const secrets = (id: string) => all.get(id)!.secrets;
   const manifestOf = (name: string): Manifest => {
     const banks = [...name].map((id) => all.get(id)!.entry);
-    const body = { name, faults: 1, schema, parameters: DEFAULT_PARAMETERS, dryRun: true, banks };
+    const body = {
+      protocol: NEWEST_PROTOCOL,
+      name,
+      faults: 1,
+      schema,
+      parameters: DEFAULT_PARAMETERS,
+      dryRun: true,
+      banks,
+    };
     const signatures = banks.map(({ id }) => secrets(id).sign(manifestDigest(body), suite.identity));
     return Manifest.assemble(body, signatures, suite);
   };
