@@ -73,6 +73,7 @@ import {
   partitionsFile,
 } from '../node/setup/partitions.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
+import { expectNodeRuns, openStateFolder } from '../node/storage/state-version.js';
 import { BankStore } from '../node/storage/store.js';
 import { consortiumLines, describeInheritance, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
@@ -522,7 +523,8 @@ class NewNodeFolder {
     const path = dirname(config);
     const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
-    for (const folder of ['state', 'successors']) makeDirectory(join(path, folder), 0o700);
+    makeDirectory(join(path, 'successors'), 0o700);
+    openStateFolder(join(path, 'state'));
     const directory = storeFolder(join(path, 'state'), chain.epoch);
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
     await store.close();
@@ -642,6 +644,7 @@ async function signSuccessor(
     change.type === 'terms'
       ? changedTerms(consortium.manifest, change)
       : successorTerms(consortium.manifest, change, fingerprint);
+  expectNodeRuns(config.directory, terms.agreed.protocol);
   // Without a module, a program may pass the function to `openBank`, which this command cannot check.
   if (existsSync(config.reconcileFunction))
     await expectFunction(terms.agreed, undefined, config.reconcileFunction);

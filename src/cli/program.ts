@@ -1,9 +1,11 @@
 // The command line. This file has the table of commands and turns errors into exit codes. Each file in
 // `commands/` parses one command's options, calls the library and prints the result; the other files here are
 // shared by several commands. The commands of matching and replication are in those jobs' folders.
-import { readFileSync } from 'node:fs';
+
 import { Command, CommanderError } from 'commander';
+import { RUNNING_PROTOCOLS } from '../consortium/manifest/protocol-version.js';
 import { exitCodeOf, failureLine } from '../report/terminal/failure.js';
+import { SOFTWARE_VERSION } from '../system/software.js';
 
 /** A row of the table of commands. */
 interface CommandEntry {
@@ -135,7 +137,7 @@ Above 128, a signal stopped the command; stderr says whether it wrote anything.`
 export async function run(args: readonly string[]): Promise<number> {
   const program = new Command('concordat')
     .description('Byzantine fault-tolerant reconciliation of the records that banks hold in common.')
-    .version(version(), '--version', 'print the version')
+    .version(`${SOFTWARE_VERSION} (${RUNNING_PROTOCOLS})`, '--version', 'print the version')
     .exitOverride()
     .configureOutput({ outputError: () => {}, writeErr: () => {} })
     .addHelpText('afterAll', EXIT_CODES);
@@ -156,12 +158,6 @@ export async function run(args: readonly string[]): Promise<number> {
     process.stderr.write(`concordat: ${isUsage ? usageLine(error, args, command) : failureLine(error)}\n`);
     return isUsage ? 2 : exitCodeOf(error);
   }
-}
-
-/** Reads the version from the package's own package.json. */
-function version(): string {
-  const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
-  return (JSON.parse(text) as { version: string }).version;
 }
 
 /** Rewrites an error of commander as one line that ends with a pointer to the right help. */

@@ -56,10 +56,12 @@ describe('the command line', () => {
     expect(loadedBy(option).sort()).toEqual([
       'cli/main.js',
       'cli/program.js',
+      'consortium/manifest/protocol-version.js',
       'crypto/encoding/error.js',
       'report/terminal/failure.js',
       'report/text/printable.js',
       'system/errors.js',
+      'system/software.js',
     ]);
   });
 

@@ -188,9 +188,10 @@ describe('creation never falls back to shared', () => {
 });
 
 describe('every parameter of a manifest', () => {
-  // None is a default. The types make the compiler ask for each member that a manifest gains.
+  // None is a default, except the only protocol version. The types make the compiler ask for each member that a manifest gains.
   const settings = {
     profile: 'private',
+    protocol: 8,
     name: 'Four',
     faults: 1,
     delta: 250,
@@ -206,9 +207,10 @@ describe('every parameter of a manifest', () => {
     provenRows: 15,
     roles: 'roles.json',
   } satisfies Record<SettingName, unknown>;
-  type Chosen = Exclude<keyof ManifestBody, 'protocol' | 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
+  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
   type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
   const expected = {
+    protocol: 8,
     name: 'Four',
     faults: 1,
     parameters: {

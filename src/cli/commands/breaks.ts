@@ -1,11 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { type Command, Option } from 'commander';
-import { defaultSuite } from '../../consortium/signing/suite.js';
-import { loadBls } from '../../crypto/bls/load.js';
 import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
 import { createLedger } from '../../node/jobs/open-ledger.js';
-import { genesisConfiguration } from '../../node/jobs/registry.js';
+import { readNode } from '../../node/jobs/read-node.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exportBreaks, sideTexts } from '../../node/ledger/export.js';
 import { readJsonAs } from '../../node/ledger/files.js';
@@ -20,8 +18,7 @@ import {
   unsigned,
 } from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
-import { keystoreFile, readConfig } from '../../node/service/config.js';
-import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
+import { keystoreFile } from '../../node/service/config.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/text/layout.js';
 import { usageError } from '../../system/errors.js';
@@ -165,10 +162,7 @@ async function open(
     const openFolder = STATE_FOLDERS.matching ?? usageError('--state: this build has no matching');
     return { ledger: await openFolder(flags.state), asBank: async (use) => use(unsigned) };
   }
-  const config = readConfig(flags.config).orThrow();
-  const suite = defaultSuite(await loadBls());
-  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
-  const current = latestConfiguration(genesis, config.successors, suite);
+  const { config, suite, consortium: current } = await readNode(flags.config);
   const ledger = await createLedger(ledgerOptionsOf(config, current, suite));
   await ledger.refresh();
   const unlock = { ...config.keys, ...flags };

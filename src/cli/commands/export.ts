@@ -2,20 +2,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import { defaultSuite } from '../../consortium/signing/suite.js';
-import { loadBls } from '../../crypto/bls/load.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { countRows } from '../../data/outcome/result.js';
 import { resultRoot } from '../../data/outcome/result-tree.js';
-import { genesisConfiguration } from '../../node/jobs/registry.js';
+import { readNode } from '../../node/jobs/read-node.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { latestListFile, openResultFolder } from '../../node/reconciliation/stored-result.js';
-import { readConfig } from '../../node/service/config.js';
-import {
-  configurationAt,
-  latestConfiguration,
-  readManifestFile,
-} from '../../node/service/reconfiguration.js';
+import { configurationAt } from '../../node/service/reconfiguration.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
@@ -49,15 +42,12 @@ export function define(command: Command): void {
 async function exportTable(flags: ExportFlags): Promise<void> {
   // The table has the bank's records, so other users must not be able to read it.
   process.umask(process.umask(0o027) | 0o027);
-  const config = readConfig(flags.config).orThrow();
-  const suite = defaultSuite(await loadBls());
-  // The manifest is read first, because the results of another protocol version would look damaged.
-  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
+  const { config, suite, consortium } = await readNode(flags.config);
   const epoch =
     flags.epoch ??
     latestListFile(config.results)?.result.epoch ??
     inputError(config.results, 'it has no epoch with rows yet');
-  const { manifest } = configurationAt(latestConfiguration(genesis, config.successors, suite), epoch);
+  const { manifest } = configurationAt(consortium, epoch);
   const folder = epochFolder(config.results, epoch);
   if (!existsSync(folder))
     inputError(config.results, `it has no epoch ${epoch}, which is not sealed yet or is no longer kept`);

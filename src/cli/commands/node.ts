@@ -1,19 +1,21 @@
 import { setFlagsFromString } from 'node:v8';
 import { type Command, Option } from 'commander';
+import { RUNNING_PROTOCOLS } from '../../consortium/manifest/protocol-version.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RunningBank } from '../../node/bank/running-bank.js';
-import { inspectNode, suiteLoader } from '../../node/jobs/inspect.js';
-import { genesisConfiguration, kindOf } from '../../node/jobs/registry.js';
+import { inspectNode } from '../../node/jobs/inspect.js';
+import { readNode } from '../../node/jobs/read-node.js';
+import { kindOf } from '../../node/jobs/registry.js';
 import { orderTopUp } from '../../node/oprf/top-ups.js';
 import type { BankError } from '../../node/service/bank-error.js';
 import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
-import { latestConfiguration, readManifestFile } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { MAX_TOP_UP } from '../../protocol/oprf/server.js';
 import { grouped } from '../../report/text/numbers.js';
 import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
+import { SOFTWARE_VERSION } from '../../system/software.js';
 import { openLogger } from '../node-logger.js';
 import { defineSetupCommands } from '../node-setup.js';
 import { wholeNumber } from '../options.js';
@@ -72,10 +74,8 @@ export function define(command: Command): void {
 }
 
 async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: string }): Promise<void> {
-  const config = readConfig(flags.config).orThrow();
-  const suite = await suiteLoader()();
-  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
-  const { manifest } = latestConfiguration(genesis, config.successors, suite);
+  const { config, consortium } = await readNode(flags.config);
+  const { manifest } = consortium;
   if (!manifest.oprf) usageError('only the private profile has OPRF budgets');
   if (manifest.indexOf(bank) < 0) usageError(`${bank} is not a bank of the manifest in force`);
   if (flags.reason.trim() === '') usageError('--reason must say why the bank needs the tokens');
@@ -91,10 +91,10 @@ async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: 
 }
 
 async function confirmExport(digest: string, flags: NodeFlags): Promise<void> {
-  const { manifest, directory } = readConfig(flags.config).orThrow();
-  const kind = kindOf(readManifestFile(manifest, await suiteLoader()()).schema);
+  const { config, consortium } = await readNode(flags.config);
+  const kind = kindOf(consortium.manifest.schema);
   if (!kind.confirmExport) usageError('only a node with matching rules holds exports back');
-  await kind.confirmExport(directory, digest);
+  await kind.confirmExport(config.directory, digest);
   printLines(flags, { confirmed: digest }, ['The node takes this export in at its next attempt.']);
 }
 
@@ -121,11 +121,15 @@ async function checkNode(flags: NodeFlags): Promise<void> {
   if (!setup) return reportMistakes(mistakes, flags);
   setup.keyring.erase();
   const { bank, epochs } = setup.config;
-  const consortiumId = toHex(setup.consortium.manifest.consortiumId);
+  const { manifest } = setup.consortium;
+  const { protocol } = manifest;
+  const consortiumId = toHex(manifest.consortiumId);
   const next: string | null = new Date(cronSchedule(epochs, Date.now()).next).toJSON();
-  const { unit } = kindOf(setup.consortium.manifest.schema);
+  const { unit } = kindOf(manifest.schema);
   const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next ${unit} scheduled for ${next}` : 'no schedule'}`;
-  printLines(flags, { valid: true, mistakes, bank, consortiumId, next }, [line]);
+  const versions = `Protocol ${protocol} is in force. Concordat ${SOFTWARE_VERSION} runs ${RUNNING_PROTOCOLS}.`;
+  const json = { valid: true, mistakes, bank, consortiumId, next, protocol, software: SOFTWARE_VERSION };
+  printLines(flags, json, [line, versions]);
 }
 
 /** Runs the bank that `openBank` opens, until a signal stops it or it fails permanently. */

@@ -11,3 +11,16 @@ export const OLDEST_RUNNING_PROTOCOL = 8;
 
 /** The oldest version that is read and verified. It never changes. Versions 1 to 7 were never released. */
 export const OLDEST_VERIFIED_PROTOCOL = 8;
+
+/** The versions that this release runs, in words. */
+export const RUNNING_PROTOCOLS = `protocol ${[...new Set([OLDEST_RUNNING_PROTOCOL, NEWEST_PROTOCOL])].join(' and ')}`;
+
+/** Returns why this release cannot run a protocol version, or null if it can. */
+export function protocolFault(protocol: number): string | null {
+  if (protocol === OLDEST_RUNNING_PROTOCOL || protocol === NEWEST_PROTOCOL) return null;
+  return `this release runs ${RUNNING_PROTOCOLS}, not protocol ${protocol}`;
+}
+
+/** Returns why a manifest of one protocol version cannot be followed by one of the other, or null if it can. */
+export const downgradeFault = (before: number, after: number): string | null =>
+  after < before ? `protocol ${before} is in force, and a successor cannot go back to ${after}` : null;

@@ -13,11 +13,12 @@ import { labelProblem } from '../../data/schema/field-check.js';
 import { isTable, type Schema, schemaError } from '../../data/schema/schema.js';
 import { type Profile, type ProtocolParameters, parameterFault } from './parameters.js';
 import { expectProfileFits } from './profile.js';
+import { downgradeFault, NEWEST_PROTOCOL, protocolFault } from './protocol-version.js';
 import { expectTolerance } from './quorum.js';
 
 /** The error for terms that no consortium can have. */
 export type TermsError =
-  /** The name of the consortium or of a bank, a parameter or an OPRF allowance is invalid. */
+  /** The name of the consortium or of a bank, the protocol version, a parameter or an OPRF allowance is invalid. */
   { readonly code: 'TERMS_INVALID'; readonly reason: string };
 
 /** The terms that {@link expectTerms} checks, with their defaults applied. */
@@ -61,6 +62,17 @@ export function expectTerms(terms: Terms, banks: readonly string[]): void {
           `fields.${field.name}.resolve.authority`,
           `no bank is called "${bank}"; there are ${listedNames(banks)}`,
         );
+}
+
+/**
+ * Returns the protocol version for a new manifest: the one that is asked for, else its predecessor's, else the newest. Only
+ * whoever makes a manifest calls this, because a release reads more versions than it runs.
+ * @throws {@link TermsError} if this release does not run that version, or if it is below the predecessor's
+ */
+export function chooseProtocol(asked: number | undefined, before?: number): number {
+  const protocol = asked ?? before ?? NEWEST_PROTOCOL;
+  const fault = downgradeFault(before ?? protocol, protocol) ?? protocolFault(protocol);
+  return fault ? refuse(fault) : protocol;
 }
 
 function refuse(reason: string): never {

@@ -27,8 +27,7 @@ import { allowancesOf, usualLimit } from '../manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS, defaultStatistics } from '../manifest/parameters.js';
 import { defaultProfile, profileError } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
-import { NEWEST_PROTOCOL } from '../manifest/protocol-version.js';
-import { expectTerms } from '../manifest/terms.js';
+import { chooseProtocol, expectTerms } from '../manifest/terms.js';
 import type { Suite } from '../signing/suite.js';
 import {
   dkgOf,
@@ -187,7 +186,6 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
 
 /** Applies the defaults of the profile, and refuses OPRF limits that do not fit it. */
 export function withProfileDefaults({
-  protocol = NEWEST_PROTOCOL,
   schema = NO_TABLE,
   profile = defaultProfile(schema),
   oprf,
@@ -196,7 +194,7 @@ export function withProfileDefaults({
   const statistics = defaultStatistics(profile);
   const proposal = {
     ...options,
-    protocol,
+    protocol: chooseProtocol(options.protocol),
     schema,
     profile,
     parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },

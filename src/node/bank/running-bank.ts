@@ -18,6 +18,7 @@ import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';
 import { makeDirectory } from '../../system/output.js';
+import { SOFTWARE_VERSION } from '../../system/software.js';
 import { monotonicTime } from '../../system/time.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import { inspectNode } from '../jobs/inspect.js';
@@ -111,6 +112,8 @@ export class RunningBank implements BankHandle {
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
       {
         isStarting: true,
+        onMigration: (from, copy) =>
+          new NodeLog(options.logger).write('info', 'migrating state', { from, copy }),
         log,
         transport,
         reconcileFunction,
@@ -225,6 +228,8 @@ export class RunningBank implements BankHandle {
     return {
       bank: monitor.bank,
       consortiumId: toHex(manifest.consortiumId),
+      protocol: manifest.protocol,
+      software: SOFTWARE_VERSION,
       state: end ? (end.isFailed ? 'failed' : 'closed') : liveState,
       epoch,
       linked,

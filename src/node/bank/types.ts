@@ -213,6 +213,10 @@ export interface BankStatus {
   readonly bank: string;
   /** The id of the manifest in force, in hex. */
   readonly consortiumId: string;
+  /** The protocol version of that manifest. */
+  readonly protocol: number;
+  /** The version of Concordat that runs the bank. */
+  readonly software: string;
   /** The stage of the bank's life. A bank also closes by itself when a reconfiguration removes it. */
   readonly state: 'open' | 'closing' | 'closed' | 'failed';
   /** The first epoch that the bank does not know to be sealed or, in bilateral matching, the first such period. */

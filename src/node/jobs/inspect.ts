@@ -4,6 +4,7 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolFault } from '../../consortium/manifest/protocol-version.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -41,6 +42,8 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from '../service/reconfiguration.js';
+import { migrateState } from '../storage/migration.js';
+import { expectCurrentState } from '../storage/state-version.js';
 import { expectCanSucceed, genesisConfiguration, kindOf, TABLE } from './registry.js';
 
 /** Loads the cryptographic backends of the node's computer. */
@@ -48,7 +51,7 @@ export const suiteLoader = facility(async () => defaultSuite(await loadBls()));
 
 /**
  * Reads and checks a node's configuration and the files that it names, without writing, locking or connecting
- * anything. A problem suppresses only the checks that depend on it.
+ * anything. The exception is that `onMigration` lets it migrate the state folder. A problem suppresses only the checks that depend on it.
  * @returns the problems, and the setup if there are none; the caller must erase the setup's keyring
  * @throws `INPUT_UNREADABLE` if the file is not JSON
  */
@@ -69,6 +72,7 @@ export async function inspectNode(
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
   const consortium = latest && options.isStarting ? startingConfiguration(latest, checked) : latest;
+  if (consortium) checkProtocol(checked, consortium);
   checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   const keyring =
@@ -79,6 +83,7 @@ export async function inspectNode(
         })
       : null;
   await checkKeys(checked, consortium, keyring, options);
+  await checkState(checked, options);
   let proving: NodeSetup['proving'] = {};
   if (consortium && keys) {
     await checked.check('proofKeys', async () => {
@@ -135,6 +140,26 @@ function startingConfiguration(
   if (!bank || !previous || !replication?.machine || !manifest.hasTable) return latest;
   const isRemoved = manifest.indexOf(bank) < 0 && previous.manifest.indexOf(bank) >= 0;
   return isRemoved ? previous : latest;
+}
+
+function checkProtocol(checked: CheckedConfig, { manifest }: ConsortiumConfiguration): void {
+  const fault = protocolFault(manifest.protocol);
+  if (fault) checked.report('manifest', `${fault}: raise the version with a release that runs both`);
+}
+
+/** Checks the version of the state folder, and migrates it if nothing else is wrong. No later check opens a refused folder. */
+async function checkState(checked: CheckedConfig, { onMigration }: InspectOptions): Promise<void> {
+  const { directory } = checked.valid;
+  if (!directory) return;
+  const isCurrent =
+    isUsable(checked, 'directory') &&
+    (await checked.check('directory', async () => {
+      if (onMigration && checked.problems.length === 0) await migrateState(directory, onMigration);
+      expectCurrentState(directory);
+      return true;
+    }));
+  if (isCurrent) await checked.check('directory', () => readProgress(directory));
+  else delete checked.valid.directory;
 }
 
 /** Checks that the node has the reconcile function of a manifest, unless a program is to bring it. */
@@ -204,7 +229,6 @@ async function checkPaths(checked: CheckedConfig, source: ConfigSource): Promise
     await checked.check(member, () => {
       if (member !== 'manifest') expectDirectory(path);
       expectPermissions(path, member === 'directory' ? 'secret' : 'trusted');
-      if (member === 'directory') readProgress(path);
     });
   }
   if (isUsable(checked, 'directory')) await checked.check('directory', loadSqlite);

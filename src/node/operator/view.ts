@@ -10,6 +10,7 @@ import { toleranceInWords } from '../../report/text/bank-words.js';
 import { byteSize, counted, grouped } from '../../report/text/numbers.js';
 import { printable } from '../../report/text/printable.js';
 import { systemReason } from '../../system/errors.js';
+import { SOFTWARE_VERSION } from '../../system/software.js';
 import type { Ledger } from '../ledger/ledger.js';
 import { ledgerSection } from './breaks-panel.js';
 import { badge, remark, table, time } from './components.js';
@@ -139,11 +140,12 @@ function nodeSection(status: NodeStatus, successorLabel = 'in force since epoch'
     status.transport ?? '',
     status.hasToken ? 'in a hardware token' : 'in a keystore file',
     describeManifest(status, successorLabel),
+    `protocol ${status.manifest.protocol}, Concordat ${SOFTWARE_VERSION}`,
     status.isStoreLost
       ? badge('odd', 'lost or restored before this start')
       : 'no loss declared at this start',
   ];
-  return table('This node’s setup', ['Transport', 'Keys', 'Manifest', 'Store'], [{ cells }]);
+  return table('This node’s setup', ['Transport', 'Keys', 'Manifest', 'Versions', 'Store'], [{ cells }]);
 }
 
 /** Says since when the manifest is in force, and how its banks differ from those of the one before. */

@@ -24,6 +24,7 @@ import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
 import { type ConsortiumConfiguration, configurationAt, tableEpochOf } from '../service/reconfiguration.js';
+import { expectCurrentState } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';
 
@@ -195,11 +196,13 @@ export class StoredResults {
 /**
  * Opens the store that has the rows of an epoch's folder. The caller must close it.
  * @param directory the node's state folder, if it is known
- * @throws `INPUT_UNREADABLE`
+ * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
  */
 export function openResultFolder(folder: string, format: WireRecordFormat, directory?: string) {
   const file = readListFile(folder) ?? inputError(folder, `it has no rows, because it lacks ${LIST_FILE}`);
-  const results = new StoredResults(format, directory ?? resolve(folder, file.directory), file.tableEpoch);
+  const state = directory ?? resolve(folder, file.directory);
+  expectCurrentState(state);
+  const results = new StoredResults(format, state, file.tableEpoch);
   return { file, results };
 }
 

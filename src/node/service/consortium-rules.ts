@@ -11,6 +11,7 @@ import type { Succession } from './reconfiguration.js';
 /** The settings with which a consortium is created. `concordat manifest --help` describes each. */
 export interface Settings {
   readonly profile?: Profile | undefined;
+  readonly protocol?: number | undefined;
   readonly name?: string | undefined;
   readonly faults?: number | undefined;
   readonly delta?: number | undefined;

@@ -17,10 +17,9 @@ import {
   defaultProvingTime,
   proofsConflict,
 } from '../../consortium/manifest/proof-terms.js';
-import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Role } from '../../consortium/manifest/roles.js';
-import { expectTerms } from '../../consortium/manifest/terms.js';
+import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
 import type { ManifestProposal, ProposedBank } from '../../consortium/setup/manifest-proposal.js';
 import { readRoles } from '../../consortium/setup/role-documents.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -62,7 +61,7 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
   if (profile === 'shared' && predecessor?.profile === 'private')
     usageError('--profile shared: the manifest in force is private, and so are its successors');
   const parameters = { ...parametersOf(settings, profile, predecessor), ...functionOf(settings, context) };
-  const protocol = before?.protocol ?? NEWEST_PROTOCOL;
+  const protocol = chooseProtocol(settings.protocol, before?.protocol);
   const terms = { protocol, name, faults, schema, profile, parameters };
   const ids = banks.map(({ id }) => id);
   expectTerms({ ...terms, oprfAllowances: settings.oprfAllowances }, ids);

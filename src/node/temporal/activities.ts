@@ -25,6 +25,7 @@ import { readConfig } from '../service/config.js';
 import { errorFields, type LogFields, type NodeLog } from '../service/logger.js';
 import { latestConfiguration, readManifestFile } from '../service/reconfiguration.js';
 import { combinedSealFile, type PartitionedBank, partitionConfig } from '../setup/partitions.js';
+import { readStateLabel } from '../storage/state-version.js';
 import { claimFolder } from './copy-guard.js';
 import type { LogLine } from './job-process.js';
 import type { Activities, CombinedSeal, EpochCut, SwapResult, TokenSwap } from './workflows.js';
@@ -86,6 +87,8 @@ async function runPartition(
     throw ApplicationFailure.nonRetryable('there is no such partition or epoch', 'USAGE_INVALID');
   const config = partitionConfig(bank.folder, partition);
   const { directory } = readConfig(config).orThrow();
+  // A newer folder is refused before it gets a token.
+  readStateLabel(directory);
   const workflowId = `${info.taskQueue}-folder-${partition}`;
   const swap = (request: TokenSwap): Promise<SwapResult> =>
     client.withAbortSignal(cancellationSignal, () =>

@@ -14,7 +14,7 @@ import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
 import { privacyNotice } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
-import { expectTerms } from '../../consortium/manifest/terms.js';
+import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
 import {
   type GenesisReveal,
   keySharingOf,
@@ -67,6 +67,8 @@ export interface ManifestSetupOptions {
   readonly schema?: Schema | undefined;
   /** The privacy profile. The default is `private`, or `shared` if there is no schema. */
   readonly profile?: Profile | undefined;
+  /** The protocol version. The default is that of `predecessor`, or else the newest. Raise it once every bank's node runs it. */
+  readonly protocol?: number | undefined;
   /** The protocol parameters that differ from their defaults. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
   /** The number of rows that this bank holds, from which it proposes its daily OPRF allowance. The default is 1,000. */
@@ -136,7 +138,7 @@ export class ManifestSetup {
       setupError({ code: 'SETUP_BANK_UNKNOWN', bank }, `${bank} is not among "banks"`);
     this.#options = options;
     this.#suite = suite;
-    const protocol = predecessor?.manifest.protocol;
+    const protocol = chooseProtocol(options.protocol, predecessor?.manifest.protocol);
     this.#terms = withProfileDefaults({ protocol, name, faults, schema, profile, parameters, banks: [] });
     expectTerms({ ...this.#terms, oprfAllowances: options.oprfAllowances }, banks);
     this.#contribution = { oneTime: freshBytes(), share: predecessor?.oprfShare ?? null };

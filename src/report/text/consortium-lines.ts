@@ -19,6 +19,7 @@ import { proofKeyFacts } from './proof-words.js';
 /** Returns the terminal lines that describe a consortium to a person whose bank is about to join it. */
 export function consortiumLines(
   {
+    protocol,
     name,
     banks,
     faults,
@@ -42,6 +43,7 @@ export function consortiumLines(
   const facts: Fact[] = [
     ['Consortium', `${name}, ${toleranceInWords(banks.length, faults)}`],
     ['Banks', listedNames(banks.map(({ id }) => id))],
+    ['Protocol', `version ${protocol}`],
     ['Schema', table],
     ['Table', emptyStart ? 'starts empty, as the manifest declares' : null],
     ['Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', ')],

@@ -1,0 +1,20 @@
+import { defaultSuite } from '../../consortium/signing/suite.js';
+import { loadBls } from '../../crypto/bls/load.js';
+import { readConfig } from '../service/config.js';
+import { latestConfiguration, readManifestFile } from '../service/reconfiguration.js';
+import { expectCurrentState } from '../storage/state-version.js';
+import { genesisConfiguration } from './registry.js';
+
+/**
+ * Reads a node's configuration and manifests, for a command that works beside the node. The versions of the manifests and
+ * then of the state folder are checked, because files of another version would look damaged.
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`
+ */
+export async function readNode(file: string) {
+  const config = readConfig(file).orThrow();
+  const suite = defaultSuite(await loadBls());
+  const genesis = genesisConfiguration(readManifestFile(config.manifest, suite));
+  const consortium = latestConfiguration(genesis, config.successors, suite);
+  expectCurrentState(config.directory);
+  return { config, suite, consortium };
+}
