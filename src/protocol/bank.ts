@@ -408,6 +408,11 @@ export class Bank {
     return this.#wal.abstains(this.#chain.epoch);
   }
 
+  /** @internal Like {@link Bank.abstains}, but false as soon as the last epoch of the abstention is sealed. */
+  get abstainsNext(): boolean {
+    return this.#wal.abstains(this.next.epoch);
+  }
+
   #signReconfiguration(epoch: number, successor: Manifest, abandons = false): void {
     const { manifest, index } = this.options;
     expectCompatibleSuccessor(manifest, successor);

@@ -46,7 +46,7 @@ export class EpochReporter {
     const { bank, oprf } = this.machine.parts;
     const { epoch, base } = this.machine.state;
     const { isCatchingUp } = this.barrier;
-    if (bank.hasAmnesia || bank.abstains) return 'it has lost its log, and follows without signing';
+    if (bank.abstainsNext) return 'it has lost its log, and follows without signing';
     if (base.name === 'fetching' && !isCatchingUp)
       return 'it is fetching the sealed table from the other banks';
     if (base.name === 'unavailable' && !isCatchingUp) return this.#describeLostBase(base.lacking);
