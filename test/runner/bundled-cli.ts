@@ -34,8 +34,14 @@ const SCRIPTS: Readonly<Record<string, readonly Program[]>> = {
   'oprf.cjs': ['oprf'],
 };
 
+/** A bundle's folder, and the change that it makes to each module, given by its path in dist/. */
+interface Variant {
+  readonly folder: string;
+  edit(code: string, module: string): string;
+}
+
 /** Returns the URL of the file that starts a bundled program. */
-const launcherOf = (name: string): URL => pathToFileURL(join(FOLDER, `${name}.mjs`));
+const launcherOf = (name: string, folder = FOLDER): URL => pathToFileURL(join(folder, `${name}.mjs`));
 
 /** Moves a program's statements into the function `start`, because a script cannot await outside a function. */
 function asFunction(code: string): string {
@@ -45,19 +51,23 @@ function asFunction(code: string): string {
 }
 
 /** Returns a module of dist/ that still finds the files beside it, and starts the bundled programs. */
-function relocated(path: string): string {
-  let code = readFileSync(path, 'utf8').replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
+function relocated(path: string, { folder, edit }: Variant): string {
+  let code = edit(readFileSync(path, 'utf8'), path.slice(DIST.length).replaceAll(sep, '/'));
+  code = code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
   for (const [name, program] of Object.entries(PROGRAMS)) {
-    code = code.replaceAll(`builtProgram("${program}")`, `new URL(${JSON.stringify(launcherOf(name))})`);
+    code = code.replaceAll(
+      `builtProgram("${program}")`,
+      `new URL(${JSON.stringify(launcherOf(name, folder))})`,
+    );
     if (path === join(DIST, program)) code = asFunction(code);
   }
   return withCachedCrypto(code, path) ?? code;
 }
 
 /** Returns one script for precompiled.cjs with these programs. A module is still evaluated only when it is imported. */
-async function bundledScript(names: readonly Program[]): Promise<string> {
+async function bundledScript(names: readonly Program[], variant: Variant): Promise<string> {
   const load = ({ path }: esbuild.OnLoadArgs) =>
-    path.startsWith(DIST) ? { contents: relocated(path) } : null;
+    path.startsWith(DIST) ? { contents: relocated(path, variant) } : null;
   const choices = names.map(
     (name) => `if (program === '${name}') module.exports = require('./${PROGRAMS[name]}');`,
   );
@@ -80,33 +90,40 @@ async function bundledScript(names: readonly Program[]): Promise<string> {
 }
 
 /** Writes a script, its bytecode and the launchers of its programs. */
-async function writeScript(outdir: string, file: string, names: readonly Program[]): Promise<void> {
+async function writeScript(
+  outdir: string,
+  file: string,
+  names: readonly Program[],
+  variant: Variant,
+): Promise<void> {
   const flags = V8_FLAGS.join(' ');
-  writeFileSync(join(outdir, file), await bundledScript(names));
+  writeFileSync(join(outdir, file), await bundledScript(names, variant));
   execFileSync(process.execPath, [LOADER, join(outdir, file), flags]);
   for (const name of names) {
     const launcher = [
       "import { createRequire } from 'node:module';",
       `const { run } = createRequire(import.meta.url)(${JSON.stringify(LOADER)});`,
-      `await run(...${JSON.stringify([join(FOLDER, file), flags, name])});`,
+      `await run(...${JSON.stringify([join(variant.folder, file), flags, name])});`,
     ];
     writeFileSync(join(outdir, `${name}.mjs`), launcher.join('\n'));
   }
 }
 
-async function bundle(): Promise<void> {
+/** Bundles the command line into a new folder, where `main.mjs` starts it. */
+export async function bundle(variant: Variant): Promise<void> {
+  const { folder } = variant;
   build();
-  const outdir = mkdtempSync(`${FOLDER}-`);
-  for (const [file, names] of Object.entries(SCRIPTS)) await writeScript(outdir, file, names);
+  const outdir = mkdtempSync(`${folder}-`);
+  for (const [file, names] of Object.entries(SCRIPTS)) await writeScript(outdir, file, names, variant);
   try {
-    renameSync(outdir, FOLDER);
+    renameSync(outdir, folder);
   } catch (error) {
     // Another test file may have finished the same bundle first.
-    if (!existsSync(FOLDER)) throw error;
+    if (!existsSync(folder)) throw error;
   }
 }
 
-if (!existsSync(FOLDER)) await bundle();
+if (!existsSync(FOLDER)) await bundle({ folder: FOLDER, edit: (code) => code });
 
 /** The path of the bundled command line. */
 export const BUNDLED_CLI = join(FOLDER, 'main.mjs');

@@ -56,7 +56,7 @@ export class NodeProcesses extends World {
 }
 
 /**
- * Submits operations at each bank without pause, as a careful caller would: an operation without a clear answer
+ * Submits operations at each bank one after another, as a careful caller would: an operation without a clear answer
  * is repeated under the same idempotency key.
  */
 export class Submitters {
@@ -69,6 +69,9 @@ export class Submitters {
   readonly #loops: Promise<void>[] = [];
   #isStopping = false;
   #isAborted = false;
+
+  /** @param pauseMs the time between an answer and that bank's next operation */
+  constructor(private readonly pauseMs = 20) {}
 
   add(bank: string, api: Api): void {
     this.#loops.push(this.#run(bank, api));
@@ -98,7 +101,7 @@ export class Submitters {
         this.retried.add(id);
         await sleep(100);
       }
-      await sleep(20);
+      await sleep(this.pauseMs);
     }
   }
 

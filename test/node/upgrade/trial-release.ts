@@ -1,0 +1,84 @@
+/**
+ * Builds a trial next release, which is never shipped: a bundle of dist/ with a few patches. It has protocol 9, in which the
+ * barrier's status has a further member, and state version 2, in which the progress in `node.sqlite` has one.
+ */
+
+import { join } from 'node:path';
+import { bundle } from '../../runner/bundled-cli.js';
+
+/** The version of the trial release's package. */
+export const TRIAL_VERSION = '1.1.0-trial';
+
+/** The replacements in each file of dist/. Each text must occur exactly once. */
+const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace: string])[]>> = {
+  'system/software.js': [['= readVersion()', `= '${TRIAL_VERSION}'`]],
+  'consortium/manifest/protocol-version.js': [['NEWEST_PROTOCOL = 8', 'NEWEST_PROTOCOL = 9']],
+  // The manifest's version decides the encoding.
+  'protocol/barrier/status.js': [
+    [
+      'export const encodeBarrierStatus = (status, wall) => encode(codec, { ...status,',
+      `const codec9 = struct({ release: fixed(5, 'release'), status: codec });
+      const RELEASE = new TextEncoder().encode('trial');
+      const codecOf = (protocol) => protocol < 9 ? codec : {
+        write: (writer, status) => codec9.write(writer, { release: RELEASE, status }),
+        read: (reader) => codec9.read(reader).status,
+      };
+      export const encodeBarrierStatus = (protocol, status, wall) => encode(codecOf(protocol), { ...status,`,
+    ],
+    ['decodeBarrierStatus = (bytes)', 'decodeBarrierStatus = (protocol, bytes)'],
+    ['decode(codec, bytes)', 'decode(codecOf(protocol), bytes)'],
+  ],
+  // The log line shows the test what has arrived from another bank.
+  'protocol/barrier/start-barrier.js': [
+    [
+      'const status = decodeBarrierStatus(bytes);',
+      `const { protocol } = this.options.thresholds;
+      console.log(JSON.stringify({ msg: 'status received', protocol, hex: Buffer.from(bytes).toString('hex') }));
+      const status = decodeBarrierStatus(protocol, bytes);`,
+    ],
+    ['(this.status, 0)', '(this.options.thresholds.protocol, this.status, 0)'],
+    ['(this.status, now.wall)', '(this.options.thresholds.protocol, this.status, now.wall)'],
+  ],
+  // Neither release can decode the progress of the other.
+  'node/reconciliation/result-writer.js': [
+    ['struct({ published: u53,', 'struct({ migratedAt: u53, published: u53,'],
+    ['{ published: 0,', '{ migratedAt: 0, published: 0,'],
+  ],
+  // The migration fails on its own output. With HANG_IN_MIGRATION it never ends, so that the test can kill it.
+  'node/storage/state-version.js': [
+    [
+      'export const MIGRATIONS = [];',
+      `import { struct, u53 } from '../../crypto/encoding/encoding.js';
+      import { withStateFile } from '../../host/storage/state-file.js';
+      const members = { published: u53, served: u53, since: u53 };
+      export const MIGRATIONS = [
+        async (directory) => {
+          withStateFile(directory, (state) => {
+            const progress = state.get('progress', struct(members));
+            const migrated = { ...progress, migratedAt: Date.now() };
+            if (progress) state.set('progress', struct({ migratedAt: u53, ...members }), migrated);
+          });
+          if (!process.env.HANG_IN_MIGRATION) return;
+          console.log(JSON.stringify({ msg: 'migration hangs' }));
+          await new Promise(() => setInterval(() => {}, 1000));
+        },
+      ];`,
+    ],
+  ],
+};
+
+/** Writes the trial release into a new folder, and returns the path of its command line. */
+export async function buildTrialRelease(folder: string): Promise<string> {
+  const unused = new Set(Object.keys(PATCHES));
+  const edit = (code: string, module: string): string => {
+    unused.delete(module);
+    return (PATCHES[module] ?? []).reduce((text, [find, replace]) => {
+      const parts = text.split(find);
+      if (parts.length !== 2) throw new Error(`${module} has "${find}" ${parts.length - 1} times, not once`);
+      return parts.join(replace);
+    }, code);
+  };
+  await bundle({ folder, edit });
+  if (unused.size > 0) throw new Error(`the command line no longer has ${[...unused].join(', ')}`);
+  return join(folder, 'main.mjs');
+}
