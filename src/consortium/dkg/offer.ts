@@ -76,7 +76,7 @@ export interface DkgContribution {
 /** The contents of a bank's offer. */
 export type DkgOffer = Decoded<typeof offerCodec>;
 
-const offerCodec = struct({
+export const offerCodec = struct({
   /** The one-time public key to which the bank's shares are encrypted. */
   receiver: fixed(32, 'one-time key'),
   /** A hash commitment to the bank's part of a new public key, fixed before any other part is known. */

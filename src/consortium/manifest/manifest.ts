@@ -20,6 +20,7 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { encodingError } from '../../crypto/encoding/io.js';
+import { expectVersion } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { BankPublicKeys, BankSecrets } from '../../crypto/keys/keys.js';
 import { edwardsKeyFault, type KeyFault, montgomeryKeyFault } from '../../crypto/keys/public-key.js';
@@ -180,7 +181,7 @@ const bodyCodec = bodyCodecWith(struct({ ...signedBankFields, possession: fixed(
 /** The body as it is hashed. It is never decoded. */
 const digestCodec = bodyCodecWith(struct(signedBankFields));
 
-const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
+export const signedCodec = struct<{ body: Uint8Array; signatures: Uint8Array[] }>({
   body: bytes(1 << 22, 'manifest body'),
   signatures: list(fixed(64, 'signature'), MAX_BANKS, 'signatures'),
 });
@@ -345,7 +346,7 @@ export class Manifest {
 
   /**
    * @internal Decodes and checks a manifest.
-   * @throws as {@link Manifest.assemble}, or an encoding error.
+   * @throws as {@link Manifest.assemble}, an encoding error, or `VERSION_UNSUPPORTED`.
    */
   static decode(
     encoded: Uint8Array,
@@ -353,12 +354,7 @@ export class Manifest {
   ): Manifest {
     const { body, signatures } = decode(signedCodec, encoded);
     // Check the version first, because other versions encode the rest differently.
-    const protocol = decode(u16, body.subarray(0, 2));
-    if (protocol < OLDEST_VERIFIED_PROTOCOL || protocol > NEWEST_PROTOCOL)
-      refuse({
-        code: 'MANIFEST_MALFORMED',
-        reason: `it is of protocol version ${protocol}, and this software has version ${NEWEST_PROTOCOL}`,
-      });
+    expectVersion('protocol', decode(u16, body.subarray(0, 2)), OLDEST_VERIFIED_PROTOCOL, NEWEST_PROTOCOL);
     const { flags, ...rest } = decode(bodyCodec, body);
     return Manifest.assemble({ ...rest, ...flags }, signatures, suite);
   }

@@ -160,7 +160,7 @@ export function checkReconfiguration(
     );
 }
 
-const codec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }>({
+export const reconfigurationCodec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }>({
   predecessor: fixed(32, 'predecessor'),
   epoch: u53,
   successor: bytes(1 << 23, 'successor'),
@@ -173,7 +173,7 @@ const codec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Arra
 
 /** Returns the canonical bytes of a reconfiguration, including the whole successor manifest. */
 export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Array {
-  return encode(codec, { ...reconfiguration, successor: reconfiguration.successor.encode() });
+  return encode(reconfigurationCodec, { ...reconfiguration, successor: reconfiguration.successor.encode() });
 }
 
 /**
@@ -182,7 +182,7 @@ export function encodeReconfiguration(reconfiguration: Reconfiguration): Uint8Ar
  * @throws an encoding error, or the errors of `Manifest.assemble`
  */
 export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconfiguration {
-  const { successor, ...rest } = decode(codec, encoded);
+  const { successor, ...rest } = decode(reconfigurationCodec, encoded);
   return { ...rest, successor: Manifest.decode(successor, suite) };
 }
 

@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
+import { expectDocumentVersion, expectVersion } from '../../crypto/encoding/versions.js';
 import { bankNameProblem } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
@@ -14,6 +14,7 @@ import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
 import { functionTermsFault, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
 import { profileOf } from '../manifest/profile.js';
 import { MAX_PROVEN_ROWS } from '../manifest/proof-terms.js';
+import { NEWEST_PROTOCOL, OLDEST_VERIFIED_PROTOCOL } from '../manifest/protocol-version.js';
 import { type GenesisReveal, type ManifestProposal, proposalDigest } from './manifest-proposal.js';
 import { readRoles, rolesDocument, rolesShape } from './role-documents.js';
 import { type ManifestSignature, type SetupKeys, setupError } from './setup.js';
@@ -211,6 +212,8 @@ export function readSetupRound<K extends SetupDocument['kind']>(
 }
 
 function readProposal(json: unknown): ManifestProposal {
+  const { protocol } = json as { protocol?: unknown };
+  expectVersion('protocol', protocol, OLDEST_VERIFIED_PROTOCOL, NEWEST_PROTOCOL);
   const {
     format: _format,
     version: _version,

@@ -26,7 +26,7 @@ import { STAGING, type Version, Versions } from './versions.js';
 
 const MAX_LEAVES = 2 ** 32 - 1;
 
-const stateCodec = struct<BaseState>({
+export const stateCodec = struct<BaseState>({
   root: fixed(HASH_LENGTH),
   leaves: varint,
   rows: varint,
@@ -40,7 +40,7 @@ const stateCodec = struct<BaseState>({
 /** The number of bytes of received leaves that are staged in one transaction. */
 const STAGED_BYTES = 2 ** 20;
 /** The received leaves of one block, with null for those that the starting base supplies. */
-const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
+export const stagedCodec = list(nullable(bytes(MAX_LEAF_BYTES)), BLOCK_LEAVES);
 
 /** Aborts the transaction of a received base that is not the expected one. */
 class WrongBase extends Error {}

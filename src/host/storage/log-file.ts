@@ -40,7 +40,7 @@ export interface DroppedTail {
   readonly bytes: number;
 }
 
-const headerCodec = struct<{ version: number; kind: number; consortiumId: Uint8Array; bank: string }>({
+export const headerCodec = struct<{ version: number; kind: number; consortiumId: Uint8Array; bank: string }>({
   version: u16,
   kind: u8,
   consortiumId: fixed(32, 'consortium id'),

@@ -27,7 +27,7 @@ const bodyCodec = struct({
   /** The expiry time by that bank's clock, in Unix milliseconds. */
   expires: u53,
 });
-const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
+export const signedCodec = struct({ body: bodyCodec, signature: fixed(64, 'signature') });
 
 const digestOf = (manifest: Manifest, body: LinkEndorsement): Uint8Array =>
   hash('link-key', manifest.consortiumId, encode(bodyCodec, body));

@@ -19,7 +19,7 @@ const MAX_NUMBER = 2 ** 46;
  */
 export type Hello = Decoded<typeof helloCodec>;
 
-const helloCodec = struct({
+export const helloCodec = struct({
   consortium: fixed(32, 'consortium'),
   /** The random id of one run of a transport. Sequence numbers restart with each run. */
   incarnation: fixed(16, 'run'),

@@ -14,7 +14,12 @@ import { generateCertificate, rawKey } from './certificate.js';
 import type { InboundConnection, SecureStream } from './connection-provider.js';
 import type { Address } from './tcp.js';
 
-const ALPN = 'concordat/1';
+/**
+ * The version of the link layer: frames, the hello and the endorsement. These are read before the peer's manifest is known.
+ * All later messages have the protocol version of that manifest, because a link is refused under any other.
+ */
+export const LINK_VERSION = 1;
+const ALPN = `concordat/${LINK_VERSION}`;
 /**
  * No certificate chain is required. The handshake still proves the key, and the link layer admits only
  * endorsed keys.

@@ -22,7 +22,7 @@ export const MAX_PROOFS_BYTES = 2 ** 31 - 1;
 const HEADER = JSON.stringify({ format: 'concordat-match-proofs', version: 1 });
 const ANY_HEADER = /^{"format":"concordat-match-proofs","version":(\d+)/;
 
-const pairCodec = struct<{ coSigned: CoSignedResult; bodyKey: Uint8Array; matches: number }>({
+export const pairCodec = struct<{ coSigned: CoSignedResult; bodyKey: Uint8Array; matches: number }>({
   coSigned: coSignedResultCodec,
   bodyKey: fixed(32, 'key'),
   matches: varint,

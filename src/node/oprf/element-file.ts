@@ -13,14 +13,14 @@ import { SerialQueue } from '../../system/serial-queue.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 import type { NodeOprfEvent, OprfLocation } from './types.js';
 
-const codec = union({
+export const elementRecordCodec = union({
   elements: struct({ rows: bytes(1 << 30, 'elements') }),
   /** A batch of inputs that is about to be sent, and so may be charged to the budget. */
   begun: struct({ inputs: bytes(1 << 20, 'inputs') }),
   /** The number of records in the largest table that went into an epoch. */
   largest: struct({ records: u53 }),
 });
-type Entry = Decoded<typeof codec>;
+type Entry = Decoded<typeof elementRecordCodec>;
 
 /** The number of elements in each file record when the file is rewritten. */
 const SEGMENT = 1 << 13;
@@ -89,7 +89,7 @@ export async function countMissingElements(
   const identity: LogIdentity = { kind: 'witnesses', consortiumId: cache.publicKey, bank: name };
   const scan = (file: string): Promise<boolean> =>
     scanOptionalFile(fs, join(directory, file), identity, (record) => {
-      const entry = decode(codec, record);
+      const entry = decode(elementRecordCodec, record);
       if (entry.type === 'elements') cache.load(entry.rows, wanted);
     });
   await scan('witnesses');
@@ -135,7 +135,9 @@ export class OprfElementFile {
     const identity = this.#identity;
     while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives))))
       this.#archives++;
-    const found = await openOptionalFile(fs, path, identity, (record) => this.#apply(decode(codec, record)));
+    const found = await openOptionalFile(fs, path, identity, (record) =>
+      this.#apply(decode(elementRecordCodec, record)),
+    );
     if (found === 'other-key') await this.#removeArchives();
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
@@ -217,7 +219,7 @@ export class OprfElementFile {
       this.#archive(number),
       this.#identity,
       (record) => {
-        const entry = decode(codec, record);
+        const entry = decode(elementRecordCodec, record);
         if (entry.type !== 'elements') return;
         this.cache.load(entry.rows, wanted);
         for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
@@ -254,13 +256,13 @@ export class OprfElementFile {
   async #append(entry: Entry): Promise<void> {
     const file = this.#file!;
     if (file.size > ROW_BYTES * (this.cache.size + SLACK)) await file.replace(this.#records());
-    else await file.append(encode(codec, entry));
+    else await file.append(encode(elementRecordCodec, entry));
   }
 
   *#records(): Iterable<Uint8Array> {
-    yield encode(codec, { type: 'largest', records: this.largest });
+    yield encode(elementRecordCodec, { type: 'largest', records: this.largest });
     for (let from = 0; from < this.cache.size; from += SEGMENT)
-      yield encode(codec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
-    for (const inputs of this.begun) yield encode(codec, { type: 'begun', inputs });
+      yield encode(elementRecordCodec, { type: 'elements', rows: this.cache.toBytes(from, from + SEGMENT) });
+    for (const inputs of this.begun) yield encode(elementRecordCodec, { type: 'begun', inputs });
   }
 }

@@ -106,7 +106,7 @@ export interface NodeProgress {
   since: number;
 }
 
-const progressCodec = struct<NodeProgress>({ published: u53, served: u53, since: u53 });
+export const progressCodec = struct<NodeProgress>({ published: u53, served: u53, since: u53 });
 
 /**
  * Returns the stored progress, or else the initial one.

@@ -57,7 +57,7 @@ const REPEAT_MS = 1000;
  */
 export const MAX_SIGNATURE_WAIT_MS = 120_000;
 /** A message carries the sender's own signature, or null to request the receiver's. */
-const codec = struct({ epoch: u53, signature: nullable(fixed(64, 'signature')) });
+export const rootSignatureCodec = struct({ epoch: u53, signature: nullable(fixed(64, 'signature')) });
 
 /**
  * Collects the signatures of recent result roots, of which a receipt needs a quorum. Every bank signs, and not only the
@@ -80,7 +80,7 @@ export class RootSignatureCollector {
 
   /** Handles a message on the channel `receipts`. */
   receive(from: number, bytes: Uint8Array): void {
-    const message = unlessRefused(() => decode(codec, bytes));
+    const message = unlessRefused(() => decode(rootSignatureCodec, bytes));
     if (!message) this.host.onRefused(from, 'ROOT_SIGNATURE_MALFORMED');
     else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
     // A signature for an epoch further ahead is dropped, and requested later.
@@ -202,6 +202,6 @@ export class RootSignatureCollector {
   }
 
   #send(to: number, epoch: number, signature: Uint8Array | null): void {
-    this.host.send(to, encodeFrame('receipts', encode(codec, { epoch, signature })));
+    this.host.send(to, encodeFrame('receipts', encode(rootSignatureCodec, { epoch, signature })));
   }
 }

@@ -19,7 +19,7 @@ const SEGMENT_BYTES = 1 << 20;
 /** In a segment, each record follows its length, which is big-endian in this many bytes. */
 const LENGTH_BYTES = 3;
 
-const headerCodec = struct({
+export const headerCodec = struct({
   base: fixed(32, 'base'),
   records: u53,
   removed: list(u32, 2 ** 32 - 1, 'removed'),

@@ -9,7 +9,7 @@ import type { StateFile } from '../../host/storage/state-file.js';
 import type { EpochRun, StartOutput } from '../../protocol/machine/effects.js';
 import { decodeClaims, encodeClaims } from './claims-segments.js';
 
-const runCodec = struct<EpochRun>({ epoch: u53, run: u53 });
+export const runCodec = struct<EpochRun>({ epoch: u53, run: u53 });
 
 /** The prefix of the names under which claims are stored. */
 const CLAIMS = 'claims/';

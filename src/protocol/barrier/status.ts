@@ -101,7 +101,7 @@ export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 
-const codec = struct<StatusMessage>({
+export const statusCodec = struct<StatusMessage>({
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
@@ -115,14 +115,14 @@ const codec = struct<StatusMessage>({
 
 /** Encodes a status as a message for the channel `start-barrier`. */
 export const encodeBarrierStatus = (status: BarrierStatus, wall: number): Uint8Array =>
-  encode(codec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
+  encode(statusCodec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
 
 /** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
 const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
 export const decodeBarrierStatus = (bytes: Uint8Array): StatusMessage | null =>
-  getOrInsert(decoded, bytes, () => unlessRefused(() => decode(codec, bytes)));
+  getOrInsert(decoded, bytes, () => unlessRefused(() => decode(statusCodec, bytes)));
 
 /** The sizes from which the thresholds follow. A manifest has them. */
 export interface Thresholds {

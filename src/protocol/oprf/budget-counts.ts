@@ -55,7 +55,7 @@ const accountCodec = struct<BudgetAccount>({
   floor: varint,
   recent: list(chargedBatchCodec, REMEMBERED_BATCHES),
 });
-const countsCodec = struct<PersistedCounts>({
+export const countsCodec = struct<PersistedCounts>({
   version: u32,
   publicKey: fixed(32),
   consortiumId: fixed(32),

@@ -137,7 +137,7 @@ const RESEND_MS = 500;
 const RESEND_TIMER = 'resend';
 const ROTATION_TIMER = 'rotation';
 
-const recordCodec = union({
+export const recordCodec = union({
   entries: struct({ terms: termsCodec, entries: list(bytes(1 << 24, 'entry'), 1 << 16) }),
   /** The log replaces one that was lost. */
   lost: struct({}),

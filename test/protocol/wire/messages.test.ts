@@ -1,11 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import { hash } from '../../../src/crypto/hashes/hash.js';
 import { messageCodec, messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import type { Message, MessageType } from '../../../src/protocol/wire/messages.js';
 import { dealingConsortium, type Fixture, Net, others, sampleDataset } from '../fixtures/network.js';
@@ -243,22 +240,5 @@ describe('messages', () => {
       { numRuns: 20_000 },
     );
     expect(decoded).toBeGreaterThan(200);
-  });
-});
-
-describe('bytes on the wire', () => {
-  const golden = new URL('../../golden/messages.txt', import.meta.url);
-
-  // Signatures are deterministic: what is signed cannot change unnoticed either.
-  it('are as they were; a change of them is one of the protocol, and is written down', () => {
-    const lines = TYPES.map((type) => {
-      const encoded = samples
-        .filter((message) => message.type === type)
-        .map((message) => encode(codec, message));
-      return `${type} ${encoded.length} ${toHex(hash('value', ...encoded)).slice(0, 32)}`;
-    });
-    const text = `${lines.join('\n')}\n`;
-    if (process.env.UPDATE_GOLDEN) writeFileSync(golden, text);
-    expect(text).toBe(readFileSync(golden, 'utf8'));
   });
 });

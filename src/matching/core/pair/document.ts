@@ -107,7 +107,7 @@ const totals = list(
   2 ** 24,
   'totals',
 );
-const openedCodec = struct<OpenedResult>({
+export const openedCodec = struct<OpenedResult>({
   coSigned: coSignedResultCodec,
   balance: nullable(struct({ salt: digestCodec, agreed: totals })),
 });

@@ -36,7 +36,7 @@ import type { BatchResult } from '../operations/task.js';
 import { type BatchContents, Batcher, type BatchPart } from './batcher.js';
 import { measureSubmission, type Submission, type SubmissionStatus, submissionError } from './submission.js';
 
-const entryCodec = union({
+export const entryCodec = union({
   /** A batch is about to be sent. Its result is not logged, because the state has it. */
   sent: struct({ signed: signedBatchCodec }),
   /** All numbers up to this one have been used. */

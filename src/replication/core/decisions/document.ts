@@ -57,7 +57,7 @@ export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
   readonly dryRun: boolean;
 }
 
-const recordCodec = struct<DecisionRecord & { readonly consortiumId: Uint8Array }>({
+export const recordCodec = struct<DecisionRecord & { readonly consortiumId: Uint8Array }>({
   consortiumId: fixed(32, 'consortium'),
   terms: termsCodec,
   certificate: nullable(decisionVotesCodec),

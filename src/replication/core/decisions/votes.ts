@@ -90,7 +90,7 @@ export const changesCodec = list(
   MAX_BANKS,
   'proofs',
 );
-const messageCodec = struct({
+export const messageCodec = struct({
   /** The digest of the terms. */
   decision: fixed(32, 'decision'),
   votes: decisionVotesCodec,

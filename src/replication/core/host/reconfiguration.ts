@@ -97,8 +97,8 @@ interface FinalCheckpoints {
 
 /** The most manifests that one log may have had. */
 const MAX_MANIFESTS = 4096;
-const anchorsCodec = list(anchorCodec, MAX_MANIFESTS, 'final checkpoints');
-const finalsCodec = struct<FinalCheckpoints>({ earlier: anchorsCodec, own: nullable(anchorCodec) });
+export const anchorsCodec = list(anchorCodec, MAX_MANIFESTS, 'final checkpoints');
+export const finalsCodec = struct<FinalCheckpoints>({ earlier: anchorsCodec, own: nullable(anchorCodec) });
 
 /**
  * Reads the final checkpoints from the write-ahead log, and checks that they lead towards the given manifest.

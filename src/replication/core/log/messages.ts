@@ -34,7 +34,7 @@ const positionsCodec: Codec<readonly string[]> = list(
 );
 const partsCodec: Codec<readonly Uint8Array[]> = list(bytes(MAX_MESSAGE, 'part'), MAX_POSITIONS, 'parts');
 
-const logMessageCodec = union({
+export const logMessageCodec = union({
   /** Forwards batches to the presumed leader. */
   forward: struct({
     batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),

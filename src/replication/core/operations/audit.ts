@@ -119,7 +119,7 @@ const repetitionCodec = struct<Repetition>({
   }),
 });
 
-const recordCodec = struct<AuditRecord>({
+export const recordCodec = struct<AuditRecord>({
   ...POSITION_FIELDS,
   batches: list(
     struct<AuditRecord['batches'][number]>({

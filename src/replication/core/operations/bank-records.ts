@@ -50,10 +50,10 @@ const STATE_KEYS = {
 };
 
 const outcomesCodec = bytes(1 << 15, 'outcomes');
-const resultCodec = struct({ number: u53, digest: fixed(32, 'digest'), outcomes: outcomesCodec });
-const keyCodec = struct({ digest: fixed(32, 'digest'), outcomes: outcomesCodec });
-const queueCodec = struct({ first: u53, next: u53, operations: u53 });
-const groupCodec = struct({ keys: list(idempotencyKeyCodec, BATCH_SIZE, 'keys'), operations: u8 });
+export const resultCodec = struct({ number: u53, digest: fixed(32, 'digest'), outcomes: outcomesCodec });
+export const keyCodec = struct({ digest: fixed(32, 'digest'), outcomes: outcomesCodec });
+export const queueCodec = struct({ first: u53, next: u53, operations: u53 });
+export const groupCodec = struct({ keys: list(idempotencyKeyCodec, BATCH_SIZE, 'keys'), operations: u8 });
 
 /** The first execution under an idempotency key. */
 export interface KeyRecord {

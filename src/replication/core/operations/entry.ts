@@ -7,7 +7,7 @@ import { BATCH_SIZE, type SignedBatch, signedBatchCodec } from './operation.js';
 const FORMAT = 2;
 const CHECKSUM_LENGTH = 8;
 
-const partsCodec = struct({
+export const partsCodec = struct({
   format: u8,
   checksum: fixed(CHECKSUM_LENGTH, 'checksum'),
   batches: list(signedBatchCodec, BATCH_SIZE, 'batches'),

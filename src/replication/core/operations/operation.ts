@@ -167,7 +167,7 @@ function hasSoundKeys({ keys, operations, atomic }: OperationBatch): boolean {
   return new Set(keys.map(({ key }) => key)).size === keys.length;
 }
 
-const batchCodec = restricted(
+export const batchCodec = restricted(
   struct<OperationBatch>({
     bank: u16,
     number: u53,

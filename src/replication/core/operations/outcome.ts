@@ -32,7 +32,7 @@ export type OperationOutcome =
 const NOTHING = new Uint8Array(0);
 const reasonCodec = struct<{ readonly code: string }>({ code: labelCodec });
 
-const outcomesCodec = list(
+export const outcomesCodec = list(
   union({
     done: struct({ value: bytes(MAX_RESULT, 'result') }),
     failed: reasonCodec,

@@ -169,7 +169,7 @@ export interface PbftFault {
   readonly index: number;
 }
 
-const proofCodec = struct({ first: voteCodec, second: voteCodec });
+export const proofCodec = struct({ first: voteCodec, second: voteCodec });
 
 /** Encodes two conflicting votes as a proof of at most 230 bytes. */
 export const proofOf = (first: PbftVote, second: PbftVote): Uint8Array =>

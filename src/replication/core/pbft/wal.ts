@@ -45,7 +45,7 @@ interface StoredStatement<S> {
 
 const storedCodec = <S>(statement: Codec<S>) =>
   struct<StoredStatement<S>>({ statement, payload: nullable(payloadCodec) });
-const recordCodec = union({
+export const recordCodec = union({
   /** The replica no longer votes in any view before this one. */
   left: struct({ view: varint }),
   /** The replica has entered the view that this new-view message starts. */

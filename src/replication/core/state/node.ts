@@ -152,7 +152,7 @@ const itemCodec: Codec<StateItem> = {
  * The canonical encoding of a node, which is hashed and sent. It omits where nodes are stored, so equal states
  * have equal digests.
  */
-const nodeCodec = union({
+export const nodeCodec = union({
   leaf: struct({
     items: list(itemCodec, LEAF_WEIGHT / ITEM_WEIGHT, 'items'),
   }),

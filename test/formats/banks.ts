@@ -1,0 +1,62 @@
+// Runs the real nodes of a fixture inside this process. Both the script that makes a release's folder and the tests use it.
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { unzipSync, zipSync } from 'fflate';
+import { type BankHandle, openBank } from '../../src/node/index.js';
+import { memoryTransports } from '../host/transport/memory-streams.js';
+
+/** The password of all keystores in the fixtures. */
+export const PASSWORD = 'only for tests';
+
+/** The banks that reconcile a table under the `private` profile, and run a log and decisions. */
+export const TABLE_BANKS = ['north', 'south', 'east', 'west'];
+/** The banks that match rows. */
+export const MATCHING_BANKS = ['left', 'right'];
+
+/** Opens the banks whose folders are in `folder`, with links in memory. */
+export function openBanks(
+  folder: string,
+  names: readonly string[],
+  rowsOf: (bank: string) => Record<string, string>[],
+): Promise<BankHandle[]> {
+  const transportOf = memoryTransports();
+  const open = (bank: string) =>
+    openBank({
+      config: join(folder, bank, 'node.json'),
+      password: PASSWORD,
+      transport: transportOf(bank),
+      records: () => rowsOf(bank),
+    });
+  return Promise.all(names.map(open));
+}
+
+/** Runs an epoch, and returns each bank's result. */
+export async function runEpoch(banks: readonly BankHandle[], epoch: number) {
+  await Promise.all(banks.map((bank) => bank.requestEpoch()));
+  return Promise.all(banks.map(async (bank) => (await bank.results({ after: epoch - 1 }).next()).value!));
+}
+
+/** Runs a period of matching, and returns the first bank's result. */
+export async function runPeriod(banks: readonly BankHandle[]) {
+  const [period] = await Promise.all(banks.map((bank) => bank.periods.request()));
+  return (await banks[0]!.periods.results({ after: period! - 1 }).next()).value!;
+}
+
+/** Returns the files of some subfolders as a ZIP archive. Git would keep neither their modes nor SQLite's empty pages small. */
+export function packFolders(folder: string, names: readonly string[]): Uint8Array {
+  const paths = names
+    .flatMap((name) => readdirSync(join(folder, name), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+  const files = paths.map((path) => [relative(folder, path).replaceAll(sep, '/'), readFileSync(path)]);
+  return zipSync(Object.fromEntries(files), { level: 9 });
+}
+
+/** Unpacks such an archive into files that only their owner can read, as a node requires. */
+export function unpackFolders(archive: Uint8Array, folder: string): void {
+  for (const [name, bytes] of Object.entries(unzipSync(archive))) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true, mode: 0o700 });
+    writeFileSync(join(folder, name), bytes, { mode: 0o600 });
+  }
+}

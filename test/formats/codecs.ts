@@ -1,0 +1,209 @@
+// Every codec whose bytes leave a process, by the version that governs it. The names are those in `encodings.txt`.
+
+import { dkgDealingCodec, dkgEvidenceCodec } from '../../src/consortium/dkg/messages.js';
+import { offerCodec } from '../../src/consortium/dkg/offer.js';
+import { chainCodec } from '../../src/consortium/manifest/chain.js';
+import { signedCodec as manifestCodec } from '../../src/consortium/manifest/manifest.js';
+import { oprfTermsCodec } from '../../src/consortium/manifest/oprf-terms.js';
+import { parametersCodec } from '../../src/consortium/manifest/parameters.js';
+import { proofTermsCodec } from '../../src/consortium/manifest/proof-terms.js';
+import { NEWEST_PROTOCOL, OLDEST_RUNNING_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
+import { rolesCodec } from '../../src/consortium/manifest/roles.js';
+import { reconfigurationCodec } from '../../src/consortium/reconfiguration/reconfiguration.js';
+import { statementCodec } from '../../src/consortium/signing/statement.js';
+import { certificateCodec as logLinearSignersCodec } from '../../src/crypto/bls/certificate.js';
+import type { Codec } from '../../src/crypto/encoding/encoding.js';
+import { statisticsProofCodec } from '../../src/crypto/proofs/statistics-proof.js';
+import { stagedCodec, stateCodec } from '../../src/data/base/base-store.js';
+import { conflictTableCodec } from '../../src/data/conflict/conflict.js';
+import { parseSchema } from '../../src/data/definition/schema-json.js';
+import { matchingRules } from '../../src/data/matching-rules/compile.js';
+import { answerCodec } from '../../src/data/outcome/function-call.js';
+import { resultListCodec } from '../../src/data/outcome/result.js';
+import { fieldCodec } from '../../src/data/schema/field-codec.js';
+import { headerCodec as fileHeaderCodec } from '../../src/host/storage/log-file.js';
+import { historyRecordCodec, logRecordCodec } from '../../src/host/storage/records.js';
+import type { Channel } from '../../src/host/transport/channels.js';
+import { helloCodec } from '../../src/host/transport/link.js';
+import { signedCodec as endorsementCodec } from '../../src/host/transport/link-endorsement.js';
+import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
+import { rowCommitmentCodec, sharedRowCodec } from '../../src/matching/core/exchange/row-codec.js';
+import { reconciledMatchCodec } from '../../src/matching/core/pair/body.js';
+import { openedCodec } from '../../src/matching/core/pair/document.js';
+import { mentionsCodec, pairMessageCodec, revealCodec } from '../../src/matching/core/pair/messages.js';
+import { coSignedResultCodec } from '../../src/matching/core/pair/result.js';
+import { matchReceiptCodec } from '../../src/matching/core/receipt.js';
+import { pairCodec } from '../../src/matching/report/proofs-file.js';
+import { elementRecordCodec } from '../../src/node/oprf/element-file.js';
+import { progressCodec } from '../../src/node/reconciliation/result-writer.js';
+import { rootSignatureCodec } from '../../src/node/reconciliation/root-signature-collector.js';
+import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segments.js';
+import { runCodec } from '../../src/node/storage/run-store.js';
+import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
+import { consentCodec as consentsCodec, statusCodec } from '../../src/protocol/barrier/status.js';
+import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
+import { evidenceCodec } from '../../src/protocol/evidence/format.js';
+import { countsCodec } from '../../src/protocol/oprf/budget-counts.js';
+import { oprfEvidenceCodec } from '../../src/protocol/oprf/evidence.js';
+import { oprfMessageCodec } from '../../src/protocol/oprf/messages.js';
+import { oprfTranscriptCodec } from '../../src/protocol/oprf/transcript.js';
+import { sealCodec } from '../../src/protocol/seal/seal.js';
+import { sealedEpochCodec } from '../../src/protocol/seal/sealed-epoch.js';
+import { payloadCodec } from '../../src/protocol/slices/slice-payload.js';
+import { messageCodec as epochsCodec } from '../../src/protocol/wire/message-codec.js';
+import { logEntryCodec } from '../../src/protocol/wire/write-ahead-log.js';
+import { entryCodec } from '../../src/replication/core/client/client.js';
+import { recordCodec as decisionCodec } from '../../src/replication/core/decisions/document.js';
+import { messageCodec as decisionsCodec } from '../../src/replication/core/decisions/handover-exchange.js';
+import { messageCodec as decisionsVotesCodec } from '../../src/replication/core/decisions/votes.js';
+import { anchorsCodec, finalsCodec } from '../../src/replication/core/host/reconfiguration.js';
+import { equivocationCodec } from '../../src/replication/core/linear/evidence.js';
+import { linearCodecs } from '../../src/replication/core/linear/messages.js';
+import { logMessageCodec } from '../../src/replication/core/log/messages.js';
+import { recordCodec as logAuditRecordCodec } from '../../src/replication/core/operations/audit.js';
+import {
+  groupCodec,
+  keyCodec,
+  queueCodec,
+  resultCodec,
+} from '../../src/replication/core/operations/bank-records.js';
+import { consentCodec as logConsentCodec } from '../../src/replication/core/operations/configuration.js';
+import { partsCodec } from '../../src/replication/core/operations/entry.js';
+import { batchCodec } from '../../src/replication/core/operations/operation.js';
+import { outcomesCodec } from '../../src/replication/core/operations/outcome.js';
+import { messageCodec as logPbftCodec } from '../../src/replication/core/pbft/messages.js';
+import {
+  certificateCodec as logPbftCertificateCodec,
+  proofCodec,
+} from '../../src/replication/core/pbft/statements.js';
+import { recordCodec as replicaPbftRecordCodec } from '../../src/replication/core/pbft/wal.js';
+import { messageCodec as logRaftCodec } from '../../src/replication/core/raft/messages.js';
+import { recordCodec as replicaRaftRecordCodec } from '../../src/replication/core/raft/wal.js';
+import {
+  anchorCodec,
+  garbageCodec,
+  headerCodec as logStateHeaderCodec,
+  storedHeaderCodec,
+} from '../../src/replication/core/state/layout.js';
+import { nodeCodec } from '../../src/replication/core/state/node.js';
+import { recordCodec as decisionsRecordCodec } from '../../src/replication/node/decision-host.js';
+
+// These arguments are part of the recorded hashes, so they never change.
+export const BANKS = 4;
+export const RULE = { faults: 1, absence: 'vote' } as const;
+const FIELDS = {
+  id: { type: 'string' },
+  amount: { type: 'decimal', scale: 2 },
+  count: { type: 'integer', optional: true },
+  day: { type: 'date' },
+  isOpen: { type: 'boolean' },
+};
+const TABLE = parseSchema({ name: 'table', version: 1, absence: 'vote', key: ['id'], fields: FIELDS });
+const MATCHING = { amount: 'amount', passes: [{ key: ['id'] }] };
+export const RULES = matchingRules(
+  parseSchema({ name: 'rows', version: 1, fields: FIELDS, matching: MATCHING }),
+);
+
+type Codecs = Readonly<Record<string, Codec<unknown>>>;
+
+const LINK: Codecs = {
+  hello: helloCodec,
+  endorsement: endorsementCodec,
+};
+
+/** The messages of every channel, the encodings that they carry as bytes, and those of signed documents. */
+const PROTOCOL: Codecs & Record<Channel, Codec<unknown>> = {
+  epochs: epochsCodec(BANKS),
+  oprf: oprfMessageCodec,
+  'start-barrier': statusCodec,
+  receipts: rootSignatureCodec,
+  log: logMessageCodec,
+  decisions: decisionsCodec,
+  matching: pairMessageCodec,
+  consents: consentsCodec,
+  succession: reconfigurationCodec,
+  'epochs.conflict-table': conflictTableCodec(BANKS, RULE, 64),
+  'epochs.function-output': answerCodec(TABLE),
+  'epochs.new-view-body': newViewBodyCodec,
+  'epochs.slice-payload': payloadCodec(8),
+  'epochs.statistics-proof': statisticsProofCodec(1, 1),
+  'epochs.sealed-epoch': sealedEpochCodec(BANKS),
+  'oprf.evidence': oprfEvidenceCodec,
+  'oprf.transcript': oprfTranscriptCodec,
+  'log.linear': linearCodecs(BANKS).message,
+  'log.linear-evidence': equivocationCodec(BANKS),
+  'log.linear-signers': logLinearSignersCodec(BANKS),
+  'log.pbft': logPbftCodec,
+  'log.pbft-certificate': logPbftCertificateCodec,
+  'log.pbft-evidence': proofCodec,
+  'log.raft': logRaftCodec,
+  'log.entry': partsCodec,
+  'log.batch': batchCodec,
+  'log.outcomes': outcomesCodec,
+  'log.consent': logConsentCodec,
+  'log.audit-record': logAuditRecordCodec,
+  'log.bank-result': resultCodec,
+  'log.bank-key': keyCodec,
+  'log.bank-queue': queueCodec,
+  'log.bank-group': groupCodec,
+  'log.state-header': logStateHeaderCodec,
+  'log.state-node': nodeCodec,
+  'log.anchor': anchorCodec,
+  'log.anchors': anchorsCodec,
+  'decisions.votes': decisionsVotesCodec,
+  'matching.commitment': rowCommitmentCodec,
+  'matching.reveal': revealCodec,
+  'matching.mentions': mentionsCodec(8, 8),
+  'matching.row': sharedRowCodec(RULES),
+  'matching.match': reconciledMatchCodec(RULES),
+  'matching.result': coSignedResultCodec,
+  'dkg.offer': offerCodec,
+  'dkg.dealing': dkgDealingCodec,
+  'dkg.evidence': dkgEvidenceCodec,
+  manifest: manifestCodec,
+  'manifest.parameters': parametersCodec,
+  'manifest.roles': rolesCodec,
+  'manifest.proofs': proofTermsCodec,
+  'manifest.oprf': oprfTermsCodec,
+  'manifest.field': fieldCodec,
+  chain: chainCodec,
+  statement: statementCodec,
+  seal: sealCodec(BANKS),
+  evidence: evidenceCodec,
+  'result-list': resultListCodec(TABLE),
+  decision: decisionCodec,
+  'pair-result': openedCodec,
+  'match-receipt': matchReceiptCodec,
+  'match-proofs': pairCodec,
+};
+
+const STATE: Codecs = {
+  'file-header': fileHeaderCodec,
+  'log-record': logRecordCodec,
+  'log-entry': logEntryCodec(BANKS),
+  'history-record': historyRecordCodec,
+  barrier: barrierEntryCodec,
+  progress: progressCodec,
+  run: runCodec,
+  claims: claimsCodec,
+  base: stateCodec,
+  'base.staged': stagedCodec,
+  'oprf.counts': countsCodec,
+  'oprf.elements': elementRecordCodec,
+  'replica.linear': linearCodecs(BANKS).record,
+  'replica.pbft': replicaPbftRecordCodec,
+  'replica.raft': replicaRaftRecordCodec,
+  'replica.client': entryCodec,
+  'replica.finals': finalsCodec,
+  'replica.header': storedHeaderCodec,
+  'replica.garbage': garbageCodec,
+  decisions: decisionsRecordCodec,
+};
+
+/** The codecs of each version that this build writes, under a label such as `protocol 8`. */
+export const CODECS_BY_VERSION = new Map<string, Codecs>([
+  [`link ${LINK_VERSION}`, LINK],
+  [`protocol ${OLDEST_RUNNING_PROTOCOL}`, PROTOCOL],
+  [`protocol ${NEWEST_PROTOCOL}`, PROTOCOL],
+  [`state ${1}`, STATE],
+]);

@@ -1,0 +1,61 @@
+// The encodings on the wire that have no codec, each applied to fixed inputs. Released hashes depend on these inputs.
+
+import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
+import { compareBytes } from '../../src/crypto/encoding/bytes.js';
+import { Writer } from '../../src/crypto/encoding/encoding.js';
+import { hash } from '../../src/crypto/hashes/hash.js';
+import { abridgeTable } from '../../src/data/conflict/abridged.js';
+import { buildConflictTable } from '../../src/data/conflict/conflict.js';
+import { Sketch } from '../../src/data/sketch/sketch.js';
+import { SketchItems } from '../../src/data/sketch/sketch-items.js';
+import { SketchKey } from '../../src/data/sketch/sketch-key.js';
+import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
+import { frameHeader } from '../../src/host/transport/frames.js';
+import { writeColumns } from '../../src/matching/core/exchange/row-codec.js';
+import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
+import { BANKS, RULE, RULES } from './codecs.js';
+
+const digestOf = (number: number): Uint8Array => hash('value', Uint8Array.of(number));
+const SKETCH_KEY = new SketchKey(digestOf(0));
+const RECORDS = Array.from({ length: 40 }, (_, i) => ({ keyDigest: digestOf(i), digest: digestOf(100 + i) }));
+
+/** Returns each input's abridged form of a table with many patterns of versions. */
+function abridgedTables(): Uint8Array[] {
+  const ids = RECORDS.map(({ keyDigest }) => SKETCH_KEY.keyId(keyDigest)).sort(compareBytes);
+  const versionOf = (number: number) => SKETCH_KEY.versionDigest(digestOf(number));
+  const rows = ids.slice(0, 12).map((id, row) => {
+    const holdings = [0, row % 2, row % 3, row % 4].map((each) => (each === 2 ? null : versionOf(each)));
+    return [id, holdings] as const;
+  });
+  const partOf = abridgeTable(buildConflictTable(BANKS, rows, RULE), { position: 0, ids });
+  return Array.from({ length: BANKS }, (_, position) => partOf(position));
+}
+
+function matchingColumns(): Uint8Array {
+  const writer = new Writer();
+  const rows = [1n, -300n].map((amount) =>
+    RULES.fields.map(({ name }) => (name === 'id' ? `${amount}` : name === 'amount' ? amount : null)),
+  );
+  writeColumns(writer, RULES, rows);
+  return writer.finish();
+}
+
+/** The encoders, by the kind of version that governs them. */
+export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () => unknown>>>> = {
+  link: {
+    frames: () =>
+      (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
+  },
+  protocol: {
+    channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
+    'signed-digests': () =>
+      STATEMENT_TYPES.map((type, view) =>
+        statementDigest(digestOf(0), { type, epoch: 3, slot: { view, index: 1 }, body: digestOf(1) }),
+      ),
+    'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
+    'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
+    'epochs.abridged-table': abridgedTables,
+    'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
+    'matching.columns': matchingColumns,
+  },
+};

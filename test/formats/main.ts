@@ -1,0 +1,232 @@
+// `npm run formats`: records the formats of the package's version in test/formats/releases/VERSION. A maintainer runs it once for each
+// release, and nobody changes that folder afterwards. The tests beside this file read all such folders.
+
+import { execFile } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { unzipSync } from 'fflate';
+import { manifestDocument } from '../../src/consortium/manifest/documents.js';
+import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
+import { partition } from '../../src/data/schema/partition.js';
+import { Dataset, parseSchema } from '../../src/index.js';
+import { sealDocument } from '../../src/protocol/seal/documents.js';
+import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
+import { networkPreset } from '../../src/sim/network/presets.js';
+import { sealOverSeals } from '../../src/verify.js';
+import {
+  MATCHING_BANKS,
+  openBanks,
+  PASSWORD,
+  packFolders,
+  runEpoch,
+  runPeriod,
+  TABLE_BANKS,
+} from './banks.js';
+import { encodingHashes } from './encodings.js';
+
+const TABLE_SCHEMA = {
+  name: 'accounts',
+  version: 1,
+  absence: 'vote',
+  key: ['account'],
+  fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
+};
+
+const MATCHING_SCHEMA = {
+  name: 'payments',
+  version: 1,
+  fields: { id: { type: 'string' }, ref: { type: 'string' }, amount: { type: 'integer' } },
+  matching: { id: 'id', amount: 'amount', mirror: { amount: 'negate' }, passes: [{ key: ['ref'] }] },
+};
+
+const MACHINE = `export const machine = {
+  kinds: { note: [1] },
+  execute({ payload }, state, bank) {
+    state.set(bank, payload);
+    return payload;
+  },
+};
+`;
+
+/** The arguments of `concordat verify` for each document. The tests repeat them, and expect what this release printed. */
+const VERIFICATIONS = [
+  '--manifest shared/manifest.json shared/seal.json --result shared/reconciled.csv',
+  '--manifest shared/manifest.json shared/receipt.json --receipt',
+  '--manifest shared/manifest.json shared/absence.json --receipt',
+  '--manifest partitions/manifest.json partitions/seals.json --partitions',
+  '--manifest private/manifest.json private/seal-0.json',
+  '--manifest private/manifest.json private/seal.json --successors private/successors --result private/reconciled.csv',
+  '--manifest private/manifest.json private/receipt.json --successors private/successors --receipt',
+  '--manifest private/manifest.json private/absence.json --successors private/successors --receipt',
+  '--manifest private/manifest.json private/decision.json --decision',
+  '--manifest private/manifest.json private/audit.json --successors private/successors --audit',
+  '--manifest matching/manifest.json matching/pair-1.json',
+  '--manifest matching/manifest.json matching/pair-2.json --successors matching/successors',
+  '--manifest matching/manifest.json matching/receipt.json --receipt',
+];
+
+const MAIN = resolve('dist/cli/main.js');
+const target = resolve('test/formats/releases', JSON.parse(readFileSync('package.json', 'utf8')).version);
+if (existsSync(target)) {
+  console.error(`${target} exists, and is never overwritten. Set a new version first.`);
+  process.exit(2);
+}
+const work = mkdtempSync(join(tmpdir(), 'concordat-formats-'));
+const at = (path: string): string => join(work, path);
+
+async function concordat(line: string, folder = '.'): Promise<string> {
+  const options = { cwd: at(folder), env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD } };
+  return (await promisify(execFile)(process.execPath, [MAIN, ...line.split(' ')], options)).stdout;
+}
+
+function write(path: string, content: string | Uint8Array | object): void {
+  mkdirSync(dirname(at(path)), { recursive: true });
+  const isJson = typeof content === 'object' && !(content instanceof Uint8Array);
+  writeFileSync(at(path), isJson ? `${JSON.stringify(content, null, 2)}\n` : (content as string));
+}
+
+function keep(from: string, names: readonly string[], to: string): void {
+  for (const name of names) cpSync(at(join(from, name)), at(join('release', to, name)));
+}
+
+/** Creates a consortium as operators do, and returns a function that replaces its manifest while the nodes run. */
+async function createConsortium(name: string, banks: readonly string[], schema: object, terms: object) {
+  write(`${name}.schema.json`, schema);
+  const epochs = { gatherMs: 120_000 };
+  write(`${name}.json`, { schema: `${name}.schema.json`, banks, transport: 'custom', epochs, ...terms });
+  const exchange = `--exchange ${name}-exchange`;
+  const rows = 'profile' in terms ? ' --rows 100' : '';
+  const init = (bank: string) => `node init ${name}.json --bank ${bank} --kdf-cost 10 ${exchange}${rows}`;
+  await Promise.all(banks.map((bank) => concordat(init(bank))));
+  const change = (bank: string) => `node change --config ${bank}/node.json --delta 1500 ${exchange}`;
+  return () => Promise.all(banks.map((bank) => concordat(change(bank))));
+}
+
+/** A dry run under the `shared` profile, whose seal has statistics and evidence. */
+async function recordShared(): Promise<void> {
+  write('schema.json', TABLE_SCHEMA);
+  for (const [i, bank] of TABLE_BANKS.entries())
+    write(`${bank}.csv`, `account,balance\n1,12.50\n2,7.0${i % 2}\n`);
+  const files = TABLE_BANKS.map((bank) => `${bank}.csv`).join(' ');
+  await concordat(`reconcile ${files} --schema schema.json --adversary west=equivocate --seed 1`);
+  if (JSON.parse(readFileSync(at('out/seal.json'), 'utf8')).evidence.length === 0)
+    throw new Error('the seal has no evidence; choose another seed');
+  keep('out', ['manifest.json', 'seal.json', 'reconciled.csv', 'tree.bin'], 'shared');
+  await concordat('receipt --key 1 --out release/shared/receipt.json');
+  await concordat('receipt --key 9 --absent --out release/shared/absence.json');
+}
+
+async function recordPartitions(): Promise<void> {
+  const suite = await loadSuite({ profile: 'shared' });
+  const parts = partition(parseSchema(TABLE_SCHEMA), 2, ['10']).map((schema, index) => {
+    const dataset = Dataset.fromObjects(schema, [{ account: 1 + 10 * index, balance: '12.50' }]);
+    const simulation = new SimulatedConsortium({
+      schema,
+      suite,
+      seed: 1,
+      banks: TABLE_BANKS.map((id) => ({ id, dataset })),
+      faults: 1,
+      adversaries: new Map(),
+      network: networkPreset('synchronous', { banks: 4 }),
+      parameters: { statistics: 'none' },
+      runs: () => [{ run: Date.parse('2026-03-31T18:00Z'), startsMs: [0, 0, 0, 0] }],
+    });
+    const { seal } = simulation.runEpoch().sealed[0]!;
+    const { manifest } = simulation.consortium;
+    return { manifest: manifestDocument(manifest), seal: sealDocument(manifest, seal) };
+  });
+  write('release/partitions/manifest.json', parts[0]!.manifest);
+  write('release/partitions/seals.json', await sealOverSeals(parts));
+}
+
+/** Four real nodes under the `private` profile: an epoch, an operation and a decision, then a new manifest and an epoch. */
+async function recordPrivate(): Promise<void> {
+  write('machine.mjs', MACHINE);
+  const terms = { profile: 'private', statistics: 'on', replication: { machine: 'machine.mjs' } };
+  const changeManifest = await createConsortium('table', TABLE_BANKS, TABLE_SCHEMA, terms);
+  for (const bank of TABLE_BANKS) {
+    // `node init` has written the machine's absolute path. Threads would not find their program from this script's bundle.
+    const config = JSON.parse(readFileSync(at(`${bank}/node.json`), 'utf8'));
+    write(`${bank}/node.json`, {
+      ...config,
+      oprfThreads: 0,
+      replication: { ...config.replication, machine: 'machine.mjs' },
+    });
+    write(`${bank}/machine.mjs`, MACHINE);
+  }
+  const banks = await openBanks(work, TABLE_BANKS, (bank) => [
+    { account: '1', balance: '12.50' },
+    { account: '2', balance: bank === 'west' ? '9000.00' : '7.00' },
+  ]);
+  const north = banks[0]!;
+  write('release/private/seal-0.json', (await runEpoch(banks, 0))[0]!.seal);
+  await north.log.submit([{ kind: 'note', payload: Uint8Array.of(7) }], { idempotencyKey: 'first' });
+  const vote = { id: 'fee', subject: 'Raise the fee', choice: 'approve' } as const;
+  await Promise.all(banks.map((bank) => bank.decisions.vote(vote)));
+  write('release/private/decision.json', await north.decisions.decided(vote.id));
+  await changeManifest();
+  await runEpoch(banks, 1);
+  write('release/private/receipt.json', await north.receipt({ epoch: 1, key: { account: 2 } }));
+  write(
+    'release/private/absence.json',
+    await north.receipt({ epoch: 1, key: { account: 9 }, absence: true }),
+  );
+  await north.log.checkpoint();
+  write('release/private/audit.json', await north.log.exportAudit());
+  await Promise.all(banks.map((bank) => bank.close()));
+  await concordat('export --config north/node.json --out table');
+  keep('table', ['seal.json', 'reconciled.csv', 'tree.bin'], 'private');
+  keep('north', ['manifest.json', 'successors/1.succession.json'], 'private');
+  await assignBreak();
+}
+
+/** Gives west's ledger a policy, and an action on the break about its balance. */
+async function assignBreak(): Promise<void> {
+  const people = [];
+  for (const name of ['nora', 'nils']) {
+    const { key } = JSON.parse(await concordat(`breaks person ${at(`${name}.pem`)} --json`));
+    people.push({ name, key, may: ['propose', 'approve'] });
+  }
+  write('people.json', people);
+  await concordat('breaks policy ../people.json', 'west');
+  const { breaks } = JSON.parse(await concordat('breaks list --json', 'west'));
+  await concordat(`breaks assign ${breaks[0].id} --to nora --key ../nils.pem`, 'west');
+}
+
+/** Two real nodes that match one payment and leave one open, then take a new manifest and run another period. */
+async function recordMatching(): Promise<void> {
+  const changeManifest = await createConsortium('pair', MATCHING_BANKS, MATCHING_SCHEMA, {});
+  const open = { id: '2', ref: 'B', amount: '-70' };
+  const banks = await openBanks(work, MATCHING_BANKS, (bank) =>
+    bank === 'left' ? [{ id: '1', ref: 'A', amount: '-100' }, open] : [{ id: '1', ref: 'A', amount: '100' }],
+  );
+  const { period, results } = await runPeriod(banks);
+  write('release/matching/pair-1.json', results[0]!);
+  write('release/matching/receipt.json', await banks[0]!.periods.receipt({ period, match: 1 }));
+  await changeManifest();
+  write('release/matching/pair-2.json', (await runPeriod(banks)).results[0]!);
+  await Promise.all(banks.map((bank) => bank.close()));
+  keep('left', ['manifest.json', 'successors/1.succession.json'], 'matching');
+}
+
+try {
+  await recordShared();
+  await recordPartitions();
+  await recordPrivate();
+  await recordMatching();
+  const verified: Record<string, unknown> = {};
+  for (const line of VERIFICATIONS)
+    verified[line] = JSON.parse(await concordat(`verify ${line} --json`, 'release'));
+  write('release/verified.json', verified);
+  write('release/encodings.txt', `${[...encodingHashes().values()].flat().join('\n')}\n`);
+  const archive = packFolders(work, [...TABLE_BANKS, ...MATCHING_BANKS]);
+  for (const [name, bytes] of Object.entries(unzipSync(archive)))
+    if (Buffer.from(bytes).includes(work)) throw new Error(`${name} has a path of this machine`);
+  write('release/nodes.zip', archive);
+  cpSync(at('release'), target, { recursive: true });
+  console.log(`Wrote ${target}. Commit it.`);
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}
