@@ -15,6 +15,7 @@ export default {
     'test/**/main.{ts,mjs}',
     'test/mutation/{run-batch.mjs,scenarios.ts,mutation.ts}',
     'test/mutation/attacks/{feeds,log/attacks}.ts',
+    'test/formats/record.ts',
     'test/browser/*',
     'tools/**/*.{mjs,js}',
     'tools/**/main.ts',

@@ -5,6 +5,7 @@
  */
 export const SLOW_FILES: readonly string[] = [
   'test/tools/bench/jobs.test.ts',
+  'test/formats/nodes.test.ts',
   'test/host/storage/base-store.test.ts',
   'test/host/storage/flipped-bit.test.ts',
   'test/node/feeds/postgres.test.ts',

@@ -27,6 +27,8 @@ export function openBanks(
       password: PASSWORD,
       transport: transportOf(bank),
       records: () => rowsOf(bank),
+      // A rejection that nobody handles ends the run. Otherwise it would wait for ever for the node's result.
+      onError: (error) => void Promise.reject(error),
     });
   return Promise.all(names.map(open));
 }

@@ -39,6 +39,7 @@ import { progressCodec } from '../../src/node/reconciliation/result-writer.js';
 import { rootSignatureCodec } from '../../src/node/reconciliation/root-signature-collector.js';
 import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segments.js';
 import { runCodec } from '../../src/node/storage/run-store.js';
+import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
 import { consentCodec as consentsCodec, statusCodec } from '../../src/protocol/barrier/status.js';
 import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
@@ -205,5 +206,5 @@ export const CODECS_BY_VERSION = new Map<string, Codecs>([
   [`link ${LINK_VERSION}`, LINK],
   [`protocol ${OLDEST_RUNNING_PROTOCOL}`, PROTOCOL],
   [`protocol ${NEWEST_PROTOCOL}`, PROTOCOL],
-  [`state ${1}`, STATE],
+  [`state ${STATE_VERSION}`, STATE],
 ]);

@@ -11,8 +11,7 @@ const read = (name: string) =>
 
 it('names both versions when it refuses the manifest and seal of an earlier protocol version', async () => {
   await expect(verifySeal(read('manifest.json'), read('seal.json'))).rejects.toMatchObject({
-    code: 'MANIFEST_MALFORMED',
-    message: expect.stringContaining('it is of protocol version 5, and this software has version 8'),
+    detail: { code: 'VERSION_UNSUPPORTED', what: 'protocol', found: 5, oldest: 8, needsUpgrade: false },
   });
 });
 

@@ -1,4 +1,4 @@
-// `npm run formats`: records the formats of the package's version in test/formats/releases/VERSION. A maintainer runs it once for each
+// Records the formats of the package's version in test/formats/releases/VERSION. A maintainer runs it once for each
 // release, and nobody changes that folder afterwards. The tests beside this file read all such folders.
 
 import { execFile } from 'node:child_process';
@@ -147,7 +147,7 @@ async function recordPrivate(): Promise<void> {
   const terms = { profile: 'private', statistics: 'on', replication: { machine: 'machine.mjs' } };
   const changeManifest = await createConsortium('table', TABLE_BANKS, TABLE_SCHEMA, terms);
   for (const bank of TABLE_BANKS) {
-    // `node init` has written the machine's absolute path. Threads would not find their program from this script's bundle.
+    // `node init` has written the machine's absolute path. Threads would only slow the tests.
     const config = JSON.parse(readFileSync(at(`${bank}/node.json`), 'utf8'));
     write(`${bank}/node.json`, {
       ...config,

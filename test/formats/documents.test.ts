@@ -1,0 +1,154 @@
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { NEWEST_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
+import { DOCUMENT_VERSIONS } from '../../src/crypto/encoding/versions.js';
+import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
+import { verifyMatchReceipt, verifyPairResult } from '../../src/matching/index.js';
+import { STATE_VERSION } from '../../src/node/storage/state-version.js';
+import { loadManifest } from '../../src/protocol/tasks/load-manifest.js';
+import { verifyAuditLog, verifyDecision } from '../../src/replication/index.js';
+import { verifyPartitions, verifyReceipt, verifySeal } from '../../src/verify.js';
+import { concordat, ROOT } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { RELEASES } from './releases.js';
+
+const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));
+const verify = (folder: string, line: string) => concordat(folder, 'verify', ...line.split(' '));
+
+it('the package’s version has its folder of formats', () => {
+  expect(RELEASES.map(({ version }) => version)).toContain(readJson(ROOT, 'package.json').version);
+});
+
+describe.each(RELEASES)('the documents of release $version', ({ folder }) => {
+  it.each(Object.entries<object>(readJson(folder, 'verified.json')))(
+    'verify as they did: %s',
+    async (line, printed) => {
+      const { code, stdout, stderr } = await verify(folder, `${line} --json`);
+      expect(code, stderr).toBe(0);
+      expect(JSON.parse(stdout)).toMatchObject({ ...printed, valid: true });
+    },
+  );
+});
+
+/** Returns a manifest's document with another protocol version, which follows the two bytes of the body's length. */
+function withProtocol(manifest: { canonical: string }, protocol: number): object {
+  const { canonical } = manifest;
+  return {
+    ...manifest,
+    canonical: canonical.slice(0, 4) + protocol.toString(16).padStart(4, '0') + canonical.slice(8),
+  };
+}
+
+describe('a document of an unknown version', () => {
+  const { folder: release } = RELEASES[0]!;
+  const copy = new Folder();
+  cpSync(release, copy.path, { recursive: true });
+  afterAll(() => copy.remove());
+
+  /** Runs the first recorded command that reads a file, with other contents in that file. */
+  async function verifyWith(name: string, contents: object | Buffer, json = ' --json') {
+    const lines = Object.keys(readJson(release, 'verified.json'));
+    const read = name.replace(/\/\d+\.succession\.json$/, '').replace('tree.bin', 'reconciled.csv');
+    writeFileSync(copy.at(name), Buffer.isBuffer(contents) ? contents : JSON.stringify(contents));
+    const run = await verify(copy.path, lines.find((line) => line.includes(read))! + json);
+    cpSync(join(release, name), copy.at(name));
+    return run;
+  }
+
+  const documents = readdirSync(release, { recursive: true, encoding: 'utf8' })
+    .map((name) => name.replaceAll('\\', '/'))
+    .filter((name) => /\/.*\.json$/.test(name));
+
+  it.each(documents)('cannot be checked by the command, whatever its members: %s', async (name) => {
+    const { format } = readJson(release, name);
+    const { code, stdout, stderr } = await verifyWith(name, { format, version: 99, other: [] });
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/^concordat: cannot check .*version 99, .*: upgrade Concordat\n$/);
+    const facts = { code: 'VERSION_UNSUPPORTED', what: format, found: 99, needsUpgrade: true };
+    expect(JSON.parse(stdout)).toMatchObject({ valid: null, file: join(name), ...facts });
+  });
+
+  it('cannot be checked if it is the tree of a table', async () => {
+    const { code, stdout } = await verifyWith('shared/tree.bin', Buffer.from('concordat-tree 2\nother'));
+    expect([code, JSON.parse(stdout).what]).toEqual([2, 'concordat-tree']);
+  });
+
+  it.each([
+    [NEWEST_PROTOCOL + 1, 'upgrade Concordat'],
+    [7, 'never released'],
+  ])('cannot be checked under a manifest of protocol %d', async (protocol, advice) => {
+    const manifest = withProtocol(readJson(release, 'shared/manifest.json'), protocol);
+    const { code, stdout, stderr } = await verifyWith('shared/manifest.json', manifest, '');
+    expect([code, stdout]).toEqual([2, '']);
+    expect(stderr).toMatch(
+      new RegExp(`cannot check .*manifest.json: it has protocol version ${protocol}.*${advice}`),
+    );
+  });
+
+  it('is invalid if its version is no number', async () => {
+    const seal = readJson(release, 'shared/seal.json');
+    for (const version of ['2', null, 1.5])
+      expect((await verifyWith('shared/seal.json', { ...seal, version })).code).toBe(1);
+  });
+
+  it('has its own code in every function of the library', async () => {
+    const read = (name: string) => readJson(release, `${name}.json`);
+    const newer = (name: string) => ({ format: read(name).format, version: 99 });
+    const trusted = read('private/manifest');
+    const pair = read('matching/manifest');
+    const loaded = await loadManifest(trusted);
+    const succession = newer('private/successors/1.succession');
+    const seals = read('partitions/seals');
+    seals.partitions[1].seal = newer('shared/seal');
+    const calls = [
+      () => verifySeal(newer('private/manifest'), read('private/seal-0')),
+      () => verifySeal(withProtocol(trusted, 99), read('private/seal-0')),
+      () => verifySeal(trusted, newer('private/seal-0')),
+      // If the reconfiguration were skipped, the keys that it retires would stay in force.
+      () => verifySeal(trusted, read('private/seal-0'), { reconfigurations: [succession] }),
+      () => verifyReceipt(trusted, newer('private/receipt')),
+      () => verifyPartitions(read('partitions/manifest'), newer('partitions/seals')),
+      () => verifyPartitions(read('partitions/manifest'), seals),
+      () => verifyPairResult(pair, newer('matching/pair-1')),
+      () => verifyPairResult(pair, read('matching/pair-1'), [succession]),
+      () => verifyMatchReceipt(pair, newer('matching/receipt')),
+      () => verifyAuditLog(loaded, newer('private/audit')),
+      async () => verifyDecision(loaded, newer('private/decision')),
+    ];
+    for (const call of calls)
+      await expect(call(), `${call}`).rejects.toMatchObject({
+        detail: { code: 'VERSION_UNSUPPORTED', found: 99, needsUpgrade: true },
+      });
+  });
+});
+
+describe('the page of formats', () => {
+  const page = readFileSync(join(ROOT, 'docs/reference/formats.md'), 'utf8');
+  const rows = [...page.matchAll(/^\| (.*) \| (.*) \| .* \|$/gm)];
+  const versionOf = (text: string) => rows.find(([, formats]) => formats!.includes(text))?.[2];
+  const sources = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => readFileSync(join(ROOT, 'src', name), 'utf8'))
+    .join('');
+
+  it('has every format that the sources name, with its versions', () => {
+    const named = new Set(sources.match(/(?<=')concordat-[a-z-]*[a-z](?=')/g));
+    // This is the name of a temporary file.
+    named.delete('concordat-sort');
+    expect([...named].sort()).toEqual(Object.keys(DOCUMENT_VERSIONS).sort());
+    const listed = new Set(page.match(/(?<=`)concordat-[a-z-]+(?=`)/g));
+    expect(listed).toEqual(new Set([...named, 'concordat-tree']));
+    for (const [format, versions] of Object.entries(DOCUMENT_VERSIONS))
+      expect(versionOf(`\`${format}\``), format).toBe(versions.join(', '));
+  });
+
+  it.each([
+    ['`concordat-tree`', /utf8\('concordat-tree (\d+)/.exec(sources)![1]],
+    ['Messages of epochs', `protocol ${NEWEST_PROTOCOL}`],
+    ['The link', `${LINK_VERSION}`],
+    ['The state folder', `${STATE_VERSION}`],
+    ['SQLite layout', `${Number(/^const VERSION = 0x..(..);$/m.exec(sources)![1])}`],
+    ['A book of matching', /^const STORE_VERSION = (\d+);$/m.exec(sources)![1]],
+  ])('gives %s the version %s', (text, version) => expect(versionOf(text)).toBe(version));
+});

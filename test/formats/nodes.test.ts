@@ -1,0 +1,97 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from '@photostructure/sqlite';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { withChecksum } from '../../src/node/ledger/files.js';
+import { build, concordat, refusal } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { MATCHING_BANKS, openBanks, runEpoch, runPeriod, TABLE_BANKS, unpackFolders } from './banks.js';
+import { RELEASES } from './releases.js';
+
+beforeAll(() => build());
+
+/** Returns a new folder with the nodes of a release, and a function that runs a command there. */
+function nodesOf(release: string) {
+  const folder = new Folder();
+  onTestFinished(() => folder.remove());
+  unpackFolders(readFileSync(join(release, 'nodes.zip')), folder.path);
+  return { folder, run: (line: string) => concordat(folder.path, ...line.split(' ')) };
+}
+
+async function open(...args: Parameters<typeof openBanks>) {
+  const banks = await openBanks(...args);
+  onTestFinished(async () => void (await Promise.all(banks.map((bank) => bank.close({ force: true })))));
+  return banks;
+}
+
+describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) => {
+  it('resume their table, log, decisions and ledger, and export the result', async () => {
+    const { folder, run } = nodesOf(release);
+    const rows = ['12.50', '7.00', '1.00'].map((balance, i) => ({ account: `${i + 1}`, balance }));
+    const banks = await open(folder.path, TABLE_BANKS, () => rows);
+    const north = banks[0]!;
+    await runEpoch(banks, 2);
+    expect(folder.text('north/results/000002/changes.csv')).toBe('change,account,balance\nadded,3,1.00\n');
+    expect(await north.log.outcomeOf('first')).toMatchObject({ status: 'executed' });
+    await banks[1]!.log.submit([{ kind: 'note', payload: Uint8Array.of(8) }]);
+    expect([...(await banks[1]!.log.get('north'))!]).toEqual([7]);
+    expect(await north.decisions.decided('fee')).toMatchObject({ outcome: 'approved' });
+    await Promise.all(banks.map((bank) => bank.close()));
+
+    expect((await run('export --config north/node.json --epoch 1 --out old')).code).toBe(0);
+    expect(folder.text('old/reconciled.csv')).toBe(
+      readFileSync(join(release, 'private/reconciled.csv'), 'utf8'),
+    );
+    expect((await run('export --config north/node.json --out new')).code).toBe(0);
+    const verify = 'verify --manifest north/manifest.json --successors north/successors new/seal.json';
+    expect((await run(`${verify} --result new/reconciled.csv`)).stdout).toContain('3 rows');
+    expect((await run('breaks verify --config west/node.json')).code).toBe(0);
+    const listed = await run('breaks list --status cleared --config west/node.json --json');
+    expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ assignee: 'nora' }]);
+  });
+
+  it('resume their books, and match the row that was open', async () => {
+    const { folder } = nodesOf(release);
+    const banks = await open(folder.path, MATCHING_BANKS, (bank) => [
+      { id: '1', ref: 'A', amount: bank === 'left' ? '-100' : '100' },
+      { id: '2', ref: 'B', amount: bank === 'left' ? '-70' : '70' },
+    ]);
+    expect(await runPeriod(banks)).toMatchObject({ matches: [{ ours: [{ ref: 'B' }] }], breaks: [] });
+    expect(await banks[0]!.periods.receipt({ period: 1, match: 1 })).toEqual(
+      JSON.parse(readFileSync(join(release, 'matching/receipt.json'), 'utf8')),
+    );
+  });
+});
+
+describe('a node’s file of a newer version', () => {
+  const { folder: release } = RELEASES[0]!;
+  const NEWER = /version 99, and this release reads .*: upgrade Concordat/;
+
+  it.each(['north.keystore.json', 'shares'])('keeps the node from starting: %s', async (name) => {
+    const { folder } = nodesOf(release);
+    const file = name === 'shares' ? `shares/${readdirSync(folder.at('north/shares'))[0]}` : name;
+    folder.alter(`north/${file}`, { version: 99 });
+    await expect(openBanks(folder.path, ['north'], () => [])).rejects.toThrow(NEWER);
+  });
+
+  it('is refused by `receipt`, if it has the proofs of matches', async () => {
+    const { folder, run } = nodesOf(release);
+    folder.write('left/results/000001/proofs.jsonl', '{"format":"concordat-match-proofs","version":99}\n');
+    expect(
+      refusal(await run('receipt --manifest left/manifest.json left/results/000001 --match 1'), 2),
+    ).toMatch(NEWER);
+  });
+
+  it('is refused by `export`, if it is a list of results or a database', async () => {
+    const { folder, run } = nodesOf(release);
+    const command = 'export --config north/node.json --out table';
+    const database = new DatabaseSync(folder.at('north/state/from-0/bases'));
+    database.exec(`PRAGMA user_version = ${99 * 0x0101}`);
+    database.close();
+    expect(refusal(await run(command), 2)).toMatch(NEWER);
+    const list = 'north/results/000001/list.json';
+    const { checksum: _, ...members } = folder.json(list);
+    folder.write(list, withChecksum(JSON.stringify({ ...members, version: 99 })));
+    expect(refusal(await run(command), 2)).toMatch(/list\.json: it has format version 99/);
+  });
+});
