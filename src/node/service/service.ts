@@ -8,6 +8,7 @@
 
 import { matchesJson } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolFault } from '../../consortium/manifest/protocol-version.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -232,6 +233,9 @@ export class NodeService {
     };
     // Some signatures are retried if they fail, so their callers would not stop the node.
     this.setup.keyring.onTokenFailure = service.fail;
+    // A job may have to finish under an earlier manifest than the one that `inspectNode` checked.
+    const fault = protocolFault(consortium.manifest.protocol);
+    if (fault) usageError(fault);
     this.#opened = consortium;
     const secrets = await this.setup.keyring.secretsOf(consortium);
     this.#hasToken = secrets.hasTokenKey;

@@ -37,6 +37,17 @@ describe('the terms after a change of members', () => {
     expect(successorTerms(inForce, change).agreed.faults).toBe(expected);
   });
 
+  it('keep the protocol version in force, whichever is the newest', () => {
+    const inForce = manifestWith({ protocol: 7, banks: banksNamed('abcde') });
+    for (const change of [add('f'), { type: 'remove', bank: 'e' } as const])
+      expect(successorTerms(inForce, change).agreed.protocol).toBe(7);
+    // This release cannot make a manifest of that version, but it must not choose another unasked.
+    const change = (settings: Settings) =>
+      changedTerms(inForce, { type: 'terms', settings, spell: asOption });
+    expect(() => change({ delta: 5 })).toThrow('not protocol 7');
+    expect(change({ protocol: 8 }).agreed.protocol).toBe(8);
+  });
+
   it('leave each role with the banks that had it, although their indices shift', () => {
     const role = {
       name: 'payer',

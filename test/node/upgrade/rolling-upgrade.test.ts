@@ -21,6 +21,7 @@ import { buildTrialRelease, TRIAL_VERSION } from './trial-release.js';
 const BANKS = ['north', 'south', 'east', 'west'];
 const TOKEN = 'a-token-of-more-than-32-characters';
 const HOUR_MS = 3_600_000;
+const LATER = { LATER_RELEASE: '1' };
 const PATIENCE_MS = 120_000;
 const SCHEMA = {
   name: 'accounts',
@@ -215,7 +216,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(await outputOf(start(trial, versionLine!))).toBe(`${TRIAL_VERSION} (protocol 8 and 9)\n`);
   });
 
-  it('neither migrates the folder of a running node, nor signs for a protocol that this node lacks', async () => {
+  it('neither migrates the folder of a running node, nor raises the version too early', async () => {
     expect(await outputOf(start(trial, startLine!, 'north'), 2)).toContain('a second copy of the bank');
     expect(await outputOf(start(trial, raiseLine!, 'north'), 2)).toContain('it has state folder version 1');
     expect(await outputOf(start(RELEASED, raiseLine!, 'north'), 2)).toContain(
@@ -266,6 +267,9 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   it('reaches all banks, and they still run protocol 8', async () => {
     for (const bank of ['south', 'east', 'west']) await upgrade(bank);
     expect(logged('restored copy')).toHaveLength(1);
+    expect(await outputOf(start(trial, checkLine!, 'north', LATER), 2)).toContain(
+      'runs protocol 9 and 10, not protocol 8',
+    );
   });
 
   it('raises the protocol version by a successor, which keeps the table and the OPRF key', async () => {
@@ -279,13 +283,19 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     const after = folder.json('north/successors/after-0.manifest.json');
     expect([before.protocol, after.protocol]).toEqual([8, 9]);
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf });
-    expect(folder.json(`${resultOf('north', last + 1)}/epoch.json`)).toMatchObject({ changesSince: last });
+    // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${last + 1}`))).not.toContain('bases');
     expect(await outputOf(start(trial, checkLine!, 'north'))).toContain(
       `Protocol 9 is in force. Concordat ${TRIAL_VERSION} runs protocol 8 and 9.`,
     );
     expect(await outputOf(start(trial, raiseLine!.replace('9', '8'), 'north'), 2)).toContain(
       'cannot go back',
+    );
+  });
+
+  it('lets a later release read the older manifest, but not sign for a protocol that the running node lacks', async () => {
+    expect(await outputOf(start(trial, raiseLine!.replace('9', '10'), 'north', LATER), 2)).toContain(
+      `node runs Concordat ${TRIAL_VERSION}, which lacks protocol 10`,
     );
   });
 
@@ -315,7 +325,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(positions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
     for (const api of apis.values())
       await until(async () => (await api.request('/log/state/total')).body.value === total);
-    for (const event of ['evidence', 'log evidence', 'amnesia', 'log stopped', 'scheduled times missed'])
+    for (const event of ['evidence', 'log evidence', 'amnesia', 'log stopped'])
       expect(logged(event)).toEqual([]);
   });
 

@@ -12,21 +12,25 @@ export const TRIAL_VERSION = '1.1.0-trial';
 /** The replacements in each file of dist/. Each text must occur exactly once. */
 const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace: string])[]>> = {
   'system/software.js': [['= readVersion()', `= '${TRIAL_VERSION}'`]],
-  'consortium/manifest/protocol-version.js': [['NEWEST_PROTOCOL = 8', 'NEWEST_PROTOCOL = 9']],
+  // With LATER_RELEASE, a command stands for the release after this one, which runs protocols 9 and 10.
+  'consortium/manifest/protocol-version.js': [
+    ['NEWEST_PROTOCOL = 8', 'NEWEST_PROTOCOL = process.env.LATER_RELEASE ? 10 : 9'],
+    ['OLDEST_RUNNING_PROTOCOL = 8', 'OLDEST_RUNNING_PROTOCOL = NEWEST_PROTOCOL - 1'],
+  ],
   // The manifest's version decides the encoding.
   'protocol/barrier/status.js': [
     [
-      'export const encodeBarrierStatus = (status, wall) => encode(codec, { ...status,',
-      `const codec9 = struct({ release: fixed(5, 'release'), status: codec });
+      'export const encodeBarrierStatus = (status, wall) => encode(statusCodec, { ...status,',
+      `const codec9 = struct({ release: fixed(5, 'release'), status: statusCodec });
       const RELEASE = new TextEncoder().encode('trial');
-      const codecOf = (protocol) => protocol < 9 ? codec : {
+      const codecOf = (protocol) => protocol < 9 ? statusCodec : {
         write: (writer, status) => codec9.write(writer, { release: RELEASE, status }),
         read: (reader) => codec9.read(reader).status,
       };
       export const encodeBarrierStatus = (protocol, status, wall) => encode(codecOf(protocol), { ...status,`,
     ],
     ['decodeBarrierStatus = (bytes)', 'decodeBarrierStatus = (protocol, bytes)'],
-    ['decode(codec, bytes)', 'decode(codecOf(protocol), bytes)'],
+    ['decode(statusCodec, bytes)', 'decode(codecOf(protocol), bytes)'],
   ],
   // The log line shows the test what has arrived from another bank.
   'protocol/barrier/start-barrier.js': [
