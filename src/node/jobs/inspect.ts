@@ -10,7 +10,7 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectKeystore, type KeystoreTerminal } from '../../host/keys/keystore.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
-import { existsSync } from '../../system/files.js';
+import { existsSync, statSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { expectDirectory, expectFile } from '../../system/output.js';
 import { facility } from '../../system/platform.js';
@@ -150,16 +150,14 @@ function checkProtocol(checked: CheckedConfig, { manifest }: ConsortiumConfigura
 /** Checks the version of the state folder, and migrates it if nothing else is wrong. No later check opens a refused folder. */
 async function checkState(checked: CheckedConfig, { onMigration }: InspectOptions): Promise<void> {
   const { directory } = checked.valid;
-  if (!directory) return;
-  const isCurrent =
-    isUsable(checked, 'directory') &&
-    (await checked.check('directory', async () => {
-      if (onMigration && checked.problems.length === 0) await migrateState(directory, onMigration);
-      expectCurrentState(directory);
-      return true;
-    }));
-  if (isCurrent) await checked.check('directory', () => readProgress(directory));
-  else delete checked.valid.directory;
+  if (!directory || (existsSync(directory) && !statSync(directory).isDirectory())) return;
+  const isCurrent = await checked.check('directory', async () => {
+    if (onMigration && checked.problems.length === 0) await migrateState(directory, onMigration);
+    expectCurrentState(directory);
+    return true;
+  });
+  if (!isCurrent) delete checked.valid.directory;
+  else if (isUsable(checked, 'directory')) await checked.check('directory', () => readProgress(directory));
 }
 
 /** Checks that the node has the reconcile function of a manifest, unless a program is to bring it. */

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { bundle } from '../../runner/bundled-cli.js';
+import { bundle } from '../runner/bundled-cli.js';
 
 /** The version of the trial release's package. */
 export const TRIAL_VERSION = '1.1.0-trial';

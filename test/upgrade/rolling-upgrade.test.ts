@@ -6,16 +6,16 @@ import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, statSync } fr
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { fromHex } from '../../../src/crypto/encoding/bytes.js';
-import { epochFolder } from '../../../src/node/ledger/files.js';
-import { decodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
-import { Folder } from '../../cli/folder.js';
-import { blocksOf, textOf } from '../../package/documents.js';
-import { PACKAGE } from '../../package/installed.js';
-import { BUNDLED_CLI as RELEASED } from '../../runner/bundled-cli.js';
-import { Api, COUNTING_MACHINE } from '../service/ledger-api.js';
-import { Submitters } from '../service/node-processes.js';
-import { freeAddresses, PASSWORD } from '../service/world.js';
+import { fromHex } from '../../src/crypto/encoding/bytes.js';
+import { epochFolder } from '../../src/node/ledger/files.js';
+import { decodeBarrierStatus } from '../../src/protocol/barrier/status.js';
+import { Folder } from '../cli/folder.js';
+import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
+import { Submitters } from '../node/service/node-processes.js';
+import { freeAddresses, PASSWORD } from '../node/service/world.js';
+import { blocksOf, textOf } from '../package/documents.js';
+import { PACKAGE } from '../package/installed.js';
+import { BUNDLED_CLI as RELEASED } from '../runner/bundled-cli.js';
 import { buildTrialRelease, TRIAL_VERSION } from './trial-release.js';
 
 const BANKS = ['north', 'south', 'east', 'west'];
