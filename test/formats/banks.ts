@@ -45,11 +45,11 @@ export async function runPeriod(banks: readonly BankHandle[]) {
   return (await banks[0]!.periods.results({ after: period! - 1 }).next()).value!;
 }
 
-/** Returns the files of some subfolders as a ZIP archive. Git would keep neither their modes nor SQLite's empty pages small. */
+/** Returns the files of some subfolders as a ZIP archive. It leaves out the pages, which are large and which no program reads. */
 export function packFolders(folder: string, names: readonly string[]): Uint8Array {
   const paths = names
     .flatMap((name) => readdirSync(join(folder, name), { recursive: true, withFileTypes: true }))
-    .filter((entry) => entry.isFile())
+    .filter((entry) => entry.isFile() && entry.name !== 'report.html')
     .map((entry) => join(entry.parentPath, entry.name));
   const files = paths.map((path) => [relative(folder, path).replaceAll(sep, '/'), readFileSync(path)]);
   return zipSync(Object.fromEntries(files), { level: 9 });

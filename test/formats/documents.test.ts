@@ -32,7 +32,7 @@ describe.each(RELEASES)('the documents of release $version', ({ folder }) => {
 });
 
 /** Returns a manifest's document with another protocol version, which follows the two bytes of the body's length. */
-function withProtocol(manifest: { canonical: string }, protocol: number): object {
+function withProtocol(manifest: { canonical: string }, protocol: number) {
   const { canonical } = manifest;
   return {
     ...manifest,
@@ -86,6 +86,28 @@ describe('a document of an unknown version', () => {
     );
   });
 
+  it('cannot be checked after a change to a newer protocol', async () => {
+    const name = 'private/successors/1.succession.json';
+    const document = readJson(release, name);
+    // The successor follows its predecessor's id, the epoch and two bytes of length.
+    const start = 2 * (32 + 8 + 2);
+    const successor = withProtocol({ canonical: document.succession.slice(start) }, 99);
+    const succession = document.succession.slice(0, start) + successor.canonical;
+    const { code, stdout } = await verifyWith(name, { ...document, succession });
+    expect([code, JSON.parse(stdout)]).toMatchObject([2, { valid: null, what: 'protocol', found: 99 }]);
+  });
+
+  it.each(['shared/seal.json', 'private/decision.json', 'matching/pair-1.json', 'matching/receipt.json'])(
+    'is foreign, and not damaged, if only its own manifest tells its version: %s',
+    async (name) => {
+      const { code, stderr } = await verifyWith(name, {
+        ...readJson(release, name),
+        canonical: 'ff'.repeat(40),
+      });
+      expect([code, stderr]).toEqual([1, expect.stringContaining('belongs to another manifest')]);
+    },
+  );
+
   it('is invalid if its version is no number', async () => {
     const seal = readJson(release, 'shared/seal.json');
     for (const version of ['2', null, 1.5])
@@ -136,9 +158,9 @@ describe('the page of formats', () => {
     const named = new Set(sources.match(/(?<=')concordat-[a-z-]*[a-z](?=')/g));
     // This is the name of a temporary file.
     named.delete('concordat-sort');
-    expect([...named].sort()).toEqual(Object.keys(DOCUMENT_VERSIONS).sort());
+    expect([...named].sort()).toEqual([...Object.keys(DOCUMENT_VERSIONS), 'concordat-tree'].sort());
     const listed = new Set(page.match(/(?<=`)concordat-[a-z-]+(?=`)/g));
-    expect(listed).toEqual(new Set([...named, 'concordat-tree']));
+    expect(listed).toEqual(named);
     for (const [format, versions] of Object.entries(DOCUMENT_VERSIONS))
       expect(versionOf(`\`${format}\``), format).toBe(versions.join(', '));
   });

@@ -47,7 +47,7 @@ describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) =
     expect((await run(`${verify} --result new/reconciled.csv`)).stdout).toContain('3 rows');
     expect((await run('breaks verify --config west/node.json')).code).toBe(0);
     const listed = await run('breaks list --status cleared --config west/node.json --json');
-    expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ assignee: 'nora' }]);
+    expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ owner: 'nora', first: 0, cleared: 2 }]);
   });
 
   it('resume their books, and match the row that was open', async () => {

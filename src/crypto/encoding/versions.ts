@@ -32,7 +32,7 @@ export function expectVersion(what: string, found: unknown, oldest: number, newe
   if (found >= oldest && found <= newest) return;
   const needsUpgrade = found > newest;
   const known = oldest === newest ? `version ${newest}` : `versions ${oldest} to ${newest}`;
-  const advice = needsUpgrade ? 'upgrade Concordat' : 'it is from a build that was never released';
+  const advice = needsUpgrade ? 'upgrade Concordat' : 'that version was never released';
   throw new ConcordatError<VersionError>(
     { code: 'VERSION_UNSUPPORTED', what, found, oldest, newest, needsUpgrade },
     `it has ${what} version ${found}, and this release reads ${known}: ${advice}`,

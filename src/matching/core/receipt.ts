@@ -3,7 +3,7 @@
  * a leaf of a result's body, and from the body to both banks' signatures.
  */
 
-import { canonicalBytes, expectSummary, readManifest } from '../../consortium/manifest/documents.js';
+import { expectSummary, readManifest } from '../../consortium/manifest/documents.js';
 import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { SignatureSuite } from '../../consortium/signing/suite.js';
@@ -35,6 +35,7 @@ import {
   saltedLeaf,
 } from './pair/body.js';
 import {
+  canonicalBytesUnder,
   checkSigners,
   type PairResultDocument,
   statedDays,
@@ -215,7 +216,7 @@ export function checkMatchReceipt(
   json: unknown,
   suite: SignatureSuite,
 ): VerifiedMatchReceipt {
-  const receipt = decode(matchReceiptCodec, canonicalBytes('match-receipt', json));
+  const receipt = decode(matchReceiptCodec, canonicalBytesUnder(manifests, 'match-receipt', json));
   const { document, verified } = openReceipt(manifests, receipt, suite);
   expectSummary('match-receipt', json, document);
   return verified;

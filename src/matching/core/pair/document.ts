@@ -152,6 +152,22 @@ export function pairResultDocument(rules: MatchingRules, pair: CoSignedPair): Pa
 }
 
 /**
+ * Returns the canonical bytes of a document that begins with a result, if that names one of these manifests. The id is checked
+ * before the rest is decoded, because the bytes of another protocol version would look damaged.
+ * @throws `RESULT_WRONG_CONSORTIUM`, or the errors of {@link canonicalBytes}
+ */
+export function canonicalBytesUnder(
+  manifests: readonly Manifest[],
+  kind: 'pair-result' | 'match-receipt',
+  document: unknown,
+): Uint8Array {
+  const canonical = canonicalBytes(kind, document);
+  const id = decode(digestCodec, canonical.subarray(0, 32));
+  if (!manifests.some((each) => equalBytes(each.consortiumId, id))) refuse('RESULT_WRONG_CONSORTIUM');
+  return canonical;
+}
+
+/**
  * Verifies both signatures on a result. Returns its manifest, and the parties whose keys a later manifest has retired.
  * @param manifests a trusted manifest and its verified successors, oldest first
  * @throws {@link PairResultError}
@@ -195,7 +211,7 @@ export function checkPairResult(
   document: unknown,
   suite: SignatureSuite,
 ): VerifiedPairResult {
-  const { coSigned, balance } = decode(openedCodec, canonicalBytes('pair-result', document));
+  const { coSigned, balance } = decode(openedCodec, canonicalBytesUnder(manifests, 'pair-result', document));
   const { manifest, retiredKeys } = checkSigners(manifests, coSigned, suite);
   if (balance && !equalBytes(balanceDigest(balance.salt, balance.agreed), coSigned.result.balance))
     refuse('RESULT_BALANCE_INVALID');

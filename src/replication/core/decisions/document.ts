@@ -103,10 +103,12 @@ export function verifyDecision(
   document: unknown,
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
-  const record = decode(recordCodec, canonicalBytes('decision', document));
-  const { terms, certificate, proofs } = record;
-  if (!equalBytes(record.consortiumId, manifest.consortiumId))
+  const canonical = canonicalBytes('decision', document);
+  // The id is checked before the rest is decoded, because the bytes of another protocol version would look damaged.
+  if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId))
     decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
+  const record = decode(recordCodec, canonical);
+  const { terms, certificate, proofs } = record;
   const context = new DecisionContext(committeeOf(manifest), terms);
   if (certificate) context.checkQuorum(certificate, terms.rounds);
   else if (proofs.length === 0)
