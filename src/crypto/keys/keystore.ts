@@ -133,8 +133,8 @@ const keystoreShape = v.strictObject({
   version: v.literal(4),
 });
 
-/** The members by which a keystore of any version is recognised. */
-const versionedShape = v.object({ crypto: v.object({}), version: v.unknown() });
+/** The members by which a keystore of a later version is recognised. Versions below 4 belong to another standard. */
+const versionedShape = v.object({ crypto: v.object({}), version: v.pipe(v.number(), v.minValue(4)) });
 
 /** Limits on the work of opening a keystore. */
 export interface OpeningLimits {

@@ -245,7 +245,7 @@ describe('a proposal is refused', () => {
     ['identity', { identity: null }],
     ['genesisNonce', { genesisNonce: undefined }],
     ['more', { more: 1 }],
-    ['version', { version: 2 }],
+    ['version', { version: '1' }],
   ])('when "%s" of a public-key file is malformed: %j', async (field, changes) => {
     folder.alter('bank-b.pub.json', changes);
     expectRefusal(await proposes(...at(all('pub'))), 2, new RegExp(`bank-b\\.pub\\.json: "${field}"`));

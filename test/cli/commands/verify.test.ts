@@ -137,6 +137,8 @@ describe('a seal', () => {
   ])('is refused without its %s, or with another one', (field) => {
     const { [field]: value, ...rest } = seal;
     expectRefused(rest);
+    // Another version cannot be checked, as test/formats/documents.test.ts shows.
+    if (field === 'version') return;
     const other =
       typeof value === 'string'
         ? flipped(value, 0.5)

@@ -63,7 +63,7 @@ describe('a manifest', () => {
     const signed = struct({ body: bytes(99, 'body'), signatures: list(fixed(64), 9, 'signatures') });
     const first = encode(signed, { body: Uint8Array.of(0, 1, 9, 9), signatures: [] });
     expect(() => Manifest.decode(first, fixture.suite)).toThrow(
-      'it is of protocol version 1, and this software has',
+      'it has protocol version 1, and this release reads',
     );
   });
 

@@ -20,7 +20,7 @@ it('tells a token keystore from an encrypted one', () => {
   expect(read({ crypto: {}, version: 4 })).toBeNull();
 });
 
-it.each([{ module: 'vendor.so' }, { version: 2 }, { wrapped: '0' }, { pin: '123456' }])(
+it.each([{ module: 'vendor.so' }, { version: '1' }, { wrapped: '0' }, { pin: '123456' }])(
   'names the member that is wrong in %j',
   (change) => expect(() => read({ ...KEYSTORE, ...change })).toThrow(`${Object.keys(change)[0]} is not as`),
 );

@@ -70,9 +70,9 @@ describe('the files of a whole table', () => {
       damaged.push(bytes.subarray(0, at), Buffer.from(bytes.with(at, bytes[at]! ^ 2)));
     for (const each of damaged) {
       writeFileSync(tree, each);
-      const expected = each.toString('latin1').startsWith('concordat-tree 1\n')
-        ? 'NOT_VERIFIED'
-        : 'INPUT_UNREADABLE';
+      const text = each.toString('latin1');
+      const ofOtherLine = /^concordat-tree [^1]/.test(text) ? 'VERSION_UNSUPPORTED' : 'INPUT_UNREADABLE';
+      const expected = text.startsWith('concordat-tree 1\n') ? 'NOT_VERIFIED' : ofOtherLine;
       expect(codeOf(() => verifySealedTable(format, seal, table))).toBe(expected);
       expect(codeOf(() => readTree(format, seal, tree, memoryBases(format)))).toBe(expected);
     }

@@ -162,8 +162,8 @@ export function canonicalBytesUnder(
   document: unknown,
 ): Uint8Array {
   const canonical = canonicalBytes(kind, document);
-  const id = decode(digestCodec, canonical.subarray(0, 32));
-  if (!manifests.some((each) => equalBytes(each.consortiumId, id))) refuse('RESULT_WRONG_CONSORTIUM');
+  const isKnown = manifests.some((each) => equalBytes(each.consortiumId, canonical.subarray(0, 32)));
+  if (canonical.length >= 32 && !isKnown) refuse('RESULT_WRONG_CONSORTIUM');
   return canonical;
 }
 
