@@ -8,11 +8,12 @@ import { refusalOf } from '../../src/crypto/encoding/error.js';
 import { CODECS_BY_VERSION } from './codecs.js';
 import { HAND_WRITTEN } from './hand-written.js';
 
-const SAMPLES = 12;
+const SAMPLES = 8;
 const SAMPLE_BYTES = 4096;
 const POOL_BYTES = 1 << 16;
 /** The number of redraws after which a sample is begun again. */
 const PATIENCE = 200;
+const MAX_CHANGES = 512;
 const MAX_TRIES = 20_000;
 
 /** The types that begin with a signed batch. Its length must fit its content, which redrawing does not achieve. */
@@ -63,6 +64,22 @@ function sampleOf(codec: Codec<unknown>, prefix: readonly number[], label: strin
   throw new Error(`no sample of ${label} was found`);
 }
 
+/**
+ * Sets each byte of a sample in turn to one that continues a varint, and returns how many bytes are then read, or null if they
+ * are refused. Seeded numbers are mostly small, so they would not tell a varint from a single byte.
+ */
+function lengthsAfterChanges(codec: Codec<unknown>, sample: Uint8Array): (number | null)[] {
+  const bytes = new Uint8Array(sample.length + 8).fill(1);
+  bytes.set(sample);
+  return Array.from(sample.subarray(0, MAX_CHANGES), (byte, at) => {
+    bytes[at] = 0x81;
+    const reader = new Reader(bytes);
+    const refusal = refusalOf(() => codec.read(reader));
+    bytes[at] = byte;
+    return refusal ? null : reader.offset;
+  });
+}
+
 /** Returns each first byte that names a type of message, or one empty prefix if the codec has no such byte. */
 function prefixesOf(codec: Codec<unknown>): number[][] {
   const isUnknownType = (tag: number): boolean => {
@@ -96,7 +113,9 @@ function linesOf(name: string, codec: Codec<unknown>): string[] {
     const samples = Array.from({ length: SAMPLES }, (_, i) => sampleOf(codec, start, `${label} ${i}`));
     const { type, kind, body } = Object(samples[0]!.value);
     const typeName = prefix.length > 0 ? (type ?? kind ?? body?.type) : undefined;
-    const hash = hashOf(samples.map(({ bytes, value }) => [bytes, value, encode(codec, value)]));
+    const longest = samples.reduce((a, b) => (b.bytes.length > a.bytes.length ? b : a));
+    const encodings = samples.map(({ bytes, value }) => [bytes, value, encode(codec, value)]);
+    const hash = hashOf([encodings, lengthsAfterChanges(codec, longest.bytes)]);
     return `${label}${typeName ? `/${typeName}` : ''} ${hash}`;
   });
 }

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseSync } from '@photostructure/sqlite';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { loadSqlite } from '../../src/host/storage/sqlite.js';
 import { withChecksum } from '../../src/node/ledger/files.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
@@ -85,7 +85,7 @@ describe('a node’s file of a newer version', () => {
   it('is refused by `export`, if it is a list of results or a database', async () => {
     const { folder, run } = nodesOf(release);
     const command = 'export --config north/node.json --out table';
-    const database = new DatabaseSync(folder.at('north/state/from-0/bases'));
+    const database = new (loadSqlite().DatabaseSync)(folder.at('north/state/from-0/bases'));
     database.exec(`PRAGMA user_version = ${99 * 0x0101}`);
     database.close();
     expect(refusal(await run(command), 2)).toMatch(NEWER);
