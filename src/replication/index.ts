@@ -21,15 +21,12 @@ export type { SubmissionStatus, SubmitOptions } from './core/client/submission.j
 export {
   type DecisionDocument,
   type DecisionSummary,
-  decisionDocument,
   type VerifiedDecision,
   verifyDecision,
 } from './core/decisions/document.js';
 export type { DecisionGuarantee, DecisionRule, DecisionTerms } from './core/decisions/terms.js';
 export type {
-  DecisionOptions,
   DecisionOutcome,
-  DecisionRecord,
   DecisionResult,
 } from './core/decisions/types.js';
 export type { DecisionChoice, DecisionVote } from './core/decisions/votes.js';

@@ -18,12 +18,6 @@
 export type { ProofCost } from '../protocol/local/epoch-record.js';
 export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
-export {
-  type SimulateDecisionOptions,
-  type SimulatedDecision,
-  type SimulatedVoter,
-  simulateDecision,
-} from '../replication/sim/decisions/simulate-decision.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,

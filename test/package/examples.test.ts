@@ -87,13 +87,13 @@ describe('the examples', () => {
     for (const [, , , bytes, naive] of epochs) expect(5 * Number(bytes)).toBeLessThan(Number(naive));
   });
 
-  it('schema migration: blocked by three, then approved by seven, for that schema alone', () => {
-    const printed = printedBy('schema-migration.mjs');
-    expect(printed).toMatch(/^attempt 1: blocked\nattempt 2: approved\n/);
-    expect(printed.match(/ approve: /g)?.length).toBe(7);
-    expect(printed).toContain(
-      '7 banks hold a certificate\nthe decision allows this migration: true\nthe decision allows another version 2: false',
-    );
+  it('schema migration: blocked by two of four banks, then approved, for that schema alone', () => {
+    expect(printedBy('schema-migration.mjs').trimEnd().split('\n')).toEqual([
+      'attempt 1: blocked',
+      'attempt 2: approved',
+      'the decision allows this migration: true',
+      'the decision allows another version 2: false',
+    ]);
   });
 
   it('processors: a leader that is taken over steals on Raft, and on no other engine', async () => {

@@ -3,12 +3,7 @@
 import type { DecisionGuarantee, DecisionRule, DecisionTerms } from './terms.js';
 import type { ChangedVote, DecisionChoice, DecisionVote } from './votes.js';
 
-/**
- * The question to decide. Each bank's host passes the same terms to its own bank.
- *
- * @category Decisions
- * @experimental
- */
+/** The question to decide. Each bank's host passes the same terms to its own bank. */
 export interface DecisionOptions {
   /** The decision's id, 1 to 128 bytes. It must never be reused. */
   readonly id: string;
@@ -29,7 +24,6 @@ export interface DecisionOptions {
   /**
    * The decision's write-ahead log, after a crash. A bank that votes again without it counts as one of the f
    * faulty banks.
-   * @internal
    */
   readonly log?: readonly Uint8Array[] | undefined;
 }
@@ -78,27 +72,21 @@ export type DecisionOutput =
   /** A message was invalid. Its contents after the first invalid item were ignored. */
   | { readonly type: 'refused'; readonly from: number; readonly reason: string };
 
-/**
- * The part of a decision that third parties can verify.
- *
- * @category Decisions
- * @experimental
- */
-export interface DecisionRecord {
-  /** The question and the voting rule. */
-  readonly terms: DecisionTerms;
-  /** A quorum of last-round votes, sorted by bank, or null while the decision is not final. */
-  readonly certificate: readonly DecisionVote[] | null;
-  /** @internal One proof for each bank that equivocated, sorted by bank. */
-  readonly proofs: readonly ChangedVote[];
-}
+/** The part of a decision that third parties can verify. */
+export type DecisionRecord = Pick<DecisionResult, 'terms' | 'certificate' | 'proofs'>;
 
 /**
  * The current state of a decision at one bank.
  * @category Decisions
  * @experimental
  */
-export interface DecisionResult extends DecisionRecord, DecisionGuarantee {
+export interface DecisionResult extends DecisionGuarantee {
+  /** The question and the voting rule. */
+  readonly terms: DecisionTerms;
+  /** A quorum of last-round votes, sorted by bank, or null while the decision is not final. */
+  readonly certificate: readonly DecisionVote[] | null;
+  /** @internal One proof for each bank that equivocated, sorted by bank. */
+  readonly proofs: readonly ChangedVote[];
   /** The id of the manifest to which the terms and bank indices refer: the certificate's, else the one in force. */
   readonly consortiumId: Uint8Array;
   /**

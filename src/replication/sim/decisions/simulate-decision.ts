@@ -5,7 +5,7 @@
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../../consortium/manifest/quorum.js';
-import { expectKnownOptions, optionError } from '../../../data/option-error.js';
+import { optionError } from '../../../data/option-error.js';
 import { Random } from '../../../protocol/local/random.js';
 import type { Traffic } from '../../../protocol/local/traffic.js';
 import { type NetworkPreset, networkPreset } from '../../../sim/network/presets.js';
@@ -13,11 +13,7 @@ import type { DecisionOptions, DecisionOutcome, DecisionResult } from '../../cor
 import type { DecisionChoice } from '../../core/decisions/votes.js';
 import type { DecisionAdversary } from './adversaries.js';
 
-/**
- * A bank in a simulated decision.
- * @category Simulating
- * @experimental
- */
+/** A bank in a simulated decision. */
 export interface SimulatedVoter {
   /** The bank's name. */
   readonly id: string;
@@ -28,15 +24,11 @@ export interface SimulatedVoter {
   readonly votes: readonly (DecisionChoice | 'absent')[];
   /** The bank's reason in each attempt. Default: none. */
   readonly reasons?: readonly string[] | undefined;
-  /** @internal Makes the bank Byzantine, in which case `votes` is ignored. */
+  /** Makes the bank Byzantine, in which case `votes` is ignored. */
   readonly adversary?: DecisionAdversary | undefined;
 }
 
-/**
- * The options of {@link simulateDecision}.
- * @category Simulating
- * @experimental
- */
+/** The options of {@link simulateDecision}. */
 export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
   /** The banks, 1 to 100 of them. At least one must be honest. */
   readonly banks: readonly SimulatedVoter[];
@@ -48,11 +40,7 @@ export interface SimulateDecisionOptions extends Omit<DecisionOptions, 'log'> {
   readonly seed?: number | undefined;
 }
 
-/**
- * The result of {@link simulateDecision}.
- * @category Simulating
- * @experimental
- */
+/** The result of {@link simulateDecision}. */
 export interface SimulatedDecision {
   /** The manifest. It is marked as a dry run, because its keys follow from the seed. */
   readonly manifest: Manifest;
@@ -67,7 +55,7 @@ export interface SimulatedDecision {
   readonly attempts: readonly DecisionOutcome[];
   /** The invariant checker's findings. Empty if all guarantees held. */
   readonly violations: readonly string[];
-  /** @internal The messages and bytes that were sent. */
+  /** The messages and bytes that were sent. */
   readonly traffic: Traffic;
 }
 
@@ -75,30 +63,9 @@ export interface SimulatedDecision {
  * Runs a decision among banks in this process, with real keys and signatures on a simulated network. The
  * banks make further attempts until all honest ones have a certificate or their `votes` run out.
  * @throws `OPTION_INVALID`, a `DECISION_…` code, `TOO_MANY_FAULTS`
- * @example
- * ```ts
- * import { simulateDecision } from 'concordat/sim';
- *
- * const banks = ['north', 'south', 'east', 'west'].map((id) => ({ id, votes: ['reject'] as const }));
- * const { result } = await simulateDecision({ id: 'fee', subject: 'Raise the fee', banks });
- * console.log(result.outcome); // rejected
- * ```
- * @category Simulating
- * @experimental
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
-  expectKnownOptions(options, {
-    id: true,
-    subject: true,
-    rule: true,
-    rounds: true,
-    timeoutMs: true,
-    banks: true,
-    faults: true,
-    network: true,
-    seed: true,
-  });
-  // Loaded on demand, to keep the import of `concordat/sim` fast.
+  // Loaded on demand, so that the command line starts fast.
   const { defaultSuite } = await import('../../../consortium/signing/suite.js');
   const { loadBls } = await import('../../../crypto/bls/load.js');
   const { createConsortium } = await import('../../../protocol/local/consortium.js');
