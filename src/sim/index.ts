@@ -16,7 +16,6 @@
  */
 
 export type { ProofCost } from '../protocol/local/epoch-record.js';
-export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {

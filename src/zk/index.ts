@@ -7,12 +7,7 @@
  *
  * @categoryDescription Proving
  * Load a proving key, and give the prover to a simulation.
- *
- * @categoryDescription Errors
- * Find out why the prover could not be opened, or failed.
  */
 
 export type { ChunkWitness, Prover } from '../crypto/proofs/chunk.js';
-export type { VerificationKey } from '../crypto/proofs/groth16.js';
-export { openProver, type ProverOptions, type SnarkProver } from './prover/prover.js';
-export type { ZkError } from './tools/zk-error.js';
+export { openProver, type ProverOptions } from './prover/prover.js';

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { publicSignals } from '../../src/crypto/proofs/chunk.js';
 import { developmentKey } from '../../src/crypto/proofs/development-key.js';
-import { openProver, type SnarkProver } from '../../src/zk/index.js';
+import { openProver, type Prover } from '../../src/zk/index.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { zkeySections } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
@@ -17,7 +17,7 @@ const verifies = (proof: Uint8Array, i: number) =>
 const folder = new Folder();
 const started: ChildProcess[] = [];
 const watch = (message: unknown) => started.push((message as { process: ChildProcess }).process);
-let prover: SnarkProver;
+let prover: Prover;
 
 beforeAll(async () => {
   prover = await openProver({ keys: 'development', workers: 2 });

@@ -1,9 +1,11 @@
 // The relation that `circuits/main.circom` proves for one chunk of 32 rows and two columns, in TypeScript.
+
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';
 import { proofError } from './error.js';
+import type { VerificationKey } from './groth16.js';
 import { CHUNK_ROWS, isListOf, isValue, MIN_VALUE } from './limits.js';
 import { FIELD, isElement, poseidon } from './poseidon.js';
 
@@ -53,21 +55,26 @@ export interface ChunkWitness {
 export type ChunkInstance = Omit<ChunkWitness, 'rows' | 'blinding'>;
 
 /**
- * A Groth16 prover for chunks of rows. {@link openProver} returns one.
+ * A Groth16 prover for chunks of rows, as {@link openProver} returns it. Pass it to `simulate` as `prover`; a bank opens
+ * its own from `proofKeys` in its configuration. Its processes exist only during a call, so it needs no closing.
  *
  * @category Proving
  * @experimental
  */
 export interface Prover {
+  /** @internal The verification key for this prover's proofs. */
+  readonly key: VerificationKey;
   /**
    * Creates one proof per witness, in order.
    * @param progress called after each proof with the number completed
-   * @throws `ProofError` `PROOF_WITNESS_FALSE`, by rejecting.
+   * @throws `PROOF_WITNESS_FALSE`, by rejecting.
    */
   prove(
     witnesses: readonly ChunkWitness[],
     progress?: (done: number, total: number) => void,
   ): Promise<Uint8Array[]>;
+  /** A blocking `prove`, for simulations. A single process creates one proof after another, using all cores. */
+  proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
 }
 
 const isColumn = (column: ColumnRules): boolean =>

@@ -65,9 +65,6 @@ const millerLoop = (pairs: readonly (readonly [G1, Lines])[]) =>
  * Soundness requires that nobody knows the key's trapdoor, which the ceremony must ensure. Proofs are
  * malleable: anybody can derive another valid proof from one. Security is about 100 bits, and none against a
  * quantum computer.
- *
- * @category Proving
- * @experimental
  */
 export class VerificationKey {
   readonly #bytes: Uint8Array;

@@ -1,7 +1,6 @@
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import type { Prover } from '../../crypto/proofs/chunk.js';
-import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import type { Clock } from '../../host/clock.js';
 import type { Channel } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
@@ -38,10 +37,7 @@ export interface NodeOptions extends StoreOptions {
    * the manifest's keys. If it fails, `onOutput` receives `refused` with its error code or
    * `NODE_PROVING_FAILED`, and the epoch continues without this bank's slices.
    */
-  readonly prover?: Prover & {
-    /** The key under which its proofs verify. */
-    readonly key: VerificationKey;
-  };
+  readonly prover?: Pick<Prover, 'key' | 'prove'>;
   /** The OPRF settings, required under the `private` profile. */
   readonly oprf?: OprfOptions | undefined;
   /** Receives the outputs of each step that concerns the start of an epoch, once it is durable. */

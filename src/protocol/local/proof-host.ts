@@ -6,7 +6,7 @@ import {
   verificationKeyOf,
 } from '../../consortium/manifest/proof-terms.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { ChunkWitness } from '../../crypto/proofs/chunk.js';
+import type { Prover } from '../../crypto/proofs/chunk.js';
 import { simulateProofs, trapdoorProof } from '../../crypto/proofs/development-key.js';
 import type { Claim, Verifier } from '../../crypto/proofs/groth16.js';
 import { optionError } from '../../data/option-error.js';
@@ -22,16 +22,8 @@ import type { Random } from './random.js';
  *
  * `'stand-in'` checks the circuit's relation in plain arithmetic, makes a proof with the keys' trapdoor, and
  * verifies it by making it again. That tests the protocol, but neither the circuit nor the cost of proofs.
- *
- * @category Simulating
- * @experimental
  */
-export type DryRunProver =
-  | 'stand-in'
-  | {
-      /** Returns one proof for each witness. */
-      proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
-    };
+export type DryRunProver = 'stand-in' | Pick<Prover, 'proveSync'>;
 
 /** The settings of a dry run that requires proofs. */
 export interface DryRunProofs {

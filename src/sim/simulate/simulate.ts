@@ -1,8 +1,8 @@
+import type { Prover } from '../../crypto/proofs/chunk.js';
 import { optionError } from '../../data/option-error.js';
 import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { DatasetsByBank } from '../../protocol/local/options.js';
-import type { DryRunProver } from '../../protocol/local/proof-host.js';
 import type { AdversaryName } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import type { PaymentsSchema } from '../datasets/generate.js';
@@ -35,10 +35,11 @@ export interface ConsortiumSettings extends NetworkOptions {
    */
   readonly proofs?: 'none' | 'required';
   /**
-   * The prover: one from `openProver` of `concordat/zk`, or `stand-in`, which is fast and proves nothing.
+   * The prover: `await openProver({ keys: 'development' })` of `concordat/zk`, or `stand-in`, which is fast. The
+   * stand-in tests the protocol, but neither the circuit nor the cost of proofs.
    * @experimental
    */
-  readonly prover?: DryRunProver;
+  readonly prover?: Prover | 'stand-in';
   /** Called with a short description of each stage of the simulation. */
   readonly onProgress?: (text: string) => void;
 }

@@ -7,7 +7,6 @@ import { availableParallelism } from 'node:os';
 import { expectObject, wrongType } from '../../crypto/encoding/argument.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { type ChunkWitness, expectWitnesses, type Prover, publicSignals } from '../../crypto/proofs/chunk.js';
-import type { VerificationKey } from '../../crypto/proofs/groth16.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { statisticsCircuit } from '../tools/compile.js';
 import { fitsCircuit, keyOf, proofOf, readBounded, type SnarkjsProof } from '../tools/formats.js';
@@ -48,22 +47,6 @@ export interface ProverOptions {
 }
 
 /**
- * A Groth16 prover that uses snarkjs. Pass it to `simulate` as `prover`; a bank opens its own from `proofKeys` in
- * its configuration. Its processes exist only during a call, so it needs no closing.
- *
- * @category Proving
- * @experimental
- */
-export interface SnarkProver extends Prover {
-  /** The verification key for this prover's proofs. Compare it with the key that the banks agreed on. */
-  readonly key: VerificationKey;
-  /**
-   * A blocking `prove`, for simulations. A single process creates one proof after another, using all cores.
-   */
-  proveSync(witnesses: readonly ChunkWitness[]): Uint8Array[];
-}
-
-/**
  * Loads the proving key and returns a prover. On first use it compiles the circuit into `CONCORDAT_CACHE`, or
  * else into `concordat` in the user's cache folder.
  *
@@ -71,19 +54,19 @@ export interface SnarkProver extends Prover {
  * proofs verified afterwards, both on the caller's thread. Proving is not constant-time, and witnesses may
  * reach swap space.
  *
- * @throws {@link ZkError}, as proving does; a `PROOF_…` code for a key with an invalid point.
+ * @throws a `ZK_…` code, as proving does; a `PROOF_…` code for a key with an invalid point.
  * @example
  * ```ts
  * import { openProver } from 'concordat/zk';
  *
  * // `concordat ceremony` has written this file.
  * const prover = await openProver({ keys: { file: 'ceremony/proving.zkey' }, workers: 2 });
- * console.log(prover.key.bytes.length); // 1600
+ * console.log(typeof prover.proveSync); // function
  * ```
  * @category Proving
  * @experimental
  */
-export async function openProver(options: ProverOptions): Promise<SnarkProver> {
+export async function openProver(options: ProverOptions): Promise<Prover> {
   const { keys, workers = Math.min(4, availableParallelism()), signal } = expectObject(options, 'options');
   if (!Number.isInteger(workers) || workers < 1 || workers > 64)
     wrongType('workers', 'a number from 1 to 64');

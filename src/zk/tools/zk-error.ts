@@ -1,11 +1,6 @@
 import { ConcordatError } from '../../crypto/encoding/error.js';
 
-/**
- * The details of the errors that opening a prover or proving throws.
- *
- * @category Errors
- * @experimental
- */
+/** The details of the errors that opening a prover or proving throws. */
 export type ZkError =
   /** An optional package is missing or has the wrong version. `install` is the command that installs it. */
   | { readonly code: 'ZK_PACKAGE_MISSING'; readonly install: string }
