@@ -64,9 +64,9 @@ export { hash } from './public/hash.js';
  *
  * const mnemonic = keys.generateMnemonic();
  * const secrets = keys.deriveSecrets(mnemonic);
- * const { identity } = keys.publicKeys(secrets);
+ * // Give `secrets` to `ManifestSetup` or `openReplica`, and erase them when the bank stops.
  * secrets.erase();
- * console.log(mnemonic.split(' ').length, identity.length); // 24 32
+ * console.log(mnemonic.split(' ').length, secrets.isErased); // 24 true
  * ```
  * @category Keys and signatures
  * @stable

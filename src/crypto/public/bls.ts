@@ -38,12 +38,7 @@ export function generateKeyPair(seed?: Uint8Array): KeyPair {
   return keyPairOf(secretKey);
 }
 
-/**
- * Restores the key pair of a stored secret key.
- * @throws `BLS_SECRET_KEY_INVALID` or `RANDOMNESS_DEGENERATE`.
- * @stable
- */
-export function keyPairOf(secretKey: Uint8Array): KeyPair {
+function keyPairOf(secretKey: Uint8Array): KeyPair {
   expectSecretKey(secretKey);
   return { secretKey, publicKey: core.publicKeyOf(secretKey), possession: core.provePossession(secretKey) };
 }

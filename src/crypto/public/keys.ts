@@ -1,10 +1,10 @@
 import { nobleBls } from '../bls/noble.js';
-import { expectObject, wrongType } from '../encoding/argument.js';
+import { wrongType } from '../encoding/argument.js';
 import { eraseBytes, expectBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { createBankKeystore, openBankKeystore } from '../keys/bank-keystore.js';
 import { expectRandom } from '../keys/entropy.js';
-import type { BankPublicKeys, BankSecrets } from '../keys/keys.js';
+import type { BankSecrets } from '../keys/keys.js';
 import * as derivation from '../keys/keys.js';
 import { expectOptions } from './arguments.js';
 import { randomBytes } from './random.js';
@@ -36,15 +36,6 @@ export function generateMnemonic(entropy?: Uint8Array): string {
  */
 export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
   return derivation.deriveSecrets(derivation.expectRandomMnemonic(mnemonic), passphrase);
-}
-
-/**
- * Derives the public keys that a bank publishes.
- * @throws `KEYS_ERASED`
- * @stable
- */
-export function publicKeys(secrets: BankSecrets): BankPublicKeys {
-  return derivation.publicKeys(nobleBls, expectObject(secrets, 'secrets', 'use'));
 }
 
 /**

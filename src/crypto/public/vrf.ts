@@ -27,16 +27,8 @@ const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
  * @stable
  */
 export function generateKeyPair(seed?: Uint8Array): KeyPair {
-  if (seed === undefined) return keyPairOf(randomBytes(32));
-  return keyPairOf(keyedHash('application-vrf-key', expectRandom(seed, 'seed')));
-}
-
-/**
- * Restores the key pair of a stored secret key.
- * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for a key that is constant or a simple pattern.
- * @stable
- */
-export function keyPairOf(secretKey: Uint8Array): KeyPair {
+  const secretKey =
+    seed === undefined ? randomBytes(32) : keyedHash('application-vrf-key', expectRandom(seed, 'seed'));
   return { secretKey, publicKey: ell2.publicKey(expectSecretKey(secretKey)) };
 }
 
@@ -44,7 +36,7 @@ export function keyPairOf(secretKey: Uint8Array): KeyPair {
  * Computes the pseudorandom output for an input, and the proof that it is right (RFC 9381 §5.1). The input is used
  * as given, so if one key serves several purposes, pass `hash(domain, input)`. It is not constant-time.
  * @returns an output of 64 bytes and a proof of 80 bytes. Whoever has the proof can compute the output.
- * @throws as {@link keyPairOf}
+ * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for a key that is constant or a simple pattern.
  * @stable
  */
 export function prove(secretKey: Uint8Array, input: Uint8Array): { output: Uint8Array; proof: Uint8Array } {

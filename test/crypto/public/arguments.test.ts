@@ -12,7 +12,7 @@ const pair = bls.generateKeyPair(bytes);
 const committee = await bls.createCommittee({ domain, members: [pair] });
 const vote = committee.vote(pair.secretKey, bytes);
 const certificate = committee.certify(bytes, [vote]);
-const { publicKey } = vrf.keyPairOf(bytes);
+const { secretKey, publicKey } = vrf.generateKeyPair(bytes);
 const electionOptions = { domain, publicKeys: [publicKey], seed: bytes };
 const election = vrf.startElection(electionOptions);
 const tree = merkle.buildTree([bytes, bytes]);
@@ -31,7 +31,6 @@ const ROWS = {
     bls,
     {
       generateKeyPair: [bytes],
-      keyPairOf: [pair.secretKey],
       sign: [pair.secretKey, domain, bytes],
       verify: [pair.publicKey, domain, bytes, pair.possession],
       createCommittee: [{ domain, members: [pair], threshold: 1 }],
@@ -47,12 +46,16 @@ const ROWS = {
   }),
   ...methods('vrf', vrf, {
     generateKeyPair: [bytes],
-    keyPairOf: [bytes],
     prove: [bytes, bytes],
-    verify: [publicKey, bytes, vrf.prove(bytes, bytes).proof],
+    verify: [publicKey, bytes, vrf.prove(secretKey, bytes).proof],
     startElection: [electionOptions],
   }),
-  ...methods('election', election, { prove: [bytes], next: [election.prove(bytes)], skip: [1], toBytes: [] }),
+  ...methods('election', election, {
+    prove: [secretKey],
+    next: [election.prove(secretKey)],
+    skip: [1],
+    toBytes: [],
+  }),
   ...methods('merkle', merkle, {
     buildTree: [[bytes]],
     verify: [tree.head, 0, bytes, tree.prove(0)],
@@ -83,7 +86,6 @@ const ROWS = {
     {
       generateMnemonic: [bytes],
       deriveSecrets: [mnemonic],
-      publicKeys: [keys.deriveSecrets(mnemonic)],
       createKeystore: [mnemonic, 'password'],
       openKeystore: [createKeystore(mnemonic, 'password'), 'password', { maxCost: 10 }],
     },

@@ -33,10 +33,9 @@ describe('BLS keys', () => {
     expect(toHex(alice.publicKey)).toBe(toHex(native.toPublicKey().toBytes()));
   });
 
-  it('are fresh by default, and can be restored from the secret key', () => {
+  it('are fresh by default', () => {
     const fresh = bls.generateKeyPair();
     expect(fresh.secretKey).not.toEqual(bls.generateKeyPair().secretKey);
-    expect(bls.keyPairOf(fresh.secretKey)).toEqual(fresh);
   });
 });
 

@@ -9,7 +9,9 @@ describe('keys', () => {
   it('come from a fresh mnemonic, and return from its keystore', () => {
     expect(keys.generateMnemonic()).not.toBe(mnemonic);
     const opened = keys.openKeystore(keystore, 'password');
-    expect(keys.publicKeys(opened)).toEqual(keys.publicKeys(keys.deriveSecrets(mnemonic)));
+    const derived = keys.deriveSecrets(mnemonic);
+    for (const key of ['bls', 'vrf', 'identity', 'x25519', 'vault'] as const)
+      expect(opened[key]).toEqual(derived[key]);
   });
 
   it('depend on the passphrase', () => {

@@ -14,11 +14,10 @@ const pattern = (byte: (i: number) => number) => Uint8Array.from({ length: 32 },
 afterEach(() => vi.restoreAllMocks());
 
 describe('randomness from a caller', () => {
-  const publicKeys = [vrf.keyPairOf(good).publicKey];
+  const publicKeys = [vrf.generateKeyPair(good).publicKey];
   const takers = [
     bls.generateKeyPair,
     vrf.generateKeyPair,
-    vrf.keyPairOf,
     keys.generateMnemonic,
     (bytes: Uint8Array) => vrf.prove(bytes, good),
     (seed: Uint8Array) => vrf.startElection({ domain, publicKeys, seed }),
@@ -38,7 +37,6 @@ describe('randomness from a caller', () => {
 
   it('is refused as a tiny BLS key or a short seed', () => {
     const one = new Uint8Array(32).with(31, 1);
-    expect(codeOf(() => bls.keyPairOf(one))).toBe('RANDOMNESS_DEGENERATE');
     expect(codeOf(() => bls.sign(one, domain, good))).toBe('RANDOMNESS_DEGENERATE');
     expect(() => bls.generateKeyPair(good.subarray(1))).toThrow('fewer than 32 bytes');
   });

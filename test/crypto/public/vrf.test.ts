@@ -7,7 +7,7 @@ import { codeOf } from '../../code-of.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
-const pairs = [0, 1, 2, 3].map((i) => vrf.keyPairOf(randomness(i, 32)));
+const pairs = [0, 1, 2, 3].map((i) => vrf.generateKeyPair(randomness(i, 32)));
 const publicKeys = pairs.map(({ publicKey }) => publicKey);
 const options = { domain: 'example.org/leaders/1', publicKeys, seed: randomness('seed', 32) };
 const first = vrf.startElection(options);
@@ -22,10 +22,11 @@ describe('the VRF', () => {
   });
 
   it.each(RFC_9381)('gives example $example of RFC 9381, under that key and input only', (vector) => {
-    const { secretKey, publicKey } = vrf.keyPairOf(fromHex(vector.SK));
+    const secretKey = fromHex(vector.SK);
+    const publicKey = fromHex(vector.PK);
     const input = fromHex(vector.alpha_hex);
     const { output, proof } = vrf.prove(secretKey, input);
-    expect([publicKey, proof, output].map(toHex)).toEqual([vector.PK, vector.pi, vector.beta]);
+    expect([proof, output].map(toHex)).toEqual([vector.pi, vector.beta]);
     expect(vrf.verify(publicKey, input, proof)).toEqual(output);
     expect(vrf.verify(publicKey, Uint8Array.of(0), proof)).toBeNull();
     expect(vrf.verify(vrf.generateKeyPair().publicKey, input, proof)).toBeNull();
