@@ -19,7 +19,7 @@
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';
 export type { FieldDefinition, FieldSettings, SchemaDefinition } from './data/definition/definition.js';
 export { defineSchema, parseSchema } from './data/definition/schema-json.js';
-export type { ColumnStatistics, FiguresByField } from './data/outcome/named-statistics.js';
+export type { ColumnStatistics } from './data/outcome/named-statistics.js';
 export type {
   DisputedKey,
   KeyResolution,

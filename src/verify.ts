@@ -17,7 +17,6 @@ export type { VerifiedClaim, VerifiedReceipt } from './protocol/seal/receipts/cl
 export type { VerifiedSeal } from './protocol/seal/seal.js';
 export type { VerifyOptions } from './protocol/seal/verifier.js';
 export {
-  sealOverSeals,
   verifyPartitions,
   verifyReceipt,
 } from './protocol/seal/verify-documents.js';

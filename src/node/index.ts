@@ -42,7 +42,7 @@ export type {
 } from '../matching/node/period-types.js';
 export type { HostedDecision, VoteOptions } from '../replication/node/decision-host.js';
 export { localTransport } from '../replication/node/local-transports.js';
-export type { LinkSource, MemberOptions } from '../replication/node/membership.js';
+export type { MemberOptions } from '../replication/node/membership.js';
 export {
   type DecisionsHandle,
   type OpenDecisionsOptions,

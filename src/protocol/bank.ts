@@ -1,4 +1,5 @@
 import { Safety } from '../consortium/consensus/safety.js';
+import type { StepEffects } from '../consortium/machine/effects.js';
 import { Outbox } from '../consortium/machine/effects.js';
 import { type ChainState, genesisChain } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
@@ -38,7 +39,7 @@ import {
 } from './sync/epoch-sync.js';
 import type { SyncedEpochs } from './sync/history-sync.js';
 import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
-import type { Effects, Input, Output } from './wire/effects.js';
+import type { Input, Output } from './wire/effects.js';
 import { MessageSender } from './wire/message-sender.js';
 import { type EpochMessage, epochOf, isEpochMessage, type Message } from './wire/messages.js';
 import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
@@ -323,7 +324,9 @@ export class Bank {
   }
 
   /**
-   * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw.
+   * Handles one input and returns its effects. Nothing that a peer or the network does makes it throw. A signature
+   * appears in `send` only if its statement is in `persist` of this or an earlier step. Statements of which a bank may
+   * sign any number, such as requests, are not logged.
    * @throws `WAL_CONFLICT` if a `start` or a `reconfigure` contradicts the log. After a restart in the middle
    * of an epoch, start that epoch again with the same run and records, or with a later run.
    * @throws `WAL_TOO_FAR_AHEAD` if a `reconfigure` names an epoch more than one after the first unsealed one.
@@ -332,7 +335,7 @@ export class Bank {
    * @throws `VALUE_INVALID` if proofs are required and the dataset of a `start` has a number that cannot be
    * proven.
    */
-  step(input: Input): Effects {
+  step(input: Input): StepEffects<Output> {
     const alreadyFinished = this.#epoch?.finished ? this.#epoch : null;
     switch (input.type) {
       case 'start':

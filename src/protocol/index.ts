@@ -46,5 +46,5 @@ export { encodeSealedEpoch } from './sync/history-sync.js';
 export { loadManifest } from './tasks/load-manifest.js';
 export { ManifestSetup, type ManifestSetupOptions } from './tasks/manifest-setup.js';
 export { encodeEvidence, verifyEvidence } from './tasks/verify-evidence.js';
-export type { Effects, HistoryRequest, Input, Output, SealedOutput } from './wire/effects.js';
+export type { HistoryRequest, Input, Output, SealedOutput } from './wire/effects.js';
 export { recoveryLog } from './wire/write-ahead-log.js';

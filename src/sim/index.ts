@@ -20,7 +20,6 @@ export type { Random } from '../protocol/local/random.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
-  BankState,
   EpochReport,
   KeyCounts,
   NaiveReport,

@@ -7,16 +7,6 @@ import { formatDecimal } from '../schema/value.js';
 export const AS_DECLARED = 'as declared by the banks';
 
 /**
- * The count, sum and sum of squares of the values of each field, as exact decimal texts.
- *
- * @category Reconciling
- * @stable
- */
-export type FiguresByField = Readonly<
-  Record<string, { readonly count: string; readonly sum: string; readonly sumOfSquares: string }>
->;
-
-/**
  * The totals of the integer and decimal fields outside the key, as declared by the banks. A Byzantine bank can falsify
  * them, as long as some data could have them.
  *
@@ -28,8 +18,10 @@ export interface ColumnStatistics {
   readonly basis: 'as declared by the banks';
   /** The names of the banks whose datasets are counted. */
   readonly banks: readonly string[];
-  /** The figures of all these datasets together. */
-  readonly totals: FiguresByField;
+  /** The count, sum and sum of squares of each field over all these datasets, as exact decimal texts. */
+  readonly totals: Readonly<
+    Record<string, { readonly count: string; readonly sum: string; readonly sumOfSquares: string }>
+  >;
 }
 
 /** Converts opened statistics, which are positional and in units of a field's last digit, to texts by field name. */

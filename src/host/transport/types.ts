@@ -6,17 +6,17 @@ import type { Transport } from './transport.js';
 /**
  * A bank's way of reaching the other banks, as `tlsTransport` and `secureTransport` return
  * it. It is a factory, because a bank needs new links for each manifest. `openBank`, `openReplica` and
- * `openDecisions` take it as `transport`.
+ * `openDecisions` take it as `transport`. Only `openBank` needs links that report their status.
  * @category Transports
  * @stable
  */
-export interface TransportFactory {
+export interface TransportFactory<Links extends Transport = PeerTransport> {
   /**
    * Creates the links among the banks of one manifest, without starting them. Links for different manifests
    * may run side by side. They share the port, if any, and no message crosses between them.
    * @throws `LINK_OPTION`
    */
-  links(membership: Membership): PeerTransport;
+  links(membership: Membership): Links;
 }
 
 /**

@@ -75,9 +75,6 @@ export async function verifyReceipt(
  *
  * @param parts the parsed JSON documents of each partition, by index
  * @throws the errors of {@link verifyPartitions}
- *
- * @category Partitions
- * @stable
  */
 export async function sealOverSeals(
   parts: readonly { readonly manifest: unknown; readonly seal: unknown }[],
@@ -98,7 +95,7 @@ export async function sealOverSeals(
  * state of its dataset.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
- * @param document the parsed JSON of a result of {@link sealOverSeals}
+ * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
  * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the index of the partition
  * as `partition`
  *

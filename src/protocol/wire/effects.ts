@@ -309,14 +309,7 @@ export type Output =
   /** A message was refused. This does not imply a fault: a link may corrupt bytes, and a peer may be slow. */
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
-/**
- * The effects of one step of a bank. The host makes `persist` durable, then hands `send` to the network, then
- * sets `timers`. A signature appears in `send` only if its statement is in `persist` of this or an earlier
- * step. Statements of which a bank may sign any number, such as requests, are not logged.
- *
- * @category Hosting a bank
- * @stable
- */
+/** The effects of one step of a bank. */
 export type Effects = StepEffects<Output>;
 
 /**

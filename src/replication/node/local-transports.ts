@@ -1,8 +1,8 @@
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../data/maps.js';
 import type { Transport } from '../../host/transport/transport.js';
+import type { TransportFactory } from '../../host/transport/types.js';
 import { defer } from '../../system/time.js';
-import type { LinkSource } from './membership.js';
 
 /**
  * Creates one in-process transport for each of `hosts` hosts, for dry runs and tests. A message to a host
@@ -23,7 +23,7 @@ export function localTransports(hosts: number): readonly Transport[] {
  * @category Replication
  * @experimental
  */
-export function localTransport(): LinkSource {
+export function localTransport(): TransportFactory<Transport> {
   const byManifest = new Map<string, readonly Transport[]>();
   return {
     links({ manifest, bank }) {

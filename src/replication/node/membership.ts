@@ -7,19 +7,8 @@ import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { optionError } from '../../data/option-error.js';
 import { type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
-import type { Membership } from '../../host/transport/types.js';
+import type { TransportFactory } from '../../host/transport/types.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
-
-/**
- * A source of links for each manifest. Every `TransportFactory` is one.
- *
- * @category Replication
- * @experimental
- */
-export interface LinkSource {
-  /** Creates a bank's links to the other banks of a manifest, without starting them. */
-  links(membership: Membership): Transport;
-}
 
 /**
  * The options that say which bank runs, and how it reaches the others.
@@ -38,7 +27,7 @@ export interface MemberOptions {
    * The way to reach the other banks, such as `tlsTransport(…)`. A bank's replica and its decisions may be given
    * the same transport, and then share their connections. Do not also give it to `openBank`.
    */
-  readonly transport: LinkSource;
+  readonly transport: TransportFactory<Transport>;
 }
 
 export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, transport: true } as const;
@@ -59,7 +48,10 @@ export function memberIndex({ manifest, bank, secrets, transport }: MemberOption
 type Part = 'log' | 'decisions';
 
 /** The links that run on each transport, by manifest and bank, with the parts that use them. */
-const running = new WeakMap<LinkSource, Map<string, { shared: SharedTransport; parts: Set<Part> }>>();
+const running = new WeakMap<
+  TransportFactory<Transport>,
+  Map<string, { shared: SharedTransport; parts: Set<Part> }>
+>();
 
 /**
  * Returns the links of a bank's replica or decisions, on the channel that `concordat node` uses for them. A

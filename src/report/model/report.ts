@@ -8,13 +8,8 @@ import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
-/**
- * The state of a bank after an epoch, as the honest banks see it. {@link BankReport.state} explains the values.
- *
- * @category Reports
- * @stable
- */
-export type BankState = 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
+/** The state of a bank after an epoch, as the honest banks see it. */
+export type BankState = BankReport['state'];
 
 /**
  * One bank in a {@link Report}.
@@ -40,7 +35,7 @@ export interface BankReport {
    * - `silent`: it sent nothing, or stopped before the inputs were agreed.
    * - `faulty`: evidence proves that it broke the protocol.
    */
-  readonly state: BankState;
+  readonly state: 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
   /** The evidence that an honest bank holds against this one. `verified` is true if this run verified it again. */
   readonly evidence: readonly { readonly kind: string; readonly verified: boolean }[];
   /** The number of distinct records that the bank sent in a form that another bank can read. */

@@ -1,11 +1,12 @@
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { tlsTransport } from '../../../src/host/transport/tls.js';
+import type { Transport } from '../../../src/host/transport/transport.js';
+import type { TransportFactory } from '../../../src/host/transport/types.js';
 import { verifyDecision } from '../../../src/replication/core/decisions/document.js';
 import type { StateMachine } from '../../../src/replication/core/operations/state-machine.js';
 import { verifyAuditLog, verifyReplicaEvidence } from '../../../src/replication/core/setup.js';
 import { MemoryStore } from '../../../src/replication/core/state/store.js';
 import { localTransport } from '../../../src/replication/node/local-transports.js';
-import type { LinkSource } from '../../../src/replication/node/membership.js';
 import { openDecisions } from '../../../src/replication/node/open-decisions.js';
 import {
   type OpenReplicaOptions,
@@ -31,11 +32,15 @@ const opened: { close(): Promise<void> }[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((each) => each.close())));
 afterAll(() => folder.remove());
 
-function memberOf({ manifest, secrets }: TestManifest, bank: string, transport: LinkSource) {
+function memberOf({ manifest, secrets }: TestManifest, bank: string, transport: TransportFactory<Transport>) {
   return { manifest, bank, secrets: secrets[manifest.indexOf(bank)]!, transport };
 }
 
-async function open(bank: string, transport: LinkSource, more: Partial<OpenReplicaOptions> = {}) {
+async function open(
+  bank: string,
+  transport: TransportFactory<Transport>,
+  more: Partial<OpenReplicaOptions> = {},
+) {
   const store = new MemoryStore();
   const replica = await openReplica({
     ...memberOf(first, bank, transport),
@@ -106,7 +111,9 @@ describe('openReplica', { timeout: 60_000 }, () => {
       await open(witness, network, { engine, onEvent: (event) => events.push(event) });
       for (const byte of [1, 2]) {
         // Each copy only sends, so that it does not notice the other.
-        const deaf: LinkSource = { links: (membership) => ({ ...network.links(membership), start() {} }) };
+        const deaf: TransportFactory<Transport> = {
+          links: (membership) => ({ ...network.links(membership), start() {} }),
+        };
         (await open(leader, deaf, { engine })).submit(put(byte)).catch(() => {});
       }
       const { bank, proof } = await vi.waitUntil(
