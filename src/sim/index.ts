@@ -17,6 +17,7 @@
 
 export type { ProofCost } from '../protocol/local/epoch-record.js';
 export type { Random } from '../protocol/local/random.js';
+export type { OprfReport } from '../report/model/oprf-report.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
@@ -25,6 +26,7 @@ export type {
   NaiveReport,
   Report,
   SimulationReport,
+  StatisticsReport,
 } from '../report/model/report.js';
 export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
 export type { NetworkModel, Partition } from '../virtual/network.js';

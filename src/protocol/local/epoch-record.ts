@@ -75,9 +75,6 @@ export interface EpochRecord extends Readonly<EpochObservations> {
 
 /**
  * The cost of the start barrier, at which the honest banks agree to begin an epoch. It is not part of the epoch's traffic.
- *
- * @category Reports
- * @stable
  */
 export interface BarrierRecord {
   /** The number of messages. */

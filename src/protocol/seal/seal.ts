@@ -30,7 +30,6 @@ import {
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BaseSummary } from '../../data/base/base.js';
-import type { UnopenedVersions } from '../../data/outcome/outcome.js';
 import { type Totals, totalsCodec } from '../../data/outcome/totals.js';
 import {
   type AgreedSlices,
@@ -271,10 +270,9 @@ export interface VerifiedSeal {
   readonly executors: readonly string[];
   /**
    * The input banks that were due to disclose record versions that nobody disclosed. This is not proof of a
-   * fault.
-   * @internal
+   * fault. `keys` counts the keys for which a bank claimed such a version.
    */
-  readonly unopened: readonly UnopenedVersions[];
+  readonly unopened: readonly { readonly bank: string; readonly keys: number }[];
   /** The banks that the seal proves faulty, each with the kind of fault, such as `two-commitments` or `bad-slices`. */
   readonly evidence: readonly { readonly accused: string; readonly kind: string }[];
 }

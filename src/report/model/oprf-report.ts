@@ -7,7 +7,12 @@ import {
 } from '../../consortium/manifest/oprf-terms.js';
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 
-/** The OPRF evaluations that preceded an epoch under the `private` profile. */
+/**
+ * The OPRF evaluations that preceded an epoch under the `private` profile.
+ *
+ * @category Reports
+ * @stable
+ */
 export interface OprfReport {
   /** The number of servers (banks with a share of the OPRF key) needed for one OPRF output: 2f + 1. */
   readonly threshold: number;

@@ -72,38 +72,19 @@ export interface KeyCounts extends Totals {
   readonly total: number;
 }
 
-/**
- * A suspicion that honest banks cannot prove. It is no accusation; see {@link BankReport.evidence} for proofs.
- */
-export interface SuspicionReport {
-  /** The name of the suspect. */
-  readonly bank: string;
-  /** A description of what the suspect did. */
-  readonly reason: string;
-  /** The names of the banks that raised the suspicion. */
-  readonly by: readonly string[];
-}
+/** A suspicion that honest banks cannot prove. */
+export type SuspicionReport = EpochReport['suspicions'][number];
 
 /** A bank whose records differ from others' on more keys than the manifest's `maxDifferences` allows. */
-export interface DifferenceReport {
-  /**
-   * The name of the bank: one whose records a leader could not use, or a leader that differs from more than f
-   * banks.
-   */
-  readonly bank: string;
-  /** The names of the banks that it differs from. */
-  readonly from: readonly string[];
-  /** A lower bound on the number of differing keys. */
-  readonly keys: number;
-  /** The number of keys that may differ. */
-  readonly limit: number;
-}
+export type DifferenceReport = EpochReport['tooDifferent'][number];
 
 /**
  * The column statistics that the banks opened in an epoch. Numbers are decimal texts in the field's scale.
+ * @category Reports
+ * @stable
  */
 export interface StatisticsReport {
-  /** States whether only the sum over all banks was opened, or each bank's figures. */
+  /** The manifest's mode of statistics. */
   readonly mode: StatisticsMode;
   /** Whether each bank proved its figures. If not, a Byzantine bank can falsify the totals, as long as some data could have them. */
   readonly basis: 'proven' | 'as declared by the banks';
@@ -181,12 +162,11 @@ export interface EpochReport {
    * and key. `ofRecords` counts the records in all datasets.
    */
   readonly disclosed: { readonly rawRecords: number; readonly ofRecords: number };
-  /** @internal The column statistics that were opened, or null if none were. */
+  /** The column statistics that were opened, or null if none were. */
   readonly statistics: StatisticsReport | null;
   /**
    * A sentence on why the result has no totals although the statistics mode is `on`; otherwise
    * null.
-   * @internal
    */
   readonly statisticsWithheld: string | null;
   /**
@@ -195,16 +175,37 @@ export interface EpochReport {
   readonly proofs?: readonly ProofReport[];
   /** The start barrier that preceded the epoch. It is absent for naive broadcast, and where crashes are simulated. */
   readonly barrier?: BarrierRecord;
-  /** @internal The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
+  /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
-  /** @internal The suspicions of honest banks, sorted by suspect and reason. */
-  readonly suspicions: readonly SuspicionReport[];
+  /**
+   * The suspicions that honest banks cannot prove, sorted by suspect and reason. They are no accusations; see
+   * {@link BankReport.evidence} for proofs.
+   */
+  readonly suspicions: readonly {
+    /** The name of the suspect. */
+    readonly bank: string;
+    /** A description of what the suspect did. */
+    readonly reason: string;
+    /** The names of the banks that raised the suspicion. */
+    readonly by: readonly string[];
+  }[];
   /**
    * The banks whose records differ from a leader's on more than `maxDifferences` keys. Such a bank cannot be
    * an input under that leader, and its inclusion is not guaranteed.
-   * @internal
    */
-  readonly tooDifferent: readonly DifferenceReport[];
+  readonly tooDifferent: readonly {
+    /**
+     * The name of the bank: one whose records a leader could not use, or a leader that differs from more than f
+     * banks.
+     */
+    readonly bank: string;
+    /** The names of the banks that it differs from. */
+    readonly from: readonly string[];
+    /** A lower bound on the number of differing keys. */
+    readonly keys: number;
+    /** The number of keys that may differ. */
+    readonly limit: number;
+  }[];
   /**
    * The share of correct cells, from 0 to 1; null if the true table is unknown. It is taken over the cells of
    * the true table and of `inventedRows`. Undecided cells and all cells of invented rows count as wrong. A

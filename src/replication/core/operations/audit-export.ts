@@ -69,7 +69,7 @@ export interface VerifiedAudit {
   readonly bank: number;
   /** @internal The checkpoint at which the export ends. Later ones may exist. */
   readonly checkpoint: Checkpoint;
-  /** Whether a quorum signed that checkpoint. If not, the export rests on the exporter's word alone. */
+  /** Whether a quorum signed the checkpoint at which the export ends. If not, the export rests on the exporter's word alone. */
   readonly certified: boolean;
   /** Whether the export begins with the consortium's first record. */
   readonly complete: boolean;
