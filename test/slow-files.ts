@@ -80,6 +80,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/data/base/claims.test.ts',
   'test/node/bank/custom-transport.test.ts',
   'test/node/bank/streams.test.ts',
+  'test/node/setup/save-oprf-share.test.ts',
   'test/node/bank/mixed-hosts.test.ts',
   'test/node/service/replication.test.ts',
   'test/node/service/stale-records.test.ts',

@@ -81,3 +81,4 @@ export type {
 } from './ledger/contract.js';
 export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/records-function.js';
+export { saveOprfShare } from './setup/save-oprf-share.js';

@@ -96,6 +96,10 @@ export interface ManifestSetupOptions {
  * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics, use
  * `concordat node init`.
  *
+ * To run the bank with `openBank` or `concordat node`, write three things and name the first two in its configuration:
+ * the keystore from `keys.createKeystore`, readable only by its owner; the manifest as `manifestDocument` returns it;
+ * and the OPRF key share, with `saveOprfShare` of `concordat/node`. `concordat node init` does all of this for you.
+ *
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';
@@ -171,11 +175,17 @@ export class ManifestSetup {
 
   /**
    * This bank's secret share of the OPRF key, 32 bytes. It exists after {@link ManifestSetup.sign} under the
-   * `private` profile. Store it before you send the signature. A node
-   * cannot load it, so create the consortium with the command line if its banks run `openBank` or `concordat node`.
+   * `private` profile. Store it before you send the signature, with `saveOprfShare` of `concordat/node`.
    */
   get oprfShare(): Uint8Array | undefined {
     return this.#oprfShare;
+  }
+
+  /** @internal Returns the share with everything that storing it needs, or null under the `shared` profile. */
+  heldShare() {
+    const { bank, secrets } = this.#options;
+    const terms = (this.#signed ?? tooEarly('saveOprfShare', 'sign')).body.oprf;
+    return terms ? { bank, secrets, terms, share: this.#oprfShare!, after: this.#predecessor?.oprf } : null;
   }
 
   /**
