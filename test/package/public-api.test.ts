@@ -23,7 +23,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 364 in all, 26% of them experimental, and 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, a quarter of them experimental, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -205,14 +205,14 @@ describe('the rules for the public API', () => {
       docstring: '',
       exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...model }])),
     });
-    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 309)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 309)])).toEqual([
+    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 295)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 295)])).toEqual([
       'the root has 56 names, more than 55',
-      'the package has 365 names, more than 364',
+      'the package has 351 names, more than 350',
     ]);
-    expect(budgetProblems([sized('sample', 37), sized('sample/extra', 13, trial)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 28), sized('sample/extra', 10, trial)])).toEqual([
-      '10 of 38 names are experimental, more than 26%',
+    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 10, trial)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 10, trial)])).toEqual([
+      '10 of 39 names are experimental, more than a quarter',
     ]);
   });
 });

@@ -6,7 +6,7 @@ import { expectRandom } from '../keys/entropy.js';
 import { hash } from './hash.js';
 import { randomBytes } from './random.js';
 
-export { type Committee, type CommitteeOptions, createCommittee, type Member } from './committee.js';
+export { type Committee, type CommitteeOptions, createCommittee } from './committee.js';
 
 /**
  * A BLS key pair with its proof of possession. Publish `publicKey` and `possession`, and never the whole object.

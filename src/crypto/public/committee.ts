@@ -13,17 +13,6 @@ import { expectRandom } from '../keys/entropy.js';
 import { domainBytes, expectInteger, expectOptions, findRepeat } from './arguments.js';
 
 /**
- * The published half of a member's key pair.
- * @stable
- */
-export interface Member {
-  /** The public key, 48 bytes. */
-  readonly publicKey: Uint8Array;
-  /** The proof of possession, 96 bytes. */
-  readonly possession: Uint8Array;
-}
-
-/**
  * The terms of a committee. Every party must use the same ones, with the members in the same order.
  * @stable
  */
@@ -31,7 +20,12 @@ export interface CommitteeOptions {
   /** The name of your application and purpose, 1 to 255 bytes in UTF-8, such as `example.org/votes/1`. */
   readonly domain: string;
   /** The members, from 1 to 1,024. A member is identified by its index in this list. */
-  readonly members: readonly Member[];
+  readonly members: readonly {
+    /** The public key, 48 bytes. */
+    readonly publicKey: Uint8Array;
+    /** The proof of possession, 96 bytes. */
+    readonly possession: Uint8Array;
+  }[];
   /**
    * The number of votes in a certificate. The default is the Byzantine quorum ⌊(n + f) / 2⌋ + 1 for
    * f = ⌊(n − 1) / 3⌋, such as 3 of 4 or 5 of 7, at which any two certificates share an honest signer.
@@ -114,7 +108,7 @@ function byzantineQuorum(size: number): number {
   return Math.floor((size + faults) / 2) + 1;
 }
 
-function provenKeys(backend: Bls, members: readonly Member[]): ProvenKey[] {
+function provenKeys(backend: Bls, members: CommitteeOptions['members']): ProvenKey[] {
   let keys: ProvenKey[];
   try {
     keys = backend.proveKeys(members);
