@@ -105,7 +105,7 @@ export type DkgError =
    */
   | { readonly code: 'OPRF_KEY_DEALING_MISSING'; readonly bank: string }
   /**
-   * The bank signed an invalid dealing. `evidence` is public, for `Dkg.verifyEvidence`. All banks must
+   * The bank signed an invalid dealing. `evidence` is public. All banks must
    * restart with new offers.
    */
   | {

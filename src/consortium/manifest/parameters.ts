@@ -71,12 +71,7 @@ export interface ProtocolParameters {
   readonly reconcileFunction?: FunctionTerms | undefined;
 }
 
-/**
- * The reconcile function as a manifest names it. The manifest does not hold its code.
- *
- * @category Manifests and seals
- * @stable
- */
+/** The reconcile function as a manifest names it. The manifest does not hold its code. */
 export interface FunctionTerms {
   /** The name of the function: up to 64 letters, digits, `_`, `.` and `-`. */
   readonly name: string;

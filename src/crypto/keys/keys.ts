@@ -147,8 +147,7 @@ export class BankSecrets implements SecretBytes {
   /**
    * Calls `use` with a copy of a secret and returns its result. The copy is erased when `use` returns or
    * throws, so `use` must not keep it or be asynchronous.
-   * @throws `KEYS_ERASED` or `KEYS_PURPOSE_UNKNOWN`, `ArgumentError`, and any error of
-   * `use`.
+   * @throws `KEYS_ERASED`, `KEYS_PURPOSE_UNKNOWN`, an `ARGUMENT_…` code, and any error of `use`.
    */
   use<T>(purpose: keyof SecretBytes, use: (secret: Uint8Array) => T): T {
     expectFunction(use, 'use');

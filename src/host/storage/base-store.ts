@@ -106,7 +106,7 @@ export function removeBaseStore(path: string): void {
  * again then renames it to `NAME.damaged-N` and starts an empty store, into which a new `Bank` fetches its base.
  * A file that is too damaged to be opened for writing is replaced in the same way.
  *
- * @throws `LogError` `LOG_FOREIGN` or `LOG_FAILED`, or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
+ * @throws `LOG_FOREIGN`, `LOG_FAILED` or `SQLITE_PACKAGE_MISSING`. Later failures of the disk are
  * plain errors, whose cause is SQLite's own.
  * @category Running a bank
  * @stable

@@ -96,9 +96,10 @@ export interface ManifestSetupOptions {
  * Nothing is stored: if a bank stops or refuses, all start again. For proofs of statistics, use
  * `concordat node init`.
  *
- * To run the bank with `openBank` or `concordat node`, write three things and name the first two in its configuration:
- * the keystore from `keys.createKeystore`, readable only by its owner; the manifest as `manifestDocument` returns it;
- * and the OPRF key share, with `saveOprfShare` of `concordat/node`. `concordat node init` does all of this for you.
+ * To run the bank with `openBank` or `concordat node`, write its keystore (`keys.createKeystore`) and the manifest
+ * (`manifestDocument`) to files that its configuration names. The keystore must be readable only by its owner.
+ * Store the bank's share of the OPRF key with `saveOprfShare` of `concordat/node`, and pass
+ * `writeAheadLog: 'new'` at the first start.
  *
  * @example
  * ```ts

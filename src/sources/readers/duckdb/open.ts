@@ -16,7 +16,7 @@ import type { Source, SourceOptions } from '../../source.js';
  * read-only, in UTC, without access to other files, the network or extensions. A needed column is refused if
  * it is nested, or is floating-point and the dialect's `floats` is not `round`. The file is decoded in a
  * child process, limited by `memoryMiB` and `timeoutSeconds`.
- * @throws a `ConcordatError` with the details of a `SourceError`
+ * @throws a `SOURCE_…` or `CSV_…` code
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';

@@ -17,7 +17,7 @@ import type { Source, SourceOptions } from '../../source.js';
  * Decimals and times are converted exactly from the stored integers. A needed column is refused if it is
  * nested, or is floating-point and the dialect's `floats` is not `round`. Page checksums are verified if
  * present. The file is decoded in a child process, limited by `memoryMiB` and `timeoutSeconds`.
- * @throws a `ConcordatError` with the details of a `SourceError`
+ * @throws a `SOURCE_…` or `CSV_…` code
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';

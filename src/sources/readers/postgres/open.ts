@@ -23,7 +23,7 @@ const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; ${setFormats('LO
  *
  * @param address `postgres://user@host:port/database`, without a password. A remote server must present a
  * valid certificate for its name, unless the URL sets `sslmode`.
- * @throws a `ConcordatError` with the details of a `SourceError`, which never contains the password
+ * @throws a `SOURCE_…` or `CSV_…` code. No error contains the password
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';

@@ -17,7 +17,7 @@ import type { Source, SourceOptions } from '../../source.js';
  * The dialect's `floats` can allow such a number to be rounded.
  * Precision that the spreadsheet lost before saving cannot be detected. The file is decoded in a child
  * process, limited by `memoryMiB` and `timeoutSeconds`.
- * @throws a `ConcordatError` with the details of a `SourceError`
+ * @throws a `SOURCE_…` or `CSV_…` code
  * @example
  * ```ts
  * import { defineSchema } from 'concordat';
