@@ -1,8 +1,11 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   ambiguityProblems,
   budgetProblems,
   exampleProblems,
+  importProblems,
   publicDeclarations,
   stabilityProblems,
   tagProblems,
@@ -12,6 +15,14 @@ import { type Declaration, readSurfaces, type Surface, unexportedBehind } from '
 import { build, ROOT } from '../cli/built.js';
 import { blocksOf, markdownFiles, textOf } from './documents.js';
 import { SamplePackage } from './sample-package.js';
+
+/** Returns the code of a program, or that of all blocks of a page. */
+const codeOf = (file: string): string =>
+  file.endsWith('.md')
+    ? blocksOf(textOf(file))
+        .map(({ code }) => code)
+        .join('\n')
+    : textOf(file);
 
 describe('the public API', () => {
   let surfaces: Surface[];
@@ -39,18 +50,30 @@ describe('the public API', () => {
     expect(problems(stabilityProblems)).toEqual([]);
   });
 
+  it('has every name that a document or an example imports', () => {
+    const examples = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })
+      .filter((name) => name.endsWith('.mjs'))
+      .map((name) => join('examples', name));
+    const found = [...markdownFiles(), ...examples].flatMap((file) =>
+      importProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
+    );
+    expect(found).toEqual([]);
+  });
+
+  it('hides no member of the reports that the command line prints as JSON', () => {
+    const files = [...publicDeclarations(surfaces)]
+      .map(({ file }) => file)
+      .filter((file) => file.startsWith('src/report/'));
+    expect(files).toContain('src/report/model/report.ts');
+    expect([...new Set(files)].filter((file) => textOf(file).includes('@internal'))).toEqual([]);
+  });
+
   it('has only stable names in the code of the README, of the tutorials and of their examples', () => {
     const pages = markdownFiles().filter((file) => /^(README|docs.tutorials)/.test(file));
     const examples = pages
       .filter((file) => file !== 'README.md')
       .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.mjs/g) ?? []);
     expect(examples).toContain('examples/embedded/bank.mjs');
-    const codeOf = (file: string): string =>
-      file.endsWith('.md')
-        ? blocksOf(textOf(file))
-            .map(({ code }) => code)
-            .join('\n')
-        : textOf(file);
     const found = [...pages, ...examples].flatMap((file) =>
       tutorialProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
     );
@@ -158,6 +181,19 @@ describe('the rules for the public API', () => {
   it('find an experimental type behind unexported ones, unless the member is marked', () => {
     expect(stabilityProblems(surfaces[0]!)).toEqual([
       'Leaky is stable but exposes an experimental name: Leaky > Hidden > Deeper > Trial',
+    ]);
+  });
+
+  it('find the imported names that their entry point does not export', () => {
+    const code = `
+      import { shown as seen, type Hidden } from 'sample';
+      import { tools, shown } from 'sample/extra';
+      import { Trial } from 'sample/other';
+      import { join } from 'node:path';`;
+    expect(importProblems(code, surfaces)).toEqual([
+      'Hidden is not public',
+      'shown is not public',
+      'Trial is not public',
     ]);
   });
 

@@ -121,19 +121,30 @@ export function stabilityProblems({ exports }: Surface): string[] {
   return problems;
 }
 
+/** Returns the names that some code imports from the package, each with its declaration if it is public. */
+function importsOf(code: string, surfaces: readonly Surface[]): [string, Declaration | undefined][] {
+  const root = surfaces.find(isRoot)!.name;
+  return [...code.matchAll(/import (?:type )?\{([^}]*)\} from '([^']+)'/g)]
+    .filter(([, , path]) => path!.split('/')[0] === root)
+    .flatMap(([, list, path]) => {
+      const exports = surfaces.find(({ name }) => name === path)?.exports;
+      const names = list!.replaceAll(/\btype |\bas \w+/g, '').match(/\w+/g) ?? [];
+      return names.map((name): [string, Declaration | undefined] => [name, exports?.get(name)]);
+    });
+}
+
+/** Returns a message for each name that some code imports from an entry point that does not export it. */
+export const importProblems = (code: string, surfaces: readonly Surface[]): string[] =>
+  importsOf(code, surfaces).flatMap(([name, declaration]) => (declaration ? [] : `${name} is not public`));
+
 /**
  * Returns a message for each experimental name that a tutorial's code imports, and for each experimental member that it
  * accesses. Members are recognized by their names alone, as in `.periods`.
  */
 export function tutorialProblems(code: string, surfaces: readonly Surface[]): string[] {
   const problems: string[] = [];
-  for (const [, list, path] of code.matchAll(/import (?:type )?\{([^}]*)\} from '([^']+)'/g)) {
-    const exports = surfaces.find(({ name }) => name === path)?.exports;
-    for (const name of list!.match(/\w+/g) ?? []) {
-      const declaration = exports?.get(name);
-      if (declaration && isExperimental(declaration)) problems.push(`${name} is experimental`);
-    }
-  }
+  for (const [name, declaration] of importsOf(code, surfaces))
+    if (declaration && isExperimental(declaration)) problems.push(`${name} is experimental`);
   for (const { name, experimentalMembers } of publicDeclarations(surfaces))
     for (const member of experimentalMembers)
       if (new RegExp(`(?<!console)\\.${member}\\b`).test(code))
