@@ -2,12 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { nextChain } from '../../../src/consortium/manifest/chain.js';
 import { fromHex, toHex, uint64 } from '../../../src/crypto/encoding/bytes.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
+import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import * as vrf from '../../../src/crypto/public/vrf.js';
 import { codeOf } from '../../code-of.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 import { randomness } from '../fixtures/sharing-fixture.js';
 
-const pairs = [0, 1, 2, 3].map((i) => vrf.generateKeyPair(randomness(i, 32)));
+const pairs = [0, 1, 2, 3]
+  .map((i) => randomness(i, 32))
+  .map((secretKey) => ({ secretKey, publicKey: ell2.publicKey(secretKey) }));
 const publicKeys = pairs.map(({ publicKey }) => publicKey);
 const options = { domain: 'example.org/leaders/1', publicKeys, seed: randomness('seed', 32) };
 const first = vrf.startElection(options);
@@ -19,6 +22,7 @@ describe('the VRF', () => {
     const pair = vrf.generateKeyPair(options.seed);
     expect(vrf.generateKeyPair(options.seed)).toEqual(pair);
     expect(pair.secretKey).not.toEqual(options.seed);
+    expect(pair.publicKey).toEqual(ell2.publicKey(pair.secretKey));
   });
 
   it.each(RFC_9381)('gives example $example of RFC 9381, under that key and input only', (vector) => {
