@@ -76,7 +76,7 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   };
 }
 
-/** Returns the JSON document of a decision, without verifying it. It may hold proofs and no certificate. */
+/** @internal Returns the JSON document of a decision, without verifying it. It may hold proofs and no certificate. */
 export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
   const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
   return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };

@@ -72,7 +72,7 @@ export type DecisionOutput =
   /** A message was invalid. Its contents after the first invalid item were ignored. */
   | { readonly type: 'refused'; readonly from: number; readonly reason: string };
 
-/** The part of a decision that third parties can verify. */
+/** @internal The part of a decision that third parties can verify. */
 export type DecisionRecord = Pick<DecisionResult, 'terms' | 'certificate' | 'proofs'>;
 
 /**
