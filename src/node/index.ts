@@ -42,7 +42,7 @@ export type {
 } from '../matching/node/period-types.js';
 export type { HostedDecision, VoteOptions } from '../replication/node/decision-host.js';
 export { localTransport } from '../replication/node/local-transports.js';
-export type { LinkSource, MemberOptions } from '../replication/node/membership.js';
+export type { MemberOptions } from '../replication/node/membership.js';
 export {
   type DecisionsHandle,
   type OpenDecisionsOptions,
@@ -81,3 +81,4 @@ export type {
 } from './ledger/contract.js';
 export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/records-function.js';
+export { saveOprfShare } from './setup/save-oprf-share.js';

@@ -16,23 +16,17 @@
  */
 
 export type { ProofCost } from '../protocol/local/epoch-record.js';
-export type { DryRunProver } from '../protocol/local/proof-host.js';
 export type { Random } from '../protocol/local/random.js';
-export {
-  type SimulateDecisionOptions,
-  type SimulatedDecision,
-  type SimulatedVoter,
-  simulateDecision,
-} from '../replication/sim/decisions/simulate-decision.js';
+export type { OprfReport } from '../report/model/oprf-report.js';
 export type { ProofReport } from '../report/model/proofs-report.js';
 export type {
   BankReport,
-  BankState,
   EpochReport,
   KeyCounts,
   NaiveReport,
   Report,
   SimulationReport,
+  StatisticsReport,
 } from '../report/model/report.js';
 export type { BreakEven, SweepPoint, SweepResult, SweepRow } from '../report/model/sweep.js';
 export type { NetworkModel, Partition } from '../virtual/network.js';
