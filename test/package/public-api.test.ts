@@ -1,8 +1,11 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   ambiguityProblems,
   budgetProblems,
   exampleProblems,
+  importProblems,
   publicDeclarations,
   stabilityProblems,
   tagProblems,
@@ -12,6 +15,14 @@ import { type Declaration, readSurfaces, type Surface, unexportedBehind } from '
 import { build, ROOT } from '../cli/built.js';
 import { blocksOf, markdownFiles, textOf } from './documents.js';
 import { SamplePackage } from './sample-package.js';
+
+/** Returns the code of a program, or that of all blocks of a page. */
+const codeOf = (file: string): string =>
+  file.endsWith('.md')
+    ? blocksOf(textOf(file))
+        .map(({ code }) => code)
+        .join('\n')
+    : textOf(file);
 
 describe('the public API', () => {
   let surfaces: Surface[];
@@ -23,7 +34,7 @@ describe('the public API', () => {
   const problems = (check: (surface: Surface, all: readonly Surface[]) => string[]): string[] =>
     surfaces.flatMap((surface) => check(surface, surfaces).map((problem) => `${surface.name}: ${problem}`));
 
-  it('has at most 55 names in the root and 364 in all, 26% of them experimental, and 30 types that cannot be imported', () => {
+  it('has at most 55 names in the root and 350 in all, a quarter of them experimental, and 30 types that cannot be imported', () => {
     expect(budgetProblems(surfaces)).toEqual([]);
   });
 
@@ -39,18 +50,30 @@ describe('the public API', () => {
     expect(problems(stabilityProblems)).toEqual([]);
   });
 
+  it('has every name that a document or an example imports', () => {
+    const examples = readdirSync(join(ROOT, 'examples'), { recursive: true, encoding: 'utf8' })
+      .filter((name) => name.endsWith('.mjs'))
+      .map((name) => join('examples', name));
+    const found = [...markdownFiles(), ...examples].flatMap((file) =>
+      importProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
+    );
+    expect(found).toEqual([]);
+  });
+
+  it('hides no member of the reports that the command line prints as JSON', () => {
+    const files = [...publicDeclarations(surfaces)]
+      .map(({ file }) => file)
+      .filter((file) => file.startsWith('src/report/'));
+    expect(files).toContain('src/report/model/report.ts');
+    expect([...new Set(files)].filter((file) => textOf(file).includes('@internal'))).toEqual([]);
+  });
+
   it('has only stable names in the code of the README, of the tutorials and of their examples', () => {
     const pages = markdownFiles().filter((file) => /^(README|docs.tutorials)/.test(file));
     const examples = pages
       .filter((file) => file !== 'README.md')
       .flatMap((file) => textOf(file).match(/examples\/[\w/-]+\.mjs/g) ?? []);
     expect(examples).toContain('examples/embedded/bank.mjs');
-    const codeOf = (file: string): string =>
-      file.endsWith('.md')
-        ? blocksOf(textOf(file))
-            .map(({ code }) => code)
-            .join('\n')
-        : textOf(file);
     const found = [...pages, ...examples].flatMap((file) =>
       tutorialProblems(codeOf(file), surfaces).map((problem) => `${file}: ${problem}`),
     );
@@ -161,6 +184,19 @@ describe('the rules for the public API', () => {
     ]);
   });
 
+  it('find the imported names that their entry point does not export', () => {
+    const code = `
+      import { shown as seen, type Hidden } from 'sample';
+      import { tools, shown } from 'sample/extra';
+      import { Trial } from 'sample/other';
+      import { join } from 'node:path';`;
+    expect(importProblems(code, surfaces)).toEqual([
+      'Hidden is not public',
+      'shown is not public',
+      'Trial is not public',
+    ]);
+  });
+
   it('find the experimental names and members that a tutorial uses', () => {
     expect(tutorialProblems("import { shown, type Honest } from 'sample';", surfaces)).toEqual([]);
     expect(tutorialProblems("import { shown, type Trial } from 'sample'; honest.inner;", surfaces)).toEqual([
@@ -205,14 +241,14 @@ describe('the rules for the public API', () => {
       docstring: '',
       exports: new Map(Array.from({ length }, (_, i) => [`name${i}`, { ...model }])),
     });
-    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 309)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 309)])).toEqual([
+    expect(budgetProblems([sized('sample', 55), sized('sample/extra', 295)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 56), sized('sample/extra', 295)])).toEqual([
       'the root has 56 names, more than 55',
-      'the package has 365 names, more than 364',
+      'the package has 351 names, more than 350',
     ]);
-    expect(budgetProblems([sized('sample', 37), sized('sample/extra', 13, trial)])).toEqual([]);
-    expect(budgetProblems([sized('sample', 28), sized('sample/extra', 10, trial)])).toEqual([
-      '10 of 38 names are experimental, more than 26%',
+    expect(budgetProblems([sized('sample', 30), sized('sample/extra', 10, trial)])).toEqual([]);
+    expect(budgetProblems([sized('sample', 29), sized('sample/extra', 10, trial)])).toEqual([
+      '10 of 39 names are experimental, more than a quarter',
     ]);
   });
 });

@@ -6,7 +6,7 @@ import { expectRandom } from '../keys/entropy.js';
 import { hash } from './hash.js';
 import { randomBytes } from './random.js';
 
-export { type Committee, type CommitteeOptions, createCommittee, type Member } from './committee.js';
+export { type Committee, type CommitteeOptions, createCommittee } from './committee.js';
 
 /**
  * A BLS key pair with its proof of possession. Publish `publicKey` and `possession`, and never the whole object.
@@ -38,12 +38,7 @@ export function generateKeyPair(seed?: Uint8Array): KeyPair {
   return keyPairOf(secretKey);
 }
 
-/**
- * Restores the key pair of a stored secret key.
- * @throws `BLS_SECRET_KEY_INVALID` or `RANDOMNESS_DEGENERATE`.
- * @stable
- */
-export function keyPairOf(secretKey: Uint8Array): KeyPair {
+function keyPairOf(secretKey: Uint8Array): KeyPair {
   expectSecretKey(secretKey);
   return { secretKey, publicKey: core.publicKeyOf(secretKey), possession: core.provePossession(secretKey) };
 }
