@@ -76,12 +76,7 @@ function summaryOf(manifest: Manifest, { terms, certificate, proofs }: DecisionR
   };
 }
 
-/**
- * Returns the JSON document of a `DecisionResult`, without verifying it. Use it to export the proofs
- * against faulty banks from a decision that has no certificate.
- * @category Decisions
- * @experimental
- */
+/** @internal Returns the JSON document of a decision, without verifying it. It may hold proofs and no certificate. */
 export function decisionDocument(manifest: Manifest, record: DecisionRecord): DecisionDocument {
   const canonical = toHex(encode(recordCodec, { ...record, consortiumId: manifest.consortiumId }));
   return { format: 'concordat-decision', version: 1, ...summaryOf(manifest, record), canonical };
@@ -103,10 +98,12 @@ export function verifyDecision(
   document: unknown,
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
-  const record = decode(recordCodec, canonicalBytes('decision', document));
-  const { terms, certificate, proofs } = record;
-  if (!equalBytes(record.consortiumId, manifest.consortiumId))
+  const canonical = canonicalBytes('decision', document);
+  // The id is checked before the rest is decoded, because the bytes of another protocol version would look damaged.
+  if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId))
     decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
+  const record = decode(recordCodec, canonical);
+  const { terms, certificate, proofs } = record;
   const context = new DecisionContext(committeeOf(manifest), terms);
   if (certificate) context.checkQuorum(certificate, terms.rounds);
   else if (proofs.length === 0)
