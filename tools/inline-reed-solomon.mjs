@@ -1,5 +1,6 @@
 // Writes src/crypto/slices/reed-solomon-wasm.ts with the WebAssembly module and the licence of the installed
 // Reed-Solomon package. Run it after upgrading that package and `npm run build`. A test fails if the file is out of date.
+// Hexadecimal is longer than base64, but 3.6 kB shorter after gzip.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { multiplicationTable } from '../dist/crypto/slices/reed-solomon-module.js';
 
@@ -13,18 +14,18 @@ if (start < 0) throw new Error('the module no longer contains the multiplication
 writeFileSync(
   new URL('../src/crypto/slices/reed-solomon-wasm.ts', import.meta.url),
   `/*!
- * The text below is the WebAssembly module of ${name}, base64, as
+ * The text below is the WebAssembly module of ${name}, in hexadecimal, as
  * tools/inline-reed-solomon.mjs wrote it: Reed-Solomon over GF(2^8), under this licence:
  *
 ${licence.replaceAll(/^/gm, ' * ').replaceAll(/ +$/gm, '')}
  */
 
-/** The WebAssembly module up to its multiplication table, in base64. */
+/** The WebAssembly module up to its multiplication table, in hexadecimal. */
 export const BYTES_BEFORE_TABLE: string =
-  '${bytes.toString('base64', 0, start)}';
+  '${bytes.toString('hex', 0, start)}';
 
-/** The rest of the module after that table, in base64. */
+/** The rest of the module after that table, in hexadecimal. */
 export const BYTES_AFTER_TABLE: string =
-  '${bytes.toString('base64', start + table.length)}';
+  '${bytes.toString('hex', start + table.length)}';
 `,
 );
