@@ -35,8 +35,8 @@ export interface ExportedBook extends TableFindings {
  * `readSource`. A row whose `id` an earlier row has is a bad row.
  *
  * @param options `counterparty` is the other party of all rows if the source has no column for it,
- * `cancelledWhere` has the conditions that a row must all meet to count as cancelled, and `hasState` says that the book
- * lasts, so that it must not take entries which the bank may never book
+ * `cancelledWhere` has the conditions that a row must all meet to count as cancelled, and `isStateless` says that the
+ * book takes no other export, so that it may take entries which the bank may never book
  * @throws `SCHEMA_INVALID` if the schema has no matching rules, and the errors of `readSource`
  */
 export async function readBook(
@@ -45,7 +45,7 @@ export async function readBook(
   options: {
     readonly skipBadRows?: boolean | undefined;
     readonly counterparty?: string | undefined;
-    readonly hasState?: boolean | undefined;
+    readonly isStateless?: boolean | undefined;
     readonly cancelledWhere?: readonly string[] | undefined;
   } = {},
 ): Promise<ExportedBook> {
@@ -67,7 +67,7 @@ export async function readBook(
     const { notices, ...findings } = table.endBook(book);
     const accounts = filterOf(dialect.where.filter((text) => /^\s*(account|currency)\b/i.test(text)));
     const statements = convertHeads(rules, source, book.rows, table, accounts);
-    const rows = statements ? bookedRows(book.rows, statements, options.hasState) : book.rows;
+    const rows = statements ? bookedRows(book.rows, statements, options.isStateless) : book.rows;
     const skipped = `${source.name}: entries of notifications or reports without booked balances are skipped (${book.rows.length - rows.length}), because the bank may never book them: read the statement`;
     return {
       ...findings,
@@ -149,5 +149,5 @@ function convertHeads(
 }
 
 /** Leaves out the entries without booked balances, unless the book will not last and the source has no others. */
-const bookedRows = (rows: ExportedRow[], statements: Heads, hasState = false): ExportedRow[] =>
-  hasState || statements.some(Boolean) ? rows.filter(({ page }) => statements[page!]) : rows;
+const bookedRows = (rows: ExportedRow[], statements: Heads, isStateless = false): ExportedRow[] =>
+  isStateless && !statements.some(Boolean) ? rows : rows.filter(({ page }) => statements[page!]);

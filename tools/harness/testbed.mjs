@@ -18,6 +18,7 @@ import { writeShare } from '../../dist/node/oprf/share-file.js';
 import { verifyStore } from '../../dist/node/storage/verify-store.js';
 import { createConsortium } from '../../dist/protocol/local/consortium.js';
 import { Random } from '../../dist/protocol/local/random.js';
+import { TrafficMeter } from '../../dist/protocol/local/traffic.js';
 import { checkSeal } from '../../dist/protocol/seal/check-seal.js';
 import { readSeal } from '../../dist/protocol/seal/documents.js';
 import { csvLine } from '../../dist/report/text/formats.js';
@@ -38,8 +39,8 @@ export class Testbed {
   failures = new Set();
   members = [];
   suite = suite;
-  /** The protocol messages that honest banks sent, and their bytes. */
-  sent = { messages: 0, bytes: 0 };
+  /** Counts the messages of epochs that honest banks send, with the simulator's meter. */
+  meter;
   epochs = 0;
   /** Banks that have sent a signature. */
   signers = new Set();
@@ -72,6 +73,7 @@ export class Testbed {
     this.#equivocations = new EquivocationChecker({ ids }, (guarantee, text) =>
       this.failures.add(`${guarantee}: ${text}`),
     );
+    this.meter = new TrafficMeter(banks);
     this.#read = createMessageReader(banks);
     this.network = new Network(banks, namespaces, new Random(seed).fork('network'));
     const keys = this.#createConsortium(ids);
@@ -177,7 +179,7 @@ export class Testbed {
       return this.expect(channel, `bank-${bank} sent a frame with an unknown channel`);
     const message = this.#read(bytes);
     if (!message) return this.expect(false, `bank-${bank} sent a malformed message`);
-    this.sent = { messages: this.sent.messages + 1, bytes: this.sent.bytes + bytes.length };
+    this.meter.sent(bank, message.type, bytes.length);
     if (signaturesIn(message).length > 0) this.signers.add(bank);
     this.#equivocations.onMessage(bank, message);
   }
@@ -299,7 +301,7 @@ export class Testbed {
       const { epochs, acted, proven } = attacker.report;
       this.log(`${attacker.id} attacked: ${JSON.stringify({ epochs: epochs.length, acted, proven })}`);
     }
-    this.log(`${this.sent.messages} messages were checked for equivocation`);
+    this.log(`${this.meter.snapshot().total.messages} messages were checked for equivocation`);
   }
 
   async close() {

@@ -48,7 +48,7 @@ export function addExportOptions(command: Command): void {
 
 /** The options for one party's file. */
 export interface Declaration extends Pick<BookExport, 'kind'> {
-  readonly hasState: boolean;
+  readonly isStateless: boolean;
   readonly cancelledWhere: readonly string[];
   readonly closing: string | undefined;
 }
@@ -80,7 +80,7 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
       );
     return {
       kind: (kinds.at(-1) ?? 'full') as BookExport['kind'],
-      hasState: flags.state !== undefined,
+      isStateless: flags.state === undefined,
       cancelledWhere: textsFor(name, ':', flags.cancelledWhere),
       closing: textsFor(name, '=', flags.closingBalance).at(-1),
     };
@@ -119,15 +119,15 @@ export function importFile(
   day: number,
   { confirm }: ExportFlags,
 ): ImportSummary {
-  const { kind, hasState, exported, file } = party;
+  const { kind, isStateless, exported, file } = party;
   const { statements } = exported;
   const balances = closingBalances(book, party);
   // Nothing in the only table of a book needs confirmation, so hashing its rows would be wasted.
-  const digest = hasState || statements ? exported.digest() : '';
+  const digest = isStateless && !statements ? '' : exported.digest();
   const isConfirmed = confirm?.includes(digest);
   try {
     const rows = exported.rows.splice(0);
-    return book.import({ kind, rows, balances, statements, digest, day, isConfirmed, isOnly: !hasState });
+    return book.import({ kind, rows, balances, statements, digest, day, isConfirmed, isStateless });
   } catch (cause) {
     if (isConcordatError(cause, 'EXPORT_UNCONFIRMED'))
       inputError(file, `${cause.message}; if that is right, add --confirm ${digest}`, {}, { cause });

@@ -159,13 +159,13 @@ class PartyReview {
 
 function routesOf(state: StateFolder, onFinish: () => void): HttpRoute[] {
   const { books, schema } = state;
-  const reviews = new Map<Book, PartyReview>();
+  const reviews: PartyReview[] = [];
   const reviewOf = async (party: number): Promise<PartyReview> => {
     const book = books[party] ?? usageError('there is no such party');
-    if (!reviews.has(book)) reviews.set(book, new PartyReview(books, book, await state.ledgerOf(book)));
+    reviews[party] ??= new PartyReview(books, book, await state.ledgerOf(book));
     // `concordat breaks` may have appended to the journal meanwhile.
-    await reviews.get(book)!.ledger.refresh();
-    return reviews.get(book)!;
+    await reviews[party].ledger.refresh();
+    return reviews[party];
   };
   const choices = { party: books.map(({ bank }) => bank), reason: reasonsOf(schema) };
   const { body, policy } = reviewShell();

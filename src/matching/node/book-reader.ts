@@ -44,7 +44,6 @@ export async function readExport(
   const counterparty = onlyCounterparty(manifest, settings.bank);
   const { rows, badRows, statements, notices, digest } = await readBook(schema, source, {
     skipBadRows: true,
-    hasState: true,
     counterparty,
     cancelledWhere: data.cancelledWhere,
   });

@@ -13,7 +13,7 @@ import type { Value } from '../../data/schema/value.js';
 import { readChecksummed, withChecksum } from '../../node/ledger/files.js';
 import { inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
-import { reconcilingMatches } from '../core/pair/body.js';
+import { leavesOf } from '../core/matcher/candidates.js';
 import type { PairResultDocument } from '../core/pair/document.js';
 import { pairedRows } from '../core/rows.js';
 import { passName } from '../report/counts.js';
@@ -60,7 +60,7 @@ export function* rowLines(
     const { rules, counterparty, period } = outcome;
     for (const each of withdrawnRows(outcome))
       yield lineOf('withdrawals', { id: each.id, by: each.by }, each);
-    for (const [leaf, match] of reconcilingMatches(outcome).entries()) {
+    for (const [leaf, match] of leavesOf(outcome.matches)) {
       const id = matchId(counterparty, { period, leaf });
       const entry = { number: ++number, id, kind: match.kind, pass: passName(rules, match) };
       yield lineOf('matches', entry, pairedRows(rules, outcome, match));

@@ -1,16 +1,17 @@
 /** The counts of one party's period, which its page, the terminal and a node's summary all show. */
 
+import { getOrInsert } from '../../data/maps.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { percent } from '../../report/text/numbers.js';
 import type { Book } from '../core/book/book.js';
 import type { ItemBreak } from '../core/book/types.js';
-import { isReconciling } from '../core/matcher/candidates.js';
+import { leavesOf } from '../core/matcher/candidates.js';
 import type { IndexedMatch, MatchKind, PairOutcome } from '../core/types.js';
 
 /** A map of counts, in which an absent key counts as zero. */
 export class Tally<Key> extends Map<Key, number> {
   add(key: Key, count: number): void {
-    this.set(key, this.sum(key) + count);
+    this.set(key, (this.get(key) ?? 0) + count);
   }
 
   sum(...keys: readonly Key[]): number {
@@ -46,24 +47,18 @@ export function countParty(book: Book, outcomes: readonly RuledOutcome[], breaks
   const addRows = (counterparty: string, fate: Fate, count: number): void => {
     rows.add(fate, count);
     if (count === 0 || fate === 'outside') return;
-    if (!byCounterparty.has(counterparty)) byCounterparty.set(counterparty, new Tally());
-    byCounterparty.get(counterparty)!.add(fate, count);
+    getOrInsert(byCounterparty, counterparty, () => new Tally()).add(fate, count);
   };
   const latest = new Map(outcomes.map(({ counterparty, period }) => [counterparty, period]));
   for (const { counterparty, period, side, rules, withdrawn, matches: found } of outcomes) {
-    const addMatches = (kind: MatchKind, pass: string, count: number, ownRows: number): void => {
-      if (side === 'first') matches.add(kind, count);
-      byPass.add(pass, ownRows);
-      addRows(counterparty, 'reconciled', ownRows);
-    };
     // A pair may have several results, and a later one may withdraw a match of an earlier one.
     const isLast = period === latest.get(counterparty);
-    const stands = (leaf: number) => isLast || book.pairWith(counterparty).match({ period, leaf });
-    const equal = found.equal[side];
-    const exact = (isLast ? equal : equal.filter((_, leaf) => stands(leaf))).length;
-    addMatches('exact', 'exact', exact, exact);
-    for (const [at, match] of found.matches.filter(isReconciling).entries())
-      if (stands(equal.length + at)) addMatches(match.kind, passName(rules, match), 1, match[side].length);
+    for (const [leaf, match] of leavesOf(found)) {
+      if (!isLast && !book.pairWith(counterparty).match({ period, leaf })) continue;
+      if (side === 'first') matches.add(match.kind, 1);
+      byPass.add(passName(rules, match), match[side].length);
+      addRows(counterparty, 'reconciled', match[side].length);
+    }
     if (side === 'first') matches.add('withdrawn', withdrawn.length);
   }
   for (const { kind, counterparty, ours, theirs } of breaks.filter(({ match }) => !match)) {

@@ -5,7 +5,7 @@ import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import type { Value } from '../../data/schema/value.js';
 import { csvCell, csvLine, joinedNames, jsonText, neutralise } from '../../report/text/formats.js';
-import { isReconciling } from '../core/matcher/candidates.js';
+import { leavesOf } from '../core/matcher/candidates.js';
 import { pairedRows, pick } from '../core/rows.js';
 import type { BookRow, SharedRow } from '../core/types.js';
 import { passName } from './counts.js';
@@ -79,9 +79,9 @@ function* matchedCsv({ rules, outcomes }: PartyFindings): Generator<string> {
       const idCell = (i: number): string => (isPlain ? idOf(start + i) : textCell(idOf(start + i)));
       yield own.map(({ line }, i) => table.lineOfEqual(labels, line, values[i]!, idCell(i))).join('');
     }
-    for (const [at, match] of matches.matches.filter(isReconciling).entries()) {
+    for (const [leaf, match] of leavesOf(matches, equal.length)) {
       const cells = [match.kind, ...status, passName(outcome.rules, match)];
-      yield table.lines([pairedRows(rules, outcome, match), cells, idOf(equal.length + at)]);
+      yield table.lines([pairedRows(rules, outcome, match), cells, idOf(leaf)]);
     }
   }
 }

@@ -59,18 +59,18 @@ export function readBookFiles(
   schema: Schema,
   files: readonly (TableFile & {
     readonly cancelledWhere?: readonly string[];
-    readonly hasState?: boolean;
+    readonly isStateless?: boolean;
   })[],
   onProgress: (text: string) => void,
 ): Promise<TableReadResult<ExportedBook>[]> {
   return readEach(files, onProgress, async ({ bank, file, dialect }) => {
     const counterparty = files.length === 2 ? files.find((other) => other.bank !== bank)?.bank : undefined;
-    const { cancelledWhere, hasState } = files.find((each) => each.file === file)!;
+    const { cancelledWhere, isStateless = true } = files.find((each) => each.file === file)!;
     return readBook(schema, await openSource(file, { dialect, schema }), {
       skipBadRows: true,
       counterparty,
       cancelledWhere,
-      hasState,
+      isStateless,
     });
   });
 }

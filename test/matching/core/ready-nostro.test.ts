@@ -6,11 +6,11 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { readyRules } from '../../../src/data/matching-rules/ready-rules.js';
 import { canonicalRows } from '../../../src/matching/core/exchange/row-codec.js';
-import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { findMentions } from '../../../src/matching/core/matcher/mentions.js';
 import { readBook } from '../../../src/sources/book.js';
 import { openSource } from '../../../src/sources/open.js';
+import { allMatches } from './matcher/all-matches.js';
 
 const schema = parseSchema(readyRules('nostro'));
 const rules = matchingRules(schema);

@@ -5,7 +5,6 @@ import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { hash } from '../../../src/crypto/hashes/hash.js';
 import { verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
 import { PackedBytes } from '../../../src/matching/core/exchange/row-codec.js';
-import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import {
   BODY_DEPTH,
   BODY_SIZE,
@@ -13,7 +12,6 @@ import {
   leafContents,
   type ReconciledMatch,
   reconciledMatchCodec,
-  reconcilingMatches,
   saltedLeaf,
 } from '../../../src/matching/core/pair/body.js';
 import { pairResultDocument, verifyPairResult } from '../../../src/matching/core/pair/document.js';
@@ -33,10 +31,11 @@ import { findMatch, proofLines } from '../../../src/matching/report/proofs-file.
 import { codeOf } from '../../code-of.js';
 import { matchReceiptAttacks } from '../../mutation/attacks/match-receipts.js';
 import { rules } from '../node/ledger-rows.js';
+import { allMatches } from './matcher/all-matches.js';
 import { consortiumOf, genesis, pairsUnder, receiptOf, successionOf, suite } from './receipt-fixture.js';
 
 const { withEast, withNorth, atEast } = await pairsUnder(genesis);
-const tolerated = reconcilingMatches(withEast.outcome).findIndex(({ kind }) => kind === 'within-tolerance');
+const tolerated = allMatches(withEast.outcome.matches).findIndex(({ kind }) => kind === 'within-tolerance');
 const document = receiptOf(withEast, tolerated);
 const decoded = ({ canonical }: typeof document) => decode(matchReceiptCodec, fromHex(canonical));
 const trusted = manifestDocument(genesis.manifest);

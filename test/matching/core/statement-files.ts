@@ -112,11 +112,11 @@ export class FedBook {
   }
 
   /** Reads a file, and returns a function that imports it and returns the refusal, if there is one. */
-  async read(text: string, source: Partial<BookExport> = {}, dialect: object = {}, hasState = true) {
+  async read(text: string, source: Partial<BookExport> = {}, dialect: object = {}, isStateless = false) {
     const folder = new Folder();
     const path = folder.write({ '0': 'a.bai', '<': 'a.xml', ':': 'a.sta' }[text[0]!] ?? 'a.csv', text);
     const read = await openSource(path, { dialect: defineDialect(dialect) })
-      .then((file) => readBook(schema, file, { counterparty: this.counterparty, hasState }))
+      .then((file) => readBook(schema, file, { counterparty: this.counterparty, isStateless }))
       .finally(() => folder.remove());
     this.notices = read.notices;
     const exported = { kind: 'additions', ...read, digest: read.digest(), day: 0, ...source } as const;

@@ -156,7 +156,7 @@ describe('the only export of a book', () => {
     ['counts cumulative reports once', report(1, 0, [5]) + report(1, 0, [5, 7]), 2, 0n, 0],
   ])('%s', async (_, text, ...expected) => {
     const fed = new FedBook();
-    expect((await fed.read(text, { kind: 'full' }, {}, false))()).toBeFalsy();
+    expect((await fed.read(text, { kind: 'full' }, {}, true))()).toBeFalsy();
     expect([fed.entries.length, fed.book.checks()[0]!.unexplained, fed.book.gaps().length]).toEqual(expected);
   });
 });

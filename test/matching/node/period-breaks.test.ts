@@ -2,7 +2,6 @@ import { readdirSync, rmSync } from 'node:fs';
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { define } from '../../../src/cli/commands/breaks.js';
-import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { PairOutcome } from '../../../src/matching/core/types.js';
 import { periodLedgerFiles } from '../../../src/matching/node/period-breaks.js';
 import { PeriodLedger } from '../../../src/matching/node/period-ledger.js';
@@ -12,6 +11,7 @@ import { unsigned } from '../../../src/node/ledger/statements.js';
 import { breakDialog, ledgerSection } from '../../../src/node/operator/breaks-panel.js';
 import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { APPROVAL_ATTACKS, attack } from '../../mutation/attacks/approvals.js';
+import { allMatches } from '../core/matcher/all-matches.js';
 import { atNorth, atSouth, type Desk, twoDesks } from './ledger-fixture.js';
 import { PAYEE } from './ledger-rows.js';
 

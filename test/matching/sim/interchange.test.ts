@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
-import { allMatches } from '../../../src/matching/core/matcher/candidates.js';
 import type { BookRow } from '../../../src/matching/core/types.js';
 import { booksOf } from '../../../tools/bench/matching/books-of.js';
 import { Adversary, MATCHING_ADVERSARIES } from '../../campaign/matching/adversaries.js';
 import { describeWithExternalData, externalPath } from '../../external-data.js';
+import { allMatches } from '../core/matcher/all-matches.js';
 import { matchBooks } from './simulate-matching.js';
 import type { SimulatedMatching } from './types.js';
 

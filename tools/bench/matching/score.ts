@@ -2,7 +2,7 @@
 
 import { matchingRules } from '../../../src/data/matching-rules/compile.js';
 import { canonicalRows } from '../../../src/matching/core/exchange/row-codec.js';
-import { allMatches, isReconciling } from '../../../src/matching/core/matcher/candidates.js';
+import { leavesOf } from '../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../src/matching/core/matcher/match-rows.js';
 import { findMentions } from '../../../src/matching/core/matcher/mentions.js';
 import { findOffsets } from '../../../src/matching/core/matcher/preparation.js';
@@ -52,7 +52,7 @@ export function scoreMatcher({ schema, books, truth }: GeneratedBooks): MatcherS
     SIDES.flatMap((side) => match[side].map((i) => paymentsWith.get(contents(side, i))!));
   const isRight = (rows: readonly number[][]) =>
     rows[0]!.some((payment) => rows.every((payments) => payments.includes(payment)));
-  const reconciled = allMatches(result).filter(isReconciling).map(paymentsOf);
+  const reconciled = Array.from(leavesOf(result), ([, match]) => paymentsOf(match));
   const correct = reconciled.filter(isRight);
   const [ofFirst, ofSecond] = SIDES.map(
     (side) => new Set(sides[side].own.map(({ id }) => truth.get(id)!.payment)),

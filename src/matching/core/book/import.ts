@@ -79,7 +79,7 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
     if (isCancelled && given === null)
       bookError(`${placeOf(line)} is cancelled, but has no id to say which row it was`);
     // The null character keeps these ids apart from the export's own.
-    const id = given ?? (source.isOnly ? `\0${rows.size}` : null);
+    const id = given ?? (source.isStateless ? `\0${rows.size}` : null);
     if (head || id === null) {
       const content = rowText([counterparty, ...sharedRow(rules, values, 'first')]);
       (head ? statements.get(head)! : unnamed).push({ counterparty, values, line, content });

@@ -2,7 +2,7 @@
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
-import { exactMatch, isReconciling } from '../matcher/candidates.js';
+import { leavesOf } from '../matcher/candidates.js';
 import { findOffsets } from '../matcher/preparation.js';
 import {
   actionRows,
@@ -19,7 +19,6 @@ import type {
   BookRow,
   BothSides,
   DissolvedMatch,
-  IndexedMatch,
   ManualMatch,
   MatchName,
   PairInput,
@@ -88,18 +87,11 @@ const byName = (a: MatchName, b: MatchName): number => a.period - b.period || a.
 const byOrder = (a: Item, b: Item): number => a.order - b.order;
 const valuesOf = (rows: readonly BookRow[]): SharedRow[] => rows.map(({ values }) => values);
 
-/** Yields the matches that reconcile their rows, each with the number of its leaf. */
-function* leavesOf({ matches: { equal, matches } }: PairOutcome): Generator<[number, IndexedMatch]> {
-  let leaf = 0;
-  for (; leaf < equal.first.length; leaf++) yield [leaf, exactMatch(equal, leaf)];
-  for (const match of matches.filter(isReconciling)) yield [leaf++, match];
-}
-
 function* standingMatches(rules: MatchingRules, outcome: PairOutcome): Generator<[string, StandingMatch]> {
   const { period, days, side } = outcome;
   const day = days[side];
   const theirDay = days[otherSide(side)];
-  for (const [leaf, match] of leavesOf(outcome)) {
+  for (const [leaf, match] of leavesOf(outcome.matches)) {
     const { kind, pass } = match;
     const { counterparty, ours, theirs } = pairedRows(rules, outcome, match);
     const standing = { period, leaf, day, theirDay, kind, pass, counterparty, ours, theirs };
@@ -109,7 +101,7 @@ function* standingMatches(rules: MatchingRules, outcome: PairOutcome): Generator
 
 /** @param live the open item of each of the outcome's own rows, or null if the row has changed */
 function* closedRows(outcome: PairOutcome, live: readonly (Item | null)[]): Generator<[string, ClosedRow]> {
-  for (const [leaf, match] of leavesOf(outcome))
+  for (const [leaf, match] of leavesOf(outcome.matches))
     for (const item of match[outcome.side].flatMap((index) => live[index] ?? []))
       yield [item.id, { item, by: { period: outcome.period, leaf } }];
 }
@@ -265,7 +257,7 @@ export class PairBook {
     const { period, side, ownRows } = outcome;
     // An export or a write-off may have come between the offer and the last signature.
     const live = ownRows.map((row) => this.#openItem(row));
-    for (const [leaf, match] of leavesOf(outcome))
+    for (const [leaf, match] of leavesOf(outcome.matches))
       for (const index of match[side]) {
         if (live[index]) this.open.delete(live[index].id);
         else this.#withdraw({ period, leaf }, false);

@@ -138,9 +138,7 @@ export class ChainChanges {
       for (const head of heads.sort((a, b) => Number(a.day - b.day) || a.number - b.number))
         this.#place(links, head, statements.get(head)!);
       this.#chains.set(key, links);
-      this.#doubtNew(stored, links, false);
-      // A gap is a break either way, so the first file of an account needs no confirmation for it.
-      if (stored.length > 0) this.#doubtNew(stored, links, true);
+      this.#doubtNew(stored, links);
     }
   }
 
@@ -151,14 +149,19 @@ export class ChainChanges {
     for (const [key, ids] of this.#entries) this.#storedEntries.set(key, ids);
   }
 
-  /** Asks about the discontinuities of one kind if they have become more. A late statement may narrow one freely. */
-  #doubtNew(stored: readonly Link[], links: readonly Link[], isGap: boolean): void {
-    const find = (chain: readonly Link[]) => discontinuities(chain).filter((each) => each.isGap === isGap);
-    if (find(links).length <= find(stored).length) return;
-    for (const { before, after, amount } of find(links).reverse())
-      this.doubts.push(
-        `the ${amount === 0n ? 'number' : 'opening balance'} of ${nameOf(after)} does not follow ${nameOf(before)}, so read any missing statement first${isGap ? ', or the gap becomes a break' : ''}`,
-      );
+  /** Asks about the discontinuities of each kind if they have become more. A late statement may narrow one freely. */
+  #doubtNew(stored: readonly Link[], links: readonly Link[]): void {
+    const known = discontinuities(stored);
+    const found = discontinuities(links).reverse();
+    // A gap is a break either way, so the first file of an account needs no confirmation for it.
+    for (const isGap of stored.length > 0 ? [false, true] : [false]) {
+      const ofKind = found.filter((each) => each.isGap === isGap);
+      if (ofKind.length <= known.filter((each) => each.isGap === isGap).length) continue;
+      for (const { before, after, amount } of ofKind)
+        this.doubts.push(
+          `the ${amount === 0n ? 'number' : 'opening balance'} of ${nameOf(after)} does not follow ${nameOf(before)}, so read any missing statement first${isGap ? ', or the gap becomes a break' : ''}`,
+        );
+    }
   }
 
   #idsOf(links: readonly Link[]): string[] {

@@ -36,7 +36,7 @@ export interface BookExport {
   readonly digest: string;
   readonly isConfirmed?: boolean | undefined;
   /** Set if the book will take no other export. Rows then need no lasting ids, which saves time and memory. */
-  readonly isOnly?: boolean | undefined;
+  readonly isStateless?: boolean | undefined;
   /** The closing balances that an operator gives for accounts of the book. */
   readonly balances?: readonly ClosingBalance[];
   /**

@@ -25,21 +25,22 @@ export interface Candidate {
 /** The `differences` of all matches that have none. */
 export const NO_DIFFERENCES: readonly number[] = Object.freeze([]);
 
-/** Returns the exact match at a place of `PairMatches.equal`. */
-export const exactMatch = ({ first, second }: PairMatches['equal'], place: number): IndexedMatch => ({
-  kind: 'exact',
-  pass: null,
-  differences: NO_DIFFERENCES,
-  first: [first[place]!],
-  second: [second[place]!],
-});
-
-/** Returns an object for each match, the exact ones first. */
-export const allMatches = ({ equal, matches }: PairMatches): IndexedMatch[] =>
-  Array.from(equal.first, (_, place) => exactMatch(equal, place)).concat(matches);
-
 /** Returns whether a match closes its rows. */
 export const isReconciling = ({ kind }: IndexedMatch): boolean => kind !== 'with-differences';
+
+/**
+ * Yields the matches that reconcile their rows, each with the number of its leaf in the result. The exact ones come first.
+ * @param from the number of exact matches to skip
+ */
+export function* leavesOf({ equal, matches }: PairMatches, from = 0): Generator<[number, IndexedMatch]> {
+  let leaf = from;
+  for (; leaf < equal.first.length; leaf++) {
+    const first = [equal.first[leaf]!];
+    const second = [equal.second[leaf]!];
+    yield [leaf, { kind: 'exact', pass: null, differences: NO_DIFFERENCES, first, second }];
+  }
+  for (const match of matches.filter(isReconciling)) yield [leaf++, match];
+}
 
 /** Returns whether a candidate has rows left. */
 export const isOpen = ({ indexes, taken }: Candidate): boolean => taken < indexes.length;

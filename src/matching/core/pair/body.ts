@@ -14,9 +14,9 @@ import { leafHash, nodeHash } from '../../../crypto/merkle/layers.js';
 import { HASH_LENGTH, MerkleTree } from '../../../crypto/merkle/merkle.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { PackedBytes, sharedRowCodec } from '../exchange/row-codec.js';
-import { allMatches, isReconciling } from '../matcher/candidates.js';
+import { leavesOf } from '../matcher/candidates.js';
 import { mapSides, pick } from '../rows.js';
-import type { BothSides, IndexedMatch, MatchKind, PairOutcome, SharedRow } from '../types.js';
+import type { BothSides, MatchKind, PairOutcome, SharedRow } from '../types.js';
 
 /** The length of every path. */
 export const BODY_DEPTH = 24;
@@ -37,17 +37,13 @@ export function reconciledMatchCodec(rules: MatchingRules): Codec<ReconciledMatc
   return struct<ReconciledMatch>({ kind: kindCodec, first: rows, second: rows });
 }
 
-/** Returns the matches that have a leaf, in the order of the leaves. */
-export const reconcilingMatches = ({ matches }: Pick<PairOutcome, 'matches'>): IndexedMatch[] =>
-  allMatches(matches).filter(isReconciling);
-
 /** Returns the content of each leaf, as {@link reconciledMatchCodec} has it. */
 export function leafContents(
   rules: MatchingRules,
   outcome: Pick<PairOutcome, 'rows' | 'matches'>,
 ): PackedBytes {
   const codec = reconciledMatchCodec(rules);
-  const matches = reconcilingMatches(outcome);
+  const matches = Array.from(leavesOf(outcome.matches), ([, match]) => match);
   return PackedBytes.of(matches.length, (writer, at) => {
     const match = matches[at]!;
     const rows = mapSides((side) =>

@@ -4,10 +4,10 @@ import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
 import type { PassDefinition } from '../../../../src/data/matching-rules/definition.js';
 import { type MatchingRules, mirrorRow } from '../../../../src/data/matching-rules/rules.js';
-import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import { matchRows } from '../../../../src/matching/core/matcher/match-rows.js';
 import { compareRows, SIDES } from '../../../../src/matching/core/rows.js';
 import type { ManualMatch, SharedRow } from '../../../../src/matching/core/types.js';
+import { allMatches } from './all-matches.js';
 import { describeResult, referenceMatch } from './reference-matcher.js';
 
 const text = { type: 'string', optional: true };

@@ -7,8 +7,8 @@ import {
   type MatchingRules,
   positionOf,
 } from '../../../../src/data/matching-rules/rules.js';
-import { allMatches } from '../../../../src/matching/core/matcher/candidates.js';
 import type { BothSides, PairMatches, SharedRow } from '../../../../src/matching/core/types.js';
+import { allMatches } from './all-matches.js';
 
 /** A row, or a group of rows. Units with the same `identity` are interchangeable. */
 interface Unit {
