@@ -1,12 +1,14 @@
 /** The options of `concordat match` that say what each party's file is, and the import of the files into the books. */
 
 import type { Command } from 'commander';
+import { repeated } from '../../cli/options.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { ClosingBalance } from '../../data/matching-rules/statements.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { scaleOf } from '../../data/schema/field.js';
 import { parseDecimal } from '../../data/schema/value.js';
 import type { ExportedBook } from '../../sources/book.js';
+import { CONDITION_FORM, parseCondition } from '../../sources/dialects/condition.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addReconciled } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
@@ -20,29 +22,27 @@ export interface ExportFlags {
   readonly closingBalance?: readonly string[];
 }
 
-const collect = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
-
 export function addExportOptions(command: Command): void {
   command
     .option(
       '--export <[party=]kind>',
       'required with --state: "full" if a file has all live rows, "additions" if it has new and amended ones',
-      collect,
+      repeated,
     )
     .option(
       '--cancelled-where <condition>',
       'marks rows as cancelled, such as "State = void"; begin with "PARTY:" for one file',
-      collect,
+      repeated,
     )
     .option(
       '--confirm <digest>',
       'take in an export that is held back, such as a corrected statement or one after a gap',
-      collect,
+      repeated,
     )
     .option(
       '--closing-balance <party=amount>',
       'the balance at which a party’s balance proof must end',
-      collect,
+      repeated,
     );
 }
 
@@ -68,6 +68,9 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
     if (!isNamed(text, '='))
       usageError(`--closing-balance: "${text}" is not PARTY=AMOUNT for one of ${listedNames(names)}`);
   return names.map((name) => {
+    const cancelledWhere = textsFor(name, ':', flags.cancelledWhere);
+    for (const text of cancelledWhere)
+      if (!parseCondition(text)) usageError(`--cancelled-where: "${text}" is not ${CONDITION_FORM}`);
     const kinds = textsFor(name, '=', flags.export);
     for (const kind of kinds)
       if (kind !== 'full' && kind !== 'additions')
@@ -81,7 +84,7 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
     return {
       kind: (kinds.at(-1) ?? 'full') as BookExport['kind'],
       isStateless: flags.state === undefined,
-      cancelledWhere: textsFor(name, ':', flags.cancelledWhere),
+      cancelledWhere,
       closing: textsFor(name, '=', flags.closingBalance).at(-1),
     };
   });

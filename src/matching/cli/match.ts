@@ -105,6 +105,7 @@ export function define(command: Command): void {
 }
 
 async function run(files: readonly string[], flags: MatchFlags, progress: Progress): Promise<void> {
+  if (flags.state === '') usageError('--state: the path is empty');
   if (flags.review && !flags.state) usageError('--review needs --state, where the decisions are kept');
   const names = partyNames(files);
   expectUsableOutput(names, files, flags);
@@ -242,6 +243,10 @@ async function readParties(
   );
   const { schema, asOf, where } = flags;
   expectReadable(results, commandLine('check', { schema, asOf, where }, files));
+  // All empty exports have one digest, so a confirmation that could stay in a script would let a later one pass unseen.
+  for (const digest of flags.confirm ?? [])
+    if (!results.some(({ table }) => table!.digest() === digest))
+      usageError(`--confirm: no file has the digest "${digest}"; leave it out once its export is taken in`);
   return results.map(({ bank, file, table }, i) => ({
     ...declarations[i]!,
     name: bank,

@@ -53,6 +53,8 @@ function describeIssue(issue: v.BaseIssue<unknown>): string {
   const member = v.getDotPath(issue) ?? 'the top-level value';
   if (issue.input === undefined) return `${member} is missing`;
   if (issue.expected === 'never') return `${member} is not a known member`;
+  if (issue.input === '') return `${member} is empty`;
+  if (issue.type === 'max_length') return `${member} is too long: the limit is ${issue.requirement}`;
   return `${member} is not valid${issue.kind === 'schema' ? `: expected ${issue.expected}` : ''}`;
 }
 

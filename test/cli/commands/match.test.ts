@@ -188,6 +188,40 @@ describe('runs with --state', () => {
     expect((await day(115, '--confirm', digest, 'a.csv', 'b.csv')).stdout).toContain('3 cancelled');
   });
 
+  it('take a confirmation again with the same files, and refuse it on the next day', async () => {
+    folder.write('schema.json', readyRules('nostro'));
+    const head = 'account,currency,value_date,amount';
+    const day = (rows: string[], ...options: string[]) =>
+      match(...state, ...options, writeCsv('a.csv', [head, ...rows]), 'b.csv');
+    writeCsv('b.csv', [head, 'X,EUR,2025-09-20,-1']);
+    await day(['X,EUR,2025-09-20,1']);
+    const [digest] = /[\da-f]{32}/.exec(refusal(await day([]), 2))!;
+    expect((await day([], '--confirm', digest)).stdout).toContain('1 cancelled');
+    expect((await day([], '--confirm', digest)).code).toBe(0);
+    const next = ['X,EUR,2025-09-21,2'];
+    expect(refusal(await day(next, '--confirm', digest), 2)).toContain(`no file has the digest "${digest}"`);
+    expect((await day(next)).stdout).toContain('a: 1 new row');
+  });
+
+  it.each([
+    [['--confirm', ''], 'no file has the digest ""'],
+    [['--state', '', '--export', 'full'], '--state: the path is empty'],
+    [['--cancelled-where', 'ours:void'], '--cancelled-where: "void" is not a name'],
+  ])('refuse %j before they write anything', async (options, message) => {
+    expect(refusal(await match(...options, ...writeNostro()), 2)).toContain(message);
+    expect(existsSync(folder.at('out'))).toBe(false);
+  });
+
+  it('say what is wrong with an empty or a long text in a decision', async () => {
+    await summary(...state, ...writeNostro());
+    const restart = ['restart', 'theirs', '--state', 'state', '--by', 'nora', '--reason', 'other'];
+    const refusalWith = async (...options: string[]) =>
+      refusal(await concordat(folder.path, 'breaks', ...restart, ...options), 2);
+    for (const name of ['', ' ']) expect(await refusalWith('--by', name)).toContain('a name after --by');
+    expect(await refusalWith('--by', 'n'.repeat(65))).toContain('by is too long: the limit is 64');
+    expect(await refusalWith('--reason', '')).toContain('reason is empty');
+  });
+
   it('change no book if the result cannot be written, so that the next run reports the matches', async () => {
     const files = writeNostro();
     mkdirSync(folder.at('blocked/theirs/matched.csv/inside'), { recursive: true });
