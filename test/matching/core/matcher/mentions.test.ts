@@ -1,9 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
+import { toHex, uint64 } from '../../../../src/crypto/encoding/bytes.js';
 import { encode } from '../../../../src/crypto/encoding/encoding.js';
 import { parseSchema } from '../../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../../src/data/matching-rules/compile.js';
+import { MatchingBank } from '../../../../src/matching/core/bank.js';
 import { findMentions, type Mention } from '../../../../src/matching/core/matcher/mentions.js';
 import { mentionsCodec, pairMessageCodec } from '../../../../src/matching/core/pair/messages.js';
+import { DEFAULT_PAIR_LIMITS } from '../../../../src/matching/core/pair/session.js';
 import { sharedRow } from '../../../../src/matching/core/rows.js';
 import { match, readyRules } from '../../../../src/matching/index.js';
 import { TwoBanks } from '../two-banks.js';
@@ -66,6 +69,16 @@ describe('the search of a text', () => {
       { row: 2, named: guesses.indexOf('12345') },
       { row: 3, named: null },
     ]);
+  });
+
+  it('lets repeated guesses read each number, the characters joined to it and the word before, and no more', () => {
+    const text = 'FROM ANNA MILLER 4711 FOR RENT OF FLAT-12/EAST WING';
+    const read = Array.from(text, () => '.');
+    for (let start = 0; start < text.length; start++)
+      for (let end = start + 1; end <= text.length; end++)
+        if (search([text], [text.slice(start, end)]).length > 0)
+          read.splice(start, end - start, ...text.slice(start, end));
+    expect(read.join('')).toBe('..........MILLER 4711 ............FLAT-12/EAST ....');
   });
 
   it('takes a bounded number of look-ups for each character, whatever the references', () => {
@@ -142,6 +155,29 @@ describe('two banks under the ready nostro rules', () => {
     expect(sent).toContainEqual(expect.objectContaining({ payload: HONEST }));
     for (const message of sent)
       expect(Buffer.from(encode(pairMessageCodec, message)).toString('latin1')).not.toMatch(/miller|1001/i);
+  });
+
+  it('send the same bytes for all texts that give the same answer to invented references', () => {
+    const transcriptFor = (text: string): string => {
+      const banks = new TwoBanks();
+      for (const party of [banks.north, banks.south])
+        party.machine = new MatchingBank({ ...party.options, incarnation: uint64(0) });
+      const { sent } = banks.day(`n1,5,10001; n2,5,10002 | s1,-5,,0,,${text}`).south;
+      expect(banks.south.status).toBe('1');
+      return sent.map((message) => toHex(encode(pairMessageCodec, message))).join();
+    };
+    // Two guesses have four answers: either guess, "several or unknown", and no mention.
+    const textsByAnswer = [
+      ['10001', 'Anna Miller 10001 rent'],
+      ['10002', '10002 and again 10002'],
+      ['10001 10002', 'Miller 77777'],
+      ['', 'Anna Miller', 'account 1000100002'],
+    ];
+    const transcripts = textsByAnswer.map((texts) => texts.map(transcriptFor));
+    expect(transcripts.map((each) => new Set(each).size)).toEqual([1, 1, 1, 1]);
+    expect(new Set(transcripts.flat()).size).toBe(4);
+    // Each guess takes a row of the offer.
+    expect(Math.log2(DEFAULT_PAIR_LIMITS.rows + 2)).toBeCloseTo(20);
   });
 
   it.each([
