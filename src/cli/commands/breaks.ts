@@ -244,10 +244,7 @@ async function signAsPerson(
   const { ledger } = await open(flags);
   const { by, sign } = flags.key
     ? loadPersonKey(ledger, flags.key)
-    : {
-        by: flags.by?.trim() || usageError('give --key or, with --state, a name after --by'),
-        sign: unsigned,
-      };
+    : { by: flags.by?.trim() || usageError('give --key or, with --state, a name in --by'), sign: unsigned };
   for (const id of ids) ledger.row(id);
   for (const [i, id] of ids.entries())
     try {

@@ -217,7 +217,7 @@ describe('runs with --state', () => {
     const restart = ['restart', 'theirs', '--state', 'state', '--by', 'nora', '--reason', 'other'];
     const refusalWith = async (...options: string[]) =>
       refusal(await concordat(folder.path, 'breaks', ...restart, ...options), 2);
-    for (const name of ['', ' ']) expect(await refusalWith('--by', name)).toContain('a name after --by');
+    for (const name of ['', ' ']) expect(await refusalWith('--by', name)).toContain('a name in --by');
     expect(await refusalWith('--by', 'n'.repeat(65))).toContain('by is too long: the limit is 64');
     expect(await refusalWith('--reason', '')).toContain('reason is empty');
   });
