@@ -104,10 +104,10 @@ const commands = {
    * Kills the process just before it stores the OPRF elements of the batch with this number, counted from 1.
    */
   crashAtOprfBatch(batches) {
-    const { add } = OprfElementFile.prototype;
+    const { record } = OprfElementFile.prototype;
     let left = batches;
-    OprfElementFile.prototype.add = function (elements) {
-      return --left === 0 ? die() : add.call(this, elements);
+    OprfElementFile.prototype.record = function (entry) {
+      return entry.type === 'elements' && --left === 0 ? die() : record.call(this, entry);
     };
   },
   jump(milliseconds) {
