@@ -31,7 +31,9 @@ function readOptions() {
       values[name] = Number(values[name]);
       if (!(values[name] >= 0)) throw new Error(`--${name} must be a non-negative number`);
     }
-    return { run, transport: 'tls', seed: 1, delta: 1000, patience: 300, ...values };
+    // Computing takes no time in the simulator. On a busy machine, a short Δ would make nodes repeat messages that it does not.
+    const delta = run === 'wire' ? 10_000 : 1000;
+    return { run, transport: 'tls', seed: 1, delta, patience: 300, ...values };
   } catch (error) {
     console.error(`harness: ${error.message}
 usage: node tools/harness/main.mjs ${RUNS.join('|')} [--transport tls] [--namespaces] [--keep]
