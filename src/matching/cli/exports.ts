@@ -47,8 +47,7 @@ export function addExportOptions(command: Command): void {
 }
 
 /** The options for one party's file. */
-export interface Declaration extends Pick<BookExport, 'kind'> {
-  readonly isStateless: boolean;
+export interface Declaration extends Pick<BookExport, 'kind' | 'isStateless'> {
   readonly cancelledWhere: readonly string[];
   readonly closing: string | undefined;
 }

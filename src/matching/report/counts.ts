@@ -11,7 +11,7 @@ import type { IndexedMatch, MatchKind, PairOutcome } from '../core/types.js';
 /** A map of counts, in which an absent key counts as zero. */
 export class Tally<Key> extends Map<Key, number> {
   add(key: Key, count: number): void {
-    this.set(key, (this.get(key) ?? 0) + count);
+    this.set(key, this.sum(key) + count);
   }
 
   sum(...keys: readonly Key[]): number {
@@ -51,14 +51,19 @@ export function countParty(book: Book, outcomes: readonly RuledOutcome[], breaks
   };
   const latest = new Map(outcomes.map(({ counterparty, period }) => [counterparty, period]));
   for (const { counterparty, period, side, rules, withdrawn, matches: found } of outcomes) {
+    const addMatches = (kind: MatchKind, pass: string, count: number, ownRows: number): void => {
+      if (side === 'first') matches.add(kind, count);
+      byPass.add(pass, ownRows);
+      addRows(counterparty, 'reconciled', ownRows);
+    };
     // A pair may have several results, and a later one may withdraw a match of an earlier one.
     const isLast = period === latest.get(counterparty);
-    for (const [leaf, match] of leavesOf(found)) {
-      if (!isLast && !book.pairWith(counterparty).match({ period, leaf })) continue;
-      if (side === 'first') matches.add(match.kind, 1);
-      byPass.add(passName(rules, match), match[side].length);
-      addRows(counterparty, 'reconciled', match[side].length);
-    }
+    // Nearly all matches are exact, so counting those of the last result at once saves time.
+    const exact = isLast ? found.equal.first.length : 0;
+    addMatches('exact', 'exact', exact, exact);
+    for (const [leaf, match] of leavesOf(found, exact))
+      if (isLast || book.pairWith(counterparty).match({ period, leaf }))
+        addMatches(match.kind, passName(rules, match), 1, match[side].length);
     if (side === 'first') matches.add('withdrawn', withdrawn.length);
   }
   for (const { kind, counterparty, ours, theirs } of breaks.filter(({ match }) => !match)) {

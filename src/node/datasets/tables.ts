@@ -59,7 +59,7 @@ export function readBookFiles(
   schema: Schema,
   files: readonly (TableFile & {
     readonly cancelledWhere?: readonly string[];
-    readonly isStateless?: boolean;
+    readonly isStateless?: boolean | undefined;
   })[],
   onProgress: (text: string) => void,
 ): Promise<TableReadResult<ExportedBook>[]> {

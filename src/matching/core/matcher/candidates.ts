@@ -33,13 +33,12 @@ export const isReconciling = ({ kind }: IndexedMatch): boolean => kind !== 'with
  * @param from the number of exact matches to skip
  */
 export function* leavesOf({ equal, matches }: PairMatches, from = 0): Generator<[number, IndexedMatch]> {
-  let leaf = from;
-  for (; leaf < equal.first.length; leaf++) {
+  for (let leaf = from; leaf < equal.first.length; leaf++) {
     const first = [equal.first[leaf]!];
     const second = [equal.second[leaf]!];
     yield [leaf, { kind: 'exact', pass: null, differences: NO_DIFFERENCES, first, second }];
   }
-  for (const match of matches.filter(isReconciling)) yield [leaf++, match];
+  for (const [at, match] of matches.filter(isReconciling).entries()) yield [equal.first.length + at, match];
 }
 
 /** Returns whether a candidate has rows left. */
