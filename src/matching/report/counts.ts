@@ -1,10 +1,11 @@
 /** The counts of one party's period, which its page, the terminal and a node's summary all show. */
 
+import { getOrInsert } from '../../data/maps.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { percent } from '../../report/text/numbers.js';
 import type { Book } from '../core/book/book.js';
 import type { ItemBreak } from '../core/book/types.js';
-import { isReconciling } from '../core/matcher/candidates.js';
+import { leavesOf } from '../core/matcher/candidates.js';
 import type { IndexedMatch, MatchKind, PairOutcome } from '../core/types.js';
 
 /** A map of counts, in which an absent key counts as zero. */
@@ -46,8 +47,7 @@ export function countParty(book: Book, outcomes: readonly RuledOutcome[], breaks
   const addRows = (counterparty: string, fate: Fate, count: number): void => {
     rows.add(fate, count);
     if (count === 0 || fate === 'outside') return;
-    if (!byCounterparty.has(counterparty)) byCounterparty.set(counterparty, new Tally());
-    byCounterparty.get(counterparty)!.add(fate, count);
+    getOrInsert(byCounterparty, counterparty, () => new Tally()).add(fate, count);
   };
   const latest = new Map(outcomes.map(({ counterparty, period }) => [counterparty, period]));
   for (const { counterparty, period, side, rules, withdrawn, matches: found } of outcomes) {
@@ -58,12 +58,12 @@ export function countParty(book: Book, outcomes: readonly RuledOutcome[], breaks
     };
     // A pair may have several results, and a later one may withdraw a match of an earlier one.
     const isLast = period === latest.get(counterparty);
-    const stands = (leaf: number) => isLast || book.pairWith(counterparty).match({ period, leaf });
-    const equal = found.equal[side];
-    const exact = (isLast ? equal : equal.filter((_, leaf) => stands(leaf))).length;
+    // Nearly all matches are exact, so counting those of the last result at once saves time.
+    const exact = isLast ? found.equal.first.length : 0;
     addMatches('exact', 'exact', exact, exact);
-    for (const [at, match] of found.matches.filter(isReconciling).entries())
-      if (stands(equal.length + at)) addMatches(match.kind, passName(rules, match), 1, match[side].length);
+    for (const [leaf, match] of leavesOf(found, exact))
+      if (isLast || book.pairWith(counterparty).match({ period, leaf }))
+        addMatches(match.kind, passName(rules, match), 1, match[side].length);
     if (side === 'first') matches.add('withdrawn', withdrawn.length);
   }
   for (const { kind, counterparty, ours, theirs } of breaks.filter(({ match }) => !match)) {
