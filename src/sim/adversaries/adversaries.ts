@@ -53,7 +53,14 @@ import {
   splitBrain,
   splitVote,
 } from './strategies/equivocation.js';
-import { collude, disputeStorm, falseAttestation, falsify, garbageSketch } from './strategies/false-data.js';
+import {
+  collude,
+  disputeStorm,
+  falseAttestation,
+  falsify,
+  garbageSketch,
+  staleRun,
+} from './strategies/false-data.js';
 import { falseAbridgement, lyingLeader, withheldCommitment, wrongRank } from './strategies/false-drafts.js';
 import { badEncoding, earlySlicesFlood, flood, replay } from './strategies/flooding.js';
 import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
@@ -77,7 +84,6 @@ import {
   poisonRecord,
   withholdResolution,
 } from './strategies/resolution.js';
-import { staleRun } from './strategies/runs.js';
 import { falseRowCommitment, forgeProof, forgeStats, withholdProof } from './strategies/statistics.js';
 import { drip, falseHistory } from './strategies/sync.js';
 

@@ -1,11 +1,13 @@
 /**
- * Strategies that commit to false records, or misreport the records that they hold.
+ * Strategies that commit to false or stale records, or misreport the records that they hold.
  */
 
 import { concatBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import type { Value } from '../../../data/schema/value.js';
+import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
 import { Random } from '../../../protocol/local/random.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { sketchStatement } from '../../../protocol/wire/statements.js';
 import { falsifyRecord, misstateField } from '../../datasets/falsify.js';
 import { defineAdversary, type RecordsContext } from '../adversary.js';
@@ -99,4 +101,25 @@ export const disputeStorm = defineAdversary({
     });
     return Dataset.fromRecords(dataset.schema, rows);
   },
+});
+
+/** The number of commitments for made-up runs that accompany each real one. */
+const FALSE_RUNS = 3;
+
+/** Attacks the rule that a draft has the inputs of one run, the latest. */
+export const staleRun = defineAdversary({
+  name: 'stale-run',
+  description: 'stays in the first run of each epoch, and also signs commitments for ever new runs',
+  accepts: ({ input, bank }) => input.type !== 'start' || bank.neededRuns.length === 0,
+  attack: (outgoing, { decode, encode, sign, step }) =>
+    outgoing.flatMap((send) => {
+      const message = messageTypeOf(send.bytes) === 'commitment' ? decode(send.bytes) : null;
+      if (message?.type !== 'commitment') return [send];
+      const madeUp = Array.from({ length: FALSE_RUNS }, (_, i) => {
+        const unsigned = { ...message.commitment, run: Number.MAX_SAFE_INTEGER - FALSE_RUNS * step - i };
+        const commitment = { ...unsigned, signature: sign(commitmentStatement(unsigned)) };
+        return { ...send, bytes: encode({ ...message, commitment }) };
+      });
+      return [...madeUp, send];
+    }),
 });
