@@ -85,7 +85,9 @@ describe('a node’s file of a newer version', () => {
   it('is refused by `export`, if it is a list of results or a database', async () => {
     const { folder, run } = nodesOf(release);
     const command = 'export --config north/node.json --out table';
-    const database = new (loadSqlite().DatabaseSync)(folder.at('north/state/from-0/bases'));
+    const database = new (loadSqlite().DatabaseSync)(folder.at('north/state/from-0/bases'), {
+      readOnly: false,
+    });
     database.exec(`PRAGMA user_version = ${99 * 0x0101}`);
     database.close();
     expect(refusal(await run(command), 2)).toMatch(NEWER);

@@ -12,9 +12,9 @@ import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { partition } from '../../src/data/schema/partition.js';
 import { Dataset, parseSchema } from '../../src/index.js';
 import { sealDocument } from '../../src/protocol/seal/documents.js';
+import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
-import { sealOverSeals } from '../../src/verify.js';
 import {
   MATCHING_BANKS,
   openBanks,
