@@ -11,9 +11,9 @@ import { expectVersion } from '../../crypto/encoding/versions.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
-import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile, SECRET_FILE } from '../../system/output.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
+import { readChecksummed, withChecksum } from '../ledger/files.js';
 
 /**
  * Rewrites a state folder from one version to the next, in place. It may delete a cache that the node rebuilds. It need not
@@ -30,7 +30,7 @@ export const STATE_VERSION = MIGRATIONS.length + 1;
 /** The name of the file that holds a {@link StateLabel}. */
 export const LABEL_FILE = 'version.json';
 
-const labelShape = v.strictObject({
+const labelShape = v.object({
   version: integerIn(1),
   /** The version of the software that last ran on the folder. */
   software: v.string(),
@@ -69,10 +69,10 @@ export function readStateLabel(directory: string, newest = STATE_VERSION): State
       `it has no ${LABEL_FILE}, so it is from a build that was never released, and is not migrated: move it away, and start once with --log lost`,
     );
   }
-  const json = readJson(file) as Partial<StateLabel> | null;
-  asInput(directory, () => expectVersion('state folder', json?.version, 1, newest));
-  if (v.is(labelShape, json)) return json;
-  return inputError(file, 'it is damaged: move the state folder away, and start once with --log lost');
+  // Every release keeps the checksum and this member as they are, so a flipped bit never passes for another version.
+  const { version } = readChecksummed(v.object({ version: integerIn(1) }), file);
+  asInput(directory, () => expectVersion('state folder', version, 1, newest));
+  return readChecksummed(labelShape, file);
 }
 
 /**
@@ -103,7 +103,7 @@ export const openStateFolder = (directory: string): StateLabel =>
  */
 export function writeStateLabel(directory: string, label: StateLabel): StateLabel {
   asOutput(directory, () => makeDirectory(directory, 0o700));
-  replaceFile(join(directory, LABEL_FILE), jsonText(label), { mode: SECRET_FILE });
+  replaceFile(join(directory, LABEL_FILE), withChecksum(jsonText(label)), { mode: SECRET_FILE });
   return label;
 }
 

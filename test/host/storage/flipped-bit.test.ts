@@ -300,6 +300,7 @@ it('a node that reconciles has no state file of another format', async () => {
     bases: /^state\/from-0\/bases$/,
     log: /^state\/from-0\/(log|history)$/,
     'optional log': /^state\/oprf\/(counts|witnesses)$/,
+    label: /^state\/version\.json$/,
     share: /^shares\/.*\.share\.json$/,
     list: /^results\/\d+\/list\.json$/,
     observations: /^results\/\d+\/observations\.json$/,

@@ -15,6 +15,12 @@ import { lastChangeOf } from '../../../src/node/ledger/observations.js';
 import { openOptionalFile } from '../../../src/node/oprf/optional-file.js';
 import { readSecret, writeSecret } from '../../../src/node/oprf/share-file.js';
 import { listJson, readListFile } from '../../../src/node/reconciliation/stored-result.js';
+import {
+  LABEL_FILE,
+  OWN_LABEL,
+  readStateLabel,
+  writeStateLabel,
+} from '../../../src/node/storage/state-version.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
 import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
 import { range, SHARED, show, Table } from '../../data/base/base-fixture.js';
@@ -191,6 +197,11 @@ export const FORMATS = {
       writeFileSync(join(folder, 'list.json'), listJson(folder, contents));
     },
     read: readListFile,
+  },
+  label: {
+    file: LABEL_FILE,
+    write: (folder) => void writeStateLabel(folder, { ...OWN_LABEL, isCopy: true }),
+    read: readStateLabel,
   },
   observations: {
     file: 'observations.json',

@@ -1,6 +1,6 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { verifyMatchReceipt, verifyPairResult } from '../../../src/matching/index.js';
-import { OWN_LABEL } from '../../../src/node/storage/state-version.js';
+import { OWN_LABEL, writeStateLabel } from '../../../src/node/storage/state-version.js';
 import { copyEntry, setEntry } from '../../../src/testing/disk.js';
 import { matchedRefs, paid, received, SimulatedBanks, START } from './simulated-banks.js';
 
@@ -212,7 +212,7 @@ describe('a failing computer', () => {
       setEntry(node.computer.disk, node.path('state'), copyEntry(backup).entries.get('state'));
       await expect(node.start()).rejects.toThrow('older than the results');
       if (by === 'the operator') node.statedLog = 'lost';
-      else node.write('state/version.json', { ...OWN_LABEL, isCopy: true });
+      else node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
       await node.start();
       await node.start();
       expect(await banks.read('a')).toMatchObject([

@@ -77,7 +77,8 @@ class Computer extends SimulatedComputer {
     const { 'version.json': label = 'null', ...files } = Object.fromEntries(
       textsIn('', findEntry(this.disk, folder)),
     );
-    return { label: JSON.parse(label), files };
+    const withoutChecksum = (name: string, value: unknown) => (name === 'checksum' ? undefined : value);
+    return { label: JSON.parse(label, withoutChecksum), files };
   }
 
   expectMigrated(label: Partial<StateLabel> = {}): void {
@@ -197,7 +198,7 @@ describe('a state folder', () => {
     const backup = node.backUp();
     await cluster.seal(1);
     node.replaceDisk(backup);
-    node.write('state/version.json', { ...OWN_LABEL, isCopy: true });
+    node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
     node.statedLog = 'new';
     await cluster.start('a');
     expect(cluster.problems('a')).toContain('it has lost its log');
