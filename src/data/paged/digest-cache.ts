@@ -1,3 +1,4 @@
+import { copyInto } from '../records/record-store.js';
 import { copyWords, DIGEST_WORDS } from './paged-records.js';
 
 /** The number of 32-bit words before an entry's record, which hold the key digest and the record digest. */
@@ -11,7 +12,8 @@ const DIGESTS = 2 * DIGEST_WORDS;
  * A record is given as its length in bytes, followed by its bytes in whole words that are padded with zeros.
  */
 export class DigestCache {
-  readonly #entries: Int32Array;
+  /** Starts small, because allocating the full capacity makes the runtime collect all garbage, which small tables can avoid. */
+  #entries = new Int32Array(2 ** 16);
   /** The offset of the last entry that had each value of a cheap hash, or 0 for none. */
   readonly #slots: Int32Array;
   #used = 1;
@@ -19,8 +21,7 @@ export class DigestCache {
   #next = 0;
 
   /** @param bytes the capacity, a power of two; the index takes an eighth as much again */
-  constructor(bytes = 2 ** 26) {
-    this.#entries = new Int32Array(bytes / 4);
+  constructor(private readonly bytes = 2 ** 26) {
     this.#slots = new Int32Array(bytes / 32);
   }
 
@@ -50,11 +51,13 @@ export class DigestCache {
   /** Adds the record that takes the words from `from` to `end`, with the two digests at `digests`. */
   add(words: Int32Array, from: number, end: number, digests: number): void {
     const entry = this.#used;
-    if (entry + DIGESTS + end - from > this.#entries.length) return;
+    const used = entry + DIGESTS + end - from;
+    if (used > this.bytes / 4) return;
+    if (used > this.#entries.length) this.#entries = copyInto(new Int32Array(this.bytes / 4), this.#entries);
     copyWords(words, digests, this.#entries, entry, DIGESTS);
     copyWords(words, from, this.#entries, entry + DIGESTS, end - from);
     this.#slots[this.#slotOf(words, from, end)] = entry;
-    this.#used += DIGESTS + end - from;
+    this.#used = used;
   }
 
   #slotOf(words: Int32Array, from: number, end: number): number {

@@ -19,3 +19,15 @@ it('returns the digests of a known record and no others, although records collid
   expect(found.length).toBeGreaterThan(2);
   expect(found.at(-1)).toBe(6);
 });
+
+it('keeps its first records when it grows beyond its initial memory', () => {
+  const cache = new DigestCache(2 ** 20);
+  const records = Array.from({ length: 5000 }, (_, i) => i + 1);
+  for (const record of records) cache.add(entry(record, -record), 16, 19, 0);
+  const digests = records.map((record) => {
+    const words = entry(record, 0);
+    cache.find(words, 16, 19, 0);
+    return words[0];
+  });
+  expect(digests).toEqual(records.map((record) => -record));
+});
