@@ -16,13 +16,7 @@ import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { Bls } from '../../crypto/bls/bls.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import {
-  type BankSecrets,
-  deriveSecrets,
-  generateMnemonic,
-  publicKeys,
-  unprovenPublicKeys,
-} from '../../crypto/keys/keys.js';
+import { type BankSecrets, publicKeys, unprovenPublicKeys } from '../../crypto/keys/keys.js';
 import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { dryRunSecrets } from './dry-run-secrets.js';
 import type { Random } from './random.js';
@@ -68,7 +62,7 @@ export function drawKeys(bls: Bls, random: Random): BankKeys {
 
 /** Generates a bank's keys from the platform's cryptographic randomness. */
 export function freshKeys(bls: Bls): BankKeys {
-  return keysFrom(bls, deriveSecrets(generateMnemonic(freshBytes())));
+  return keysFrom(bls, dryRunSecrets(freshBytes()));
 }
 
 /**
