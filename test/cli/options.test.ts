@@ -9,6 +9,7 @@ import {
   shellQuoted,
   wholeNumber,
 } from '../../src/cli/options.js';
+import { anyText } from '../any-text.js';
 
 describe('a whole number', () => {
   it.each([
@@ -101,7 +102,7 @@ describe('a command to paste', () => {
       );
     };
     fc.assert(
-      fc.property(fc.array(fc.string({ unit: 'binary' })), (words) => {
+      fc.property(fc.array(anyText()), (words) => {
         const seen = words.filter((word) => !shellQuoted(word).startsWith('$'));
         expect(unquote(seen.map(shellQuoted).join(' '))).toEqual(seen);
       }),
@@ -118,7 +119,7 @@ describe('a command to paste', () => {
           (_, short, long, plain) => plain ?? String.fromCodePoint(Number.parseInt(short ?? long, 16)),
         );
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (text) => {
+      fc.property(anyText(), (text) => {
         const word = `${text}\u200b\u{e0001}`;
         expect(shellQuoted(word)).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);
         expect(read(shellQuoted(word))).toBe(word);

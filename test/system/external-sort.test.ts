@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { utf8 } from '../../src/crypto/encoding/bytes.js';
 import { sortTexts } from '../../src/system/external-sort.js';
+import { anyText } from '../any-text.js';
 import { Folder } from '../cli/folder.js';
 
 function useTemporaryFolder(path: string): void {
@@ -15,7 +16,7 @@ const joined = (pieces: Iterable<string>): string => [...pieces].join('');
 
 describe('sortTexts', () => {
   it('sorts as an array does, whatever the length of a run', () => {
-    const text = fc.string({ unit: 'binary', maxLength: 3 }).map(utf8);
+    const text = anyText({ maxLength: 3 }).map(utf8);
     const key = fc
       .array(fc.constantFrom(0, 1, 128, 255), { maxLength: 4 })
       .map((each) => Uint8Array.from(each));

@@ -35,6 +35,7 @@ const VALID: Terms = {
 const withBank = (name: string) => ({ banks: ['north', 'south', 'east', name] });
 const dryRun = ({ banks, ...terms }: Terms) => ({
   ...terms,
+  seed: 1,
   datasets: banks.map((id) => ({ id, dataset: [] })),
 });
 const secrets = dryRunSecrets(new Uint8Array(32).fill(1));

@@ -21,6 +21,7 @@ import {
   varint,
 } from '../../../src/crypto/encoding/encoding.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { anyText } from '../../any-text.js';
 
 /** The code with which these bytes are refused; fails when they decode. */
 function refusal(codec: Codec<unknown>, hex: string): string {
@@ -294,7 +295,7 @@ function isRefused(encoded: Uint8Array): boolean {
 
 describe('text', () => {
   it('is written as the platform encodes it, whatever it is made of', () => {
-    const texts = fc.string({ unit: 'binary', maxLength: 300 });
+    const texts = anyText({ maxLength: 300 });
     fc.assert(
       fc.property(texts, (value) => {
         const plain = new TextEncoder().encode(value);

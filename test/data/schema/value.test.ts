@@ -10,6 +10,7 @@ import {
   readValue,
   type Value,
 } from '../../../src/data/schema/value.js';
+import { anyText } from '../../any-text.js';
 import { schemaWith } from './schemas.js';
 
 const field = (json: unknown): Field => schemaWith(json).fields[1]!;
@@ -199,7 +200,7 @@ describe('normaliseText', () => {
 
   it('always gives form C', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (input) => {
+      fc.property(anyText(), (input) => {
         for (const step of ['upper', 'lower', 'trim'] as const) {
           const out = normaliseText([step], input);
           expect(out.normalize('NFC')).toBe(out);

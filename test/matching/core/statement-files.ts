@@ -1,5 +1,6 @@
 /** Writes a bank's statements in each format, and reads files into a book as `concordat match` does. */
 
+import { rmdirSync, unlinkSync } from 'node:fs';
 import { refusalOf } from '../../../src/crypto/encoding/error.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { matchingRules } from '../../../src/data/matching-rules/compile.js';
@@ -117,7 +118,10 @@ export class FedBook {
     const path = folder.write({ '0': 'a.bai', '<': 'a.xml', ':': 'a.sta' }[text[0]!] ?? 'a.csv', text);
     const read = await openSource(path, { dialect: defineDialect(dialect) })
       .then((file) => readBook(schema, file, { counterparty: this.counterparty, hasState }))
-      .finally(() => folder.remove());
+      .finally(() => {
+        unlinkSync(path);
+        rmdirSync(folder.path);
+      });
     this.notices = read.notices;
     const exported = { kind: 'additions', ...read, digest: read.digest(), day: 0, ...source } as const;
     return (isConfirmed = false) => refusalOf(() => this.book.import({ ...exported, isConfirmed }));

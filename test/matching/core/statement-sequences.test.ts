@@ -1,5 +1,6 @@
 // Random sequences of a bank's files, through the readers into a book. The oracle knows only what the bank has booked.
 
+import { deepStrictEqual } from 'node:assert';
 import { expect, it } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
 import { dateOf, type Entry, FedBook, type Statement, sumOf, WRITERS } from './statement-files.js';
@@ -141,7 +142,7 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
     const taken = new Map<number, Issue>();
     const delivered: Issue[] = [];
     const late: Issue[] = [];
-    const log = [`seed ${seed}`];
+    let log = `seed ${seed}`;
 
     const deliver = async (file: Issue, mayConfirmGap = random.chance(0.7)): Promise<void> => {
       const known = taken.get(file.day);
@@ -152,9 +153,9 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
       const take = await fed.read(WRITERS[file.format](file));
       const before = fed.contents;
       const refusal = take();
-      log.push(`${JSON.stringify(file)} ${refusal?.message ?? ''}`);
+      log += `\n${JSON.stringify(file)} ${refusal?.message ?? ''}`;
       if (refusal) {
-        expect(fed.contents, log.join('\n')).toEqual(before);
+        deepStrictEqual(fed.contents, before, log);
         // The operator confirms only what is so: a newer version, or a gap that becomes a break.
         const isRight = (reason: string) =>
           reason.includes('replaces') ? isNewest : reason.includes('a break') && mayConfirmGap;
@@ -167,8 +168,7 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
       if (isNewest && hasBalances(file)) taken.set(file.day, file);
       delivered.push(file);
       outcomes[fed.isReconciled ? 'true' : 'not reconciled']++;
-      if (fed.isReconciled)
-        expect(textsOf(fed.entries), log.join('\n')).toEqual(textsOf(trueEntries(bank, taken)));
+      if (fed.isReconciled) expect(textsOf(fed.entries), log).toEqual(textsOf(trueEntries(bank, taken)));
     };
 
     for (let day = 11; day < 23; day++) {
@@ -180,7 +180,7 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
     }
     // Whatever came before, the right statements repair the book. One may have to wait for a later one.
     for (const statement of [...bank.days, ...bank.days]) await deliver(bank.issue(statement), true);
-    expect([textsOf(fed.entries), fed.isReconciled], log.join('\n')).toEqual([
+    expect([textsOf(fed.entries), fed.isReconciled], log).toEqual([
       textsOf(bank.days.flatMap(({ entries }) => entries)),
       true,
     ]);

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { html } from '../../../src/report/html/html.js';
 import { pageScripts, scriptJson } from '../../../src/report/html/scripts.js';
+import { anyText } from '../../any-text.js';
 import { aBreak, aDecision, outside, page, scripts, statistics } from './report-page-fixture.js';
 import { sampleBank, sampleReport, sampleTimeline } from './sample-report.js';
 
@@ -80,7 +81,7 @@ describe('text of others', () => {
 
   it('is escaped so that no tag, quote or reference of it is left', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (text) => {
+      fc.property(anyText(), (text) => {
         const inside = html`${text}`.markup;
         expect(inside).not.toMatch(/[<>"']|&(?!(amp|lt|gt|quot|#39);)/);
         expect(html`${html`${text}`}`.markup).toBe(inside);
@@ -91,7 +92,7 @@ describe('text of others', () => {
 
   it('cannot end the data of the figures, and is the same when read back', () => {
     fc.assert(
-      fc.property(fc.oneof(fc.string({ unit: 'binary' }), fc.constant(INJECTION)), (text) => {
+      fc.property(fc.oneof(anyText(), fc.constant(INJECTION)), (text) => {
         expect(scriptJson({ text })).not.toMatch(/[<>&\u2028\u2029]/);
         expect(JSON.parse(scriptJson({ text }))).toEqual({ text });
       }),

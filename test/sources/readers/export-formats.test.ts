@@ -1,6 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { zipSync } from 'fflate';
@@ -10,9 +8,10 @@ import { defineDialect, openSource, readSource } from '../../../src/sources/inde
 import { inferSchema } from '../../../src/sources/inference/infer.js';
 import { readSample } from '../../../src/sources/inference/read-sample.js';
 import { stemOf } from '../../../src/sources/locate.js';
+import { Folder } from '../../cli/folder.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'formats-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = new Folder();
+afterAll(() => folder.remove());
 const schema = defineSchema({
   name: 'entries',
   version: 1,
@@ -22,8 +21,8 @@ const schema = defineSchema({
 });
 
 async function read(name: string, content: string | Uint8Array, dialect = {}) {
-  writeFileSync(join(folder, name), content);
-  const source = await openSource(join(folder, name), { dialect: defineDialect(dialect) });
+  writeFileSync(folder.at(name), content);
+  const source = await openSource(folder.at(name), { dialect: defineDialect(dialect) });
   return (await readSource(schema, source)).dataset.toObjects().map(({ amount }) => amount);
 }
 
@@ -136,15 +135,15 @@ test('the end-of-file mark of DOS is passed over', async () => {
 });
 
 test('inference proposes the members of a nested object, and not the object', async () => {
-  writeFileSync(join(folder, 'west.jsonl'), '{"id":1,"sum":{"value":2}}\n{"id":2,"sum":null}');
-  const { fields } = inferSchema('entries', [await readSample('west', join(folder, 'west.jsonl'), 10)]);
+  writeFileSync(folder.at('west.jsonl'), '{"id":1,"sum":{"value":2}}\n{"id":2,"sum":null}');
+  const { fields } = inferSchema('entries', [await readSample('west', folder.at('west.jsonl'), 10)]);
   expect(Object.keys(fields)).toEqual(['id', 'sum_value']);
 });
 
 test('inference follows the positions and implied decimals of a dialect', async () => {
-  writeFileSync(join(folder, 'east.txt'), `6${'12J'.padStart(23, '0')}\n`);
-  writeFileSync(join(folder, 'east.dialect.json'), JSON.stringify(fixed()));
-  const { fields } = inferSchema('entries', [await readSample('east', join(folder, 'east.txt'), 10)]);
+  writeFileSync(folder.at('east.txt'), `6${'12J'.padStart(23, '0')}\n`);
+  writeFileSync(folder.at('east.dialect.json'), JSON.stringify(fixed()));
+  const { fields } = inferSchema('entries', [await readSample('east', folder.at('east.txt'), 10)]);
   expect(fields.amount).toMatchObject({ type: 'decimal', scale: 2 });
 });
 

@@ -11,7 +11,7 @@ import {
   readHeader,
   type StoredHeader,
 } from '../../../../src/replication/core/state/layout.js';
-import { childrenOf, MAX_DEPTH, MAX_KEY } from '../../../../src/replication/core/state/node.js';
+import { childrenOf, MAX_DEPTH, MAX_KEY, SLOTS } from '../../../../src/replication/core/state/node.js';
 import {
   HEADER_POSITION,
   readSnapshotParts,
@@ -94,6 +94,16 @@ class Replica {
 /** Returns the sorted store names of all nodes in a subtree. */
 const namesOf = (tree: StateTree, link = tree.top): string[] =>
   [nodeName(link.address!), ...childrenOf(tree.read(link)).flatMap((child) => namesOf(tree, child))].sort();
+
+/** Returns the positions of all nodes in a subtree. */
+function positionsOf(tree: StateTree, link = tree.top, position = ''): string[] {
+  const node = tree.read(link);
+  const children = node.type === 'inner' ? node.children : [];
+  const below = children.flatMap((child, slot) =>
+    child ? positionsOf(tree, child, position + slot.toString(SLOTS)) : [],
+  );
+  return [position, ...below];
+}
 
 /** Returns the keys that a scan finds, each with the length of its value. */
 const scanned = (tree: StateTree, prefix = '', from = '', limit = 1e6): Write[] =>
@@ -194,6 +204,7 @@ describe('taking over a state', () => {
     from: Replica,
     to: Replica,
     alter = (part: Uint8Array, _place: string): Uint8Array => part,
+    read = readSnapshotParts,
   ): { readonly parts: number; readonly bad: string | null; readonly longest: number } => {
     const index = to.index + 1000;
     const header = { ...from.stored.header, index };
@@ -206,9 +217,7 @@ describe('taking over a state', () => {
     let longest = 0;
     while (installation.positions.length > 0) {
       const { positions } = installation;
-      const given = readSnapshotParts(from.store, stored, positions).map((part, i) =>
-        alter(part, positions[i]!),
-      );
+      const given = read(from.store, stored, positions).map((part, i) => alter(part, positions[i]!));
       parts += given.length;
       longest = Math.max(longest, ...positions.map(({ length }) => length));
       const bad = installation.install(given);
@@ -253,7 +262,18 @@ describe('taking over a state', () => {
     for (const [key, value] of all) from.tree.set(key, bytesOf(value));
     from.write(['a', 1]);
     const to = new Replica();
-    const { longest } = install(from, to);
+    // Each request reads the path from the root, so the parts are read ahead in a few large requests.
+    const positions = positionsOf(from.reopen());
+    const parts = new Map<string, Uint8Array>();
+    while (parts.size < positions.length) {
+      const wanted = positions.slice(parts.size);
+      const given = readSnapshotParts(from.store, from.stored, wanted);
+      expect(given.length).toBeGreaterThan(0);
+      for (const [i, part] of given.entries()) parts.set(wanted[i]!, part);
+    }
+    const { longest } = install(from, to, undefined, (store, stored, wanted) =>
+      wanted.map((each) => parts.get(each) ?? readSnapshotParts(store, stored, [each])[0]!),
+    );
     expect(longest).toBeGreaterThan(1000);
     expect(longest).toBeLessThan(MAX_DEPTH);
     expect(scanned(to.reopen())).toHaveLength(all.length + 1);

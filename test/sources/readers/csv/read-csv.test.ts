@@ -223,7 +223,7 @@ describe('readCsv', () => {
   });
 
   it('gives a file up that has too many bad rows to be the one that was meant', () => {
-    const text = `id,owner\n${'x,\n'.repeat(MAX_BAD_ROWS + 1)}`;
+    const text = `id,owner\n${'x\n'.repeat(MAX_BAD_ROWS + 1)}`;
     expect(() => read(text, true)).toThrow(
       refused({ code: 'CSV_TOO_MANY_BAD_ROWS', line: MAX_BAD_ROWS + 2, limit: MAX_BAD_ROWS }),
     );
