@@ -17,14 +17,10 @@ const LEFT_OUT_BY: Readonly<Record<string, readonly string[]>> = {
   'test:slow': FILES.filter((file) => !SLOW_FILES.includes(file)),
 };
 const LEFT_OUT = LEFT_OUT_BY[process.env.npm_lifecycle_event ?? ''] ?? [];
-/** Run with `test/sim/remembered.ts`, which computes keys and signatures once. */
-const RUNS = [
-  'test/{sim,matching/sim,replication/sim}/**/*.test.ts',
-  'test/campaign/**/*.test.ts',
-  'test/package/figures.test.ts',
-  'test/cli/**/{check,manifest,match,readme,reconcile,reconcile-for,reconcile-unreadable,result-limits,reveal-sign,simulate,verify}.test.ts',
-];
-/** In a shared process a replacement comes too late, or stays, by which file happened to run there before. */
+/**
+ * In a shared process a replacement comes too late, or stays, by which file happened to run there before. A helper of tests
+ * must therefore never replace a module. `vi.spyOn` on a module's export is undone after each file, and needs no process.
+ */
 const REPLACING = FILES.filter((file) =>
   /\bvi\.(mock|doMock|resetModules|stubGlobal|useFakeTimers)\(/.test(
     readFileSync(join(import.meta.dirname, file), 'utf8'),
@@ -33,15 +29,9 @@ const REPLACING = FILES.filter((file) =>
 /** Replace modules, or watch what a module does when it is first loaded: each needs a process of its own. */
 const ALONE = [
   ...REPLACING,
-  'test/host/storage/file-system.test.ts',
   'test/host/pkcs11/*.test.ts',
   'test/node/features.test.ts',
   'test/matching/node/features.test.ts',
-  'test/protocol/attacks/colliding-ids.test.ts',
-  'test/protocol/local/memoised-suite.test.ts',
-  'test/sim/metrics/processor-meter.test.ts',
-  'test/package/phase-table.test.ts',
-  'test/campaign/epochs/recovery-campaign.test.ts',
 ];
 
 export default defineConfig({
@@ -77,22 +67,7 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: {
-          name: 'shared',
-          include: TESTS,
-          exclude: [...LEFT_OUT, ...ALONE, ...RUNS],
-          isolate: false,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'sim',
-          include: RUNS,
-          exclude: [...LEFT_OUT, ...ALONE],
-          isolate: false,
-          setupFiles: ['test/sim/remembered.ts'],
-        },
+        test: { name: 'shared', include: TESTS, exclude: [...LEFT_OUT, ...ALONE], isolate: false },
       },
       { extends: true, test: { name: 'alone', include: ALONE, exclude: [...LEFT_OUT] } },
     ],

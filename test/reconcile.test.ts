@@ -3,10 +3,9 @@ import { defineSchema, parseSchema } from '../src/data/definition/schema-json.js
 import type { ReconcileFunction } from '../src/data/outcome/reconcile-function.js';
 import { Dataset } from '../src/data/records/dataset.js';
 import type { ReconcileProgress } from '../src/dry-run/run-locally.js';
-import { perField, perKey } from '../src/reconcile.js';
+import { perField, perKey, reconcile } from '../src/reconcile.js';
 import { verifyReceipt, verifySeal } from '../src/verify.js';
 import { alterResults } from './sim/altered-results.js';
-import { reconcile } from './sim/remembered.js';
 
 const definition = {
   name: 'accounts',

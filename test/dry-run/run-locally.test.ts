@@ -3,10 +3,12 @@ import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { runLocally } from '../../src/dry-run/run-locally.js';
 import { type DatasetsOptions, setUpReconcile } from '../../src/protocol/local/options.js';
+import { dryRun } from '../../src/report/model/dry-run.js';
 import type { ReconcileOutcome } from '../../src/report/model/dry-run-report.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { datasetsOutcome } from '../../src/sim/simulate/datasets-plan.js';
+import { runConsortium } from '../../src/sim/simulate/measured-consortium.js';
 import { alterResults } from '../sim/altered-results.js';
-import { datasetsOutcome, dryRun, runConsortium } from '../sim/remembered.js';
 
 const schema = defineSchema({
   name: 'accounts',

@@ -8,13 +8,15 @@ const perProcess = (name: string): string => `${name} = testCache.oncePerProcess
 
 /** The statements that are appended to each module of src/crypto. */
 const APPENDED: Readonly<Record<string, readonly string[]>> = {
-  // Each bank creates a backend of its own, and all of them check the same certificates.
+  // Each bank creates a backend of its own. All of them check the same certificates, and one seed gives the same signatures.
   'bls/blst': [
     'const createBackend = blstBls;',
-    'const cachedChecks = new WeakMap();',
+    'const cachedMethods = new WeakMap();',
     'const keyBytes = (key) => (ProvenKey.is(key) ? key.bytes : null);',
     'const identify = (keys, ...rest) => [Array.isArray(keys) ? keys.map(keyBytes) : keyBytes(keys), ...rest];',
-    'const checksOf = (bls) => ({',
+    'const methodsOf = (bls) => ({',
+    '  sign: testCache.oncePerProcess(bls.sign),',
+    '  aggregate: testCache.oncePerProcess(bls.aggregate),',
     '  verify: testCache.oncePerProcess(bls.verify, identify),',
     '  fastAggregateVerify: testCache.oncePerProcess(bls.fastAggregateVerify, identify),',
     '  aggregateVerify: testCache.oncePerProcess(bls.aggregateVerify, identify),',
@@ -22,8 +24,8 @@ const APPENDED: Readonly<Record<string, readonly string[]>> = {
     'blstBls = (blst) => {',
     '  const bls = createBackend(blst);',
     '  if (!testCache.isCaching()) return bls;',
-    '  if (!cachedChecks.has(blst)) cachedChecks.set(blst, checksOf(bls));',
-    '  return { ...bls, ...cachedChecks.get(blst) };',
+    '  if (!cachedMethods.has(blst)) cachedMethods.set(blst, methodsOf(bls));',
+    '  return { ...bls, ...cachedMethods.get(blst) };',
     '};',
   ],
   'bls/core': [
@@ -39,7 +41,7 @@ const APPENDED: Readonly<Record<string, readonly string[]>> = {
   ],
   'groups/babyjubjub': [perProcess('decodePoint'), perProcess('linearCombination')],
   'hashes/vrf': [perRun('ell2.prove'), perRun('ell2.verify')],
-  'keys/identity': [perRun('identity.publicKey')],
+  'keys/identity': [perRun('identity.publicKey'), perProcess('identity.sign'), perProcess('identity.verify')],
   // Each caller gets secrets of its own, because it may erase them.
   'keys/keys': [
     'const derive = deriveSecrets;',

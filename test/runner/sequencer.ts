@@ -1,6 +1,6 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Short files of the last project that run for a long time. If one started last, the other workers would be idle meanwhile. */
+/** Short files that run for a long time. If one started last, the other workers would be idle meanwhile. */
 const LONGEST = ['test/matching/sim/interchange.test.ts', 'test/package/figures.test.ts'];
 
 const rankOf = ({ moduleId }: TestSpecification): number =>

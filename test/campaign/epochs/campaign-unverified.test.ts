@@ -1,11 +1,10 @@
 import { expect, it, vi } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
+import * as sealChecks from '../../../src/protocol/seal/check-seal.js';
 import { calm } from './calm-scenario.js';
 import { EpochCampaign } from './run.js';
 import type { Scenario } from './scenario.js';
-
-vi.mock('../../../src/protocol/seal/check-seal.js', () => ({ checkSeal: () => {} }));
 
 /** One of four banks is down through two epochs, and one tells it falsely what was sealed. */
 const scenario: Scenario = {
@@ -17,6 +16,7 @@ const scenario: Scenario = {
 };
 
 it('finds out a bank that takes over sealed epochs unverified', async () => {
+  vi.spyOn(sealChecks, 'checkSeal').mockReturnValue();
   const { violations } = new EpochCampaign(defaultSuite(await loadBls()), 50).run(scenario);
   expect(violations).toContain('agreement: epoch 2: bank-0 learnt of another root of epoch 1');
 });

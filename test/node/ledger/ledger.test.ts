@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
+import { openLedger } from '../../../src/node/jobs/open-ledger.js';
+import * as signals from '../../../src/system/signals.js';
 import { served } from '../operator/served.js';
 import { suite } from '../service/world.js';
 
 it('installs no signal handler when it writes, so that a node still stops gracefully', async () => {
   const bank = await served();
-  // Signals are deferred once per module instance, so an earlier write must not hide this one.
-  vi.resetModules();
-  const { openLedger } = await import('../../../src/node/jobs/open-ledger.js');
+  // Only the first call in a process installs handlers, so counting them could miss this one.
+  const deferSignals = vi.spyOn(signals, 'deferSignals');
   const { manifest } = bank.monitor.status();
   const handlers = process.listenerCount('SIGTERM');
   try {
@@ -19,6 +20,7 @@ it('installs no signal handler when it writes, so that a node still stops gracef
       manifestAt: () => manifest,
     });
     expect(existsSync(bank.folder.at('ledger/secret.json'))).toBe(true);
+    expect(deferSignals).not.toHaveBeenCalled();
     expect(process.listenerCount('SIGTERM')).toBe(handlers);
   } finally {
     await bank.close();

@@ -19,15 +19,17 @@ const { seal, outcome } = new Net(fixture).start().run().output(0, 'sealed')[0]!
 const BANKS = [...manifest.banks.keys()];
 
 let folder: Folder;
+let nowMs: number;
 const running = new Map<number, RootSignatureCollector>();
 const onRefused = vi.fn();
 
 beforeEach(() => {
   folder = new Folder();
-  vi.useFakeTimers({ toFake: ['performance'] });
+  nowMs = 0;
+  vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
 });
 afterEach(() => {
-  vi.useRealTimers();
+  vi.restoreAllMocks();
   onRefused.mockClear();
   running.clear();
   folder.remove();
@@ -63,7 +65,7 @@ function start(index: number): RootSignatureCollector {
 async function run(): Promise<void> {
   for (let turn = 0; turn < 10; turn++) {
     for (const collector of running.values()) await collector.tick(1);
-    vi.advanceTimersByTime(1000 + manifest.parameters.delta);
+    nowMs += 1000 + manifest.parameters.delta;
   }
 }
 

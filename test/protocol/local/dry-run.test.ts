@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { createConsortium, freshKeys } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
-import { loadRememberingBls, reconcile, simulationReport } from '../../sim/remembered.js';
+import { reconcile } from '../../../src/reconcile.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const schema = defineSchema({
   name: 'accounts',
@@ -59,7 +61,7 @@ describe('reconcile', () => {
 
 describe('a consortium with all keys in one process', () => {
   it('is a dry run whatever the keys, also where they were drawn', async () => {
-    const suite = defaultSuite(await loadRememberingBls());
+    const suite = defaultSuite(await loadBls());
     const common = { name: 'four', ids, faults: 1, schema, suite, random: new Random(1) };
     const keys = ids.map(() => freshKeys(suite.bls));
     for (const { manifest } of [createConsortium(common), createConsortium({ ...common, keys })])

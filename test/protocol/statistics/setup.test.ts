@@ -7,11 +7,11 @@ import { developmentKey } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
 import { ceremonyKeys, expectCeremony } from '../../../src/node/setup/ceremony-keys.js';
 import { proofKeyFacts } from '../../../src/report/text/proof-words.js';
-import { verifyCeremony } from '../../../src/zk/ceremony/ceremony.js';
+import * as ceremony from '../../../src/zk/ceremony/ceremony.js';
 import { otherKey, proving } from './proving-fixture.js';
 
 // A ceremony for the whole circuit takes too long: its verification has tests of its own, and here only its answer counts.
-vi.mock('../../../src/zk/ceremony/ceremony.js', () => ({ verifyCeremony: vi.fn() }));
+const verifyCeremony = vi.spyOn(ceremony, 'verifyCeremony');
 
 it('a bank signs no other keys than a finished ceremony among the proposal’s banks shows', async () => {
   const phases = [
@@ -24,8 +24,7 @@ it('a bank signs no other keys than a finished ceremony among the proposal’s b
     head: '11'.repeat(32),
     phases,
   };
-  const answers = (other: object) =>
-    vi.mocked(verifyCeremony).mockResolvedValue({ ...status, ...other } as never);
+  const answers = (other: object) => verifyCeremony.mockResolvedValue({ ...status, ...other } as never);
   answers({});
   const { manifest, suite } = await proving(await ceremonyKeys('c', []), { dryRun: false });
   const proposal = proposeManifest({ ...manifest.body, profile: 'shared' }, suite.bls);

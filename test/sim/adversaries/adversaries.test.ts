@@ -3,6 +3,7 @@ import { ballotStatement } from '../../../src/consortium/consensus/certificate.j
 import { genesisChain } from '../../../src/consortium/manifest/chain.js';
 import type { Statement } from '../../../src/consortium/signing/statement.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { conflictTableCodec } from '../../../src/data/conflict/conflict.js';
@@ -23,10 +24,10 @@ import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { MAX_REPLAYS, replay } from '../../../src/sim/adversaries/strategies/flooding.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
-const suite = defaultSuite(await loadRememberingBls());
+const suite = defaultSuite(await loadBls());
 const BANKS = 4;
 const bankDatasets = generate({
   banks: BANKS,

@@ -3,7 +3,7 @@ import { ballotStatement } from '../../../src/consortium/consensus/certificate.j
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { type Adversary, defineAdversary } from '../../../src/sim/adversaries/adversary.js';
-import { simulationReport } from '../remembered.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const BANKS = 4;
 

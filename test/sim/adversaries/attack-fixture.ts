@@ -1,5 +1,6 @@
 import { genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import type { Bank } from '../../../src/protocol/bank.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
@@ -13,11 +14,11 @@ import {
 } from '../../../src/sim/adversaries/adversary.js';
 import * as protocolParts from '../../../src/sim/adversaries/protocol-parts.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
-export const suite = defaultSuite(await loadRememberingBls());
+export const suite = defaultSuite(await loadBls());
 export const BANKS = 4;
 export const DATASETS = generate({
   banks: BANKS,

@@ -3,10 +3,10 @@ import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { grindSchedule } from '../../../src/sim/adversaries/strategies/leader-election.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { ScheduleChecker } from '../../../src/sim/invariants/leader-schedule.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { FACTS } from '../invariants/checker-fixture.js';
-import { SimulatedConsortium } from '../remembered.js';
 import { BANKS, DATASETS, leader, suite } from './attack-fixture.js';
 
 const wayOf = (way: string) =>

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
-const suite = defaultSuite(await loadRememberingBls());
+const suite = defaultSuite(await loadBls());
 
 /** Runs an epoch whose first f leaders are slow. Returns when honest banks saw the views begin and the inputs agreed, in Δ. */
 function epoch(banks: number, faults: number) {

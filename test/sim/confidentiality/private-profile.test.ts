@@ -6,8 +6,8 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { SimulatedConsortium } from '../remembered.js';
 import { suite } from '../simulate/disputed-fixture.js';
 import { GuessSearch, type Intercepted } from './guess-search.js';
 

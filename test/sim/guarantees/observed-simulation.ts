@@ -3,6 +3,7 @@ import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS, type TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Evidence } from '../../../src/protocol/evidence/format.js';
@@ -13,12 +14,12 @@ import type { Message } from '../../../src/protocol/wire/messages.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../../../src/sim/adversaries/adversary.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 import { totalsBy } from '../simulate/disputed-fixture.js';
 
 /** A suite for verifying evidence, which shares no cache with the one that the simulated banks use. */
-export const suite = defaultSuite(await loadRememberingBls());
+export const suite = defaultSuite(await loadBls());
 
 /** One run of the matrix. */
 export interface Cell {

@@ -17,11 +17,11 @@ import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 import { type GeneratedPlanOptions, simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { calm } from '../../campaign/epochs/calm-scenario.js';
 import { drawScenario, ON_OPENINGS, ON_RESOLUTIONS } from '../../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../../campaign/epochs/run.js';
-import { datasetsOutcome } from '../../sim/remembered.js';
 import { CoalitionSearch, transcriptOf } from '../confidentiality/confidentiality-fixture.js';
 import { type Guesser, GuessSearch, type Intercepted } from '../confidentiality/guess-search.js';
 import {

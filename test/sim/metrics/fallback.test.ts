@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { countingSuite } from '../../../src/consortium/signing/counting-suite.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import * as backends from '../../../src/crypto/bls/load.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { reportPage } from '../../../src/report/html/report-page.js';
@@ -48,22 +49,16 @@ describe('the reason for the slower backend', () => {
   it('is in the report, and in what a terminal shows', async () => {
     const options = { banks: 4, records: 8, protocol: 'naive' } as const;
     expect((await simulationReport(options)).cryptography).toEqual({ bls: 'blst' });
-    vi.doMock('@chainsafe/blst', () => {
-      throw new Error('no binary');
+    vi.spyOn(backends, 'loadBls').mockResolvedValue({ ...nobleBls, fallback });
+    const report = await simulationReport(options);
+    expect(report.cryptography.bls).toBe('noble');
+    expect(report.cryptography.fallback).toMatch(/^blst does not load: /);
+    // Naive broadcast, which this runs as it is fast, has no certificate.
+    const lines = summarise({ ...report, certificateBytes: 145 }, 'a run', paintFor({}, {}), undefined, {
+      verbose: true,
     });
-    try {
-      const report = await simulationReport(options);
-      expect(report.cryptography.bls).toBe('noble');
-      expect(report.cryptography.fallback).toMatch(/^blst does not load: /);
-      // Naive broadcast, which this runs as it is fast, has no certificate.
-      const lines = summarise({ ...report, certificateBytes: 145 }, 'a run', paintFor({}, {}), undefined, {
-        verbose: true,
-      });
-      expect(lines.join(' ').replaceAll(/\s+/g, ' ')).toContain(
-        'signatures by noble, since blst does not load',
-      );
-    } finally {
-      vi.doUnmock('@chainsafe/blst');
-    }
+    expect(lines.join(' ').replaceAll(/\s+/g, ' ')).toContain(
+      'signatures by noble, since blst does not load',
+    );
   });
 });

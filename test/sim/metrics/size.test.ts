@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SimulationReport } from '../../../src/report/model/report.js';
-import { simulationReport } from '../remembered.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { expectSound } from '../simulate/sound-report.js';
 
 const ratio = ({ naive, bytes }: SimulationReport): number => naive.bytes / bytes.total;

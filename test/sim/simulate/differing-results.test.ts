@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import { alterResults } from '../altered-results.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
 const schema = defineSchema({
   name: 'ids',
@@ -17,7 +18,7 @@ const schema = defineSchema({
 const dataset = Dataset.fromRecords(schema, [[1n]]);
 
 describe('banks that compute different results', () => {
-  const suite = loadRememberingBls().then(defaultSuite);
+  const suite = loadBls().then(defaultSuite);
 
   /** Runs an epoch of four honest banks, whose roots are altered. */
   async function epoch(mask: (computation: number) => number) {

@@ -1,5 +1,6 @@
 import type { ProtocolParameters, TotalsRoute } from '../../../src/consortium/manifest/parameters.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
@@ -10,11 +11,11 @@ import type { Output } from '../../../src/protocol/wire/effects.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import type { SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { NetworkModel } from '../../../src/virtual/network.js';
-import { loadRememberingBls, SimulatedConsortium } from '../remembered.js';
 
-export const suite = defaultSuite(await loadRememberingBls(), await loadRistretto());
+export const suite = defaultSuite(await loadBls(), await loadRistretto());
 
 /** A schema of customers' positions. Text is resolved by majority, and numbers by their median. */
 export const POSITIONS: Schema = defineSchema({

@@ -6,10 +6,10 @@ import { Dataset } from '../../../src/data/records/dataset.js';
 import { formatKey } from '../../../src/data/schema/record.js';
 import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
-import { datasetsOutcome } from '../remembered.js';
 
 /** The usual schema of these copies, but names keep their article, and what most copies give as the last column counts too. */
 const schema = defineSchema({

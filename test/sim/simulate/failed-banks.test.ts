@@ -8,10 +8,10 @@ import type { Value } from '../../../src/data/schema/value.js';
 import type { ReconcileOutcome } from '../../../src/report/model/dry-run-report.js';
 import { PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import type { DatasetsPlanOptions } from '../../../src/sim/simulate/datasets-plan.js';
+import { datasetsOutcome } from '../../../src/sim/simulate/datasets-plan.js';
 import { readCsv } from '../../../src/sources/readers/csv/read-csv.js';
 import { describeWithExternalData, HAS_EXTERNAL_DATA } from '../../external-data.js';
 import { FAILED_BANKS_SCHEMA, readFailedBanks } from '../../fixtures/failed-banks.js';
-import { datasetsOutcome } from '../remembered.js';
 
 const schema = defineSchema(FAILED_BANKS_SCHEMA);
 const copies = (HAS_EXTERNAL_DATA ? readFailedBanks() : []).map(({ id, file, bytes }) => ({

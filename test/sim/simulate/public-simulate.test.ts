@@ -6,6 +6,7 @@ import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { verifySeal } from '../../../src/protocol/seal/verify-seal.js';
 import type { MessageType } from '../../../src/protocol/wire/messages.js';
+import { reconcile } from '../../../src/reconcile.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import type { ProtocolMessageType } from '../../../src/sim/adversaries/protocol-message.js';
@@ -13,8 +14,9 @@ import { networkPreset } from '../../../src/sim/network/presets.js';
 import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js';
 import { planOnGeneratedData } from '../../../src/sim/simulate/generated-plan.js';
 import { runConsortium } from '../../../src/sim/simulate/measured-consortium.js';
+import { simulate } from '../../../src/sim/simulate/simulate.js';
+import { Simulation } from '../../../src/sim/simulate/simulation.js';
 import { simulationResult } from '../../../src/sim/simulate/simulation-result.js';
-import { reconcile, Simulation, simulate } from '../remembered.js';
 
 const { schema, datasets, truth } = generateDatasets({
   banks: ['a', 'b', 'c', 'd'],

@@ -2,7 +2,8 @@ import { describe, expect, it, vi } from 'vitest';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import type { ReconcileFunction } from '../../../src/data/outcome/reconcile-function.js';
 import { perField } from '../../../src/reconcile.js';
-import { Simulation, simulate } from '../remembered.js';
+import { simulate } from '../../../src/sim/simulate/simulate.js';
+import { Simulation } from '../../../src/sim/simulate/simulation.js';
 
 const schema = defineSchema({
   name: 'prices',

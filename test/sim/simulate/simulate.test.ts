@@ -1,16 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
+import { loadBls } from '../../../src/crypto/bls/load.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
+import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
 import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
-import { loadRememberingBls, SimulatedConsortium, simulationReport } from '../remembered.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 import { expectSound } from './sound-report.js';
 
-const suite = defaultSuite(await loadRememberingBls());
+const suite = defaultSuite(await loadBls());
 const small = { banks: 4, records: 60 } as const;
 const timeless = ({ durationMs, processorTime: _, ...report }: Report): string => {
   expect(durationMs).toBeGreaterThanOrEqual(0);
