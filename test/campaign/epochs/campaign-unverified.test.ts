@@ -16,7 +16,7 @@ const scenario: Scenario = {
 };
 
 it('finds out a bank that takes over sealed epochs unverified', async () => {
-  vi.spyOn(sealChecks, 'checkSeal').mockReturnValue();
+  vi.spyOn(sealChecks, 'checkSeal').mockReturnValue(undefined as never);
   const { violations } = new EpochCampaign(defaultSuite(await loadBls()), 50).run(scenario);
   expect(violations).toContain('agreement: epoch 2: bank-0 learnt of another root of epoch 1');
 });
