@@ -3,10 +3,9 @@
 import { deepStrictEqual } from 'node:assert';
 import { expect, it } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
-import { sweep } from '../../sweep.js';
 import { dateOf, type Entry, FedBook, type Statement, sumOf, WRITERS } from './statement-files.js';
 
-const SEEDS = Number(process.env.CONCORDAT_SEEDS ?? sweep(60, 120));
+const SEEDS = Number(process.env.CONCORDAT_SEEDS ?? 120);
 const FORMATS = ['mt940', 'camt053', 'bai2'] as const;
 const NUMBERINGS = ['yearly', 'always 0', 'always 1'] as const;
 

@@ -1,16 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { IS_LONG, sweep } from '../../sweep.js';
+import { IS_LONG } from '../../sweep.js';
 import { BANKS, TableCluster } from './table-cluster.js';
 
 const PERIOD_MS = 5000;
 const MINUTE = 60_000;
-/** Each change rotates the keys of the next bank, so eight changes rotate those of each bank twice. */
-const CHANGES = sweep(8, 20);
 
 describe('a change of manifest', () => {
-  it('succeeds every time on a five-second schedule, with operators up to a minute apart', {
+  it('succeeds 20 times of 20 on a five-second schedule, with operators up to a minute apart', {
     timeout: 600_000,
   }, async () => {
     const cluster = new TableCluster({ config: { epochs: { cron: `*/${PERIOD_MS / 1000} * * * * *` } } });
@@ -18,7 +16,7 @@ describe('a change of manifest', () => {
     const random = new Random(1).fork('operators');
     for (const bank of BANKS) cluster.node(bank).write('data.csv', 'k,v\n1,x\n');
     await cluster.start();
-    for (let change = 0; change < CHANGES; change++) {
+    for (let change = 0; change < 20; change++) {
       const next = cluster.prepareSuccessor({ rotate: [BANKS[change % BANKS.length]!] });
       // Each minute costs twelve epochs, so the short run spreads most consents over two periods only.
       const spreadMs = IS_LONG || change < 2 ? MINUTE : 2 * PERIOD_MS;
@@ -33,7 +31,7 @@ describe('a change of manifest', () => {
       // The predecessor may first have to seal its first epoch, and the epoch that has begun is finished.
       expect(scheduler.now - quorumAt).toBeLessThan(4 * PERIOD_MS);
     }
-    expect(cluster.firstEpochs).toHaveLength(CHANGES + 1);
+    expect(cluster.firstEpochs).toHaveLength(21);
     await cluster.until(BANKS, (bank) => cluster.about(bank, cluster.firstEpochs.at(-1)!));
     expect(cluster.errors).toEqual([]);
   });
