@@ -4,6 +4,23 @@
  * belongs here if it needs the declaration files, or a package that `tools/install.mjs` installs.
  */
 export const SLOW_FILES: readonly string[] = [
+  'test/campaign/nodes/campaign.test.ts',
+  'test/node/bank/manifest-change.test.ts',
+  'test/matching/core/statement-sequences.test.ts',
+  'test/testing/test-consortium.test.ts',
+  'test/campaign/resolution/campaign.test.ts',
+  'test/node/oprf/allowances.test.ts',
+  'test/node/bank/lost-state.test.ts',
+  'test/node/service/missed-times.test.ts',
+  'test/protocol/oprf/client-server.test.ts',
+  'test/node/feeds/similar-exports.test.ts',
+  'test/model/resolution.test.ts',
+  'test/matching/core/restarts.test.ts',
+  'test/sim/guarantees/guarantees-equivocation.test.ts',
+  'test/protocol/statistics/feasibility.test.ts',
+  'test/campaign/budget/sixty-days.test.ts',
+  'test/sim/confidentiality/statistics-secrecy.test.ts',
+  'test/replication/core/state/state.test.ts',
   'test/tools/bench/jobs.test.ts',
   'test/formats/nodes.test.ts',
   'test/host/storage/base-store.test.ts',
