@@ -34,8 +34,11 @@ import {
   writeStateLabel,
 } from './state-version.js';
 
-/** Matches the names that are no part of the state: the label, earlier copies, locks, and the file system's own folder. */
-const NOT_STATE = /^(version\.json|copy-of-version-|lock$|lock\.|lost\+found$)/;
+/**
+ * Matches the names that are no part of the state: the label, earlier copies, locks, the file system's own folder, and the
+ * tokens of Temporal's workers, which change before each attempt.
+ */
+const NOT_STATE = /^(version\.json|copy-of-version-|lock$|lock\.|lost\+found$|tokens$)/;
 const COPY_BUFFER_BYTES = 2 ** 20;
 
 /**

@@ -41,6 +41,25 @@ export function markReplicaNew(directory: string): void {
   replaceFile(newReplicaMarker(directory), 'The node creates replica.sqlite when it first starts.\n');
 }
 
+type StoreName = 'replica' | 'decisions';
+
+/** Returns the path of the file that records a loss until the store has been opened. */
+const lostMarker = (directory: string, store: StoreName): string => join(directory, `${store}.lost`);
+
+function markLost(directory: string, store: StoreName): void {
+  replaceFile(lostMarker(directory, store), 'The node removes this file when its log has taken note.\n');
+}
+
+/**
+ * Records a loss for the stores that are in a state folder. A loss is stated only once, and a store that is turned off
+ * now would otherwise be trusted when it is turned on again.
+ */
+export function markStoresLost(directory: string): void {
+  if (hasReplica(directory)) markLost(directory, 'replica');
+  if (existsSync(join(directory, 'decisions')) || existsSync(newReplicaMarker(directory)))
+    markLost(directory, 'decisions');
+}
+
 /**
  * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that was
  * truncated to nothing is no store, although SQLite would open it as a new database.
@@ -148,8 +167,10 @@ export class NodeReplication implements ReplicationAccess {
     const { directory } = dependencies.config;
     const folder = join(directory, 'decisions');
     const isFirstStart = statedLog === 'new' || existsSync(newReplicaMarker(directory));
+    const marker = lostMarker(directory, 'decisions');
     // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
-    const isLost = statedLog === 'lost' || !(isFirstStart || existsSync(join(folder, 'log')));
+    const isLost =
+      statedLog === 'lost' || existsSync(marker) || !(isFirstStart || existsSync(join(folder, 'log')));
     this.decisions = await DecisionHost.open({
       ...this.#keys,
       predecessors: configurationsUpTo(consortium)
@@ -161,6 +182,7 @@ export class NodeReplication implements ReplicationAccess {
       onOutput: (output) => this.#onDecision(output),
       onFailure: dependencies.fail,
     });
+    rmSync(marker, { force: true });
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
@@ -169,11 +191,10 @@ export class NodeReplication implements ReplicationAccess {
     const file = replicaFile(directory);
     const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
     // The operator states a loss only once, and the replica may not open until a later session or process.
-    const lostMarker = join(directory, 'replica.lost');
-    if (statedLog === 'lost')
-      replaceFile(lostMarker, 'The node removes this file when its log has taken note.\n');
+    if (statedLog === 'lost') markLost(directory, 'replica');
+    const marker = lostMarker(directory, 'replica');
     // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
-    const isLost = existsSync(lostMarker) || (isNew && wasReadmitted(consortium, setup.config));
+    const isLost = existsSync(marker) || (isNew && wasReadmitted(consortium, setup.config));
     this.#store = await SqliteStore.open(file);
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
@@ -194,7 +215,7 @@ export class NodeReplication implements ReplicationAccess {
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
       throw error;
     });
-    if (this.replica) rmSync(lostMarker, { force: true });
+    if (this.replica) rmSync(marker, { force: true });
     if (this.replica && !this.failure)
       this.reconfiguration = new LogReconfiguration(
         setup,

@@ -19,7 +19,9 @@ const simulatedSignatures = await loadCryptography();
 const POLL_MS = 20;
 const PATIENCE_MS = 60_000;
 
-interface Options extends Pick<ClusterOptions['terms'], 'oprf'>, Partial<Pick<ClusterOptions, 'suite'>> {
+interface Options
+  extends Pick<ClusterOptions['terms'], 'oprf'>,
+    Partial<Pick<ClusterOptions, 'suite' | 'machine'>> {
   readonly config?: Partial<BankConfig>;
 }
 
@@ -29,10 +31,11 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ config, oprf, suite }: Options = {}) {
+  constructor({ config, oprf, suite, machine }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...BANKS],
+      machine,
       terms: { schema, oprf, parameters: { delta: 200, statistics: 'none' } },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),

@@ -143,6 +143,37 @@ describe('the migration of a state folder', () => {
     computer.expectMigrated();
   });
 
+  it('keeps the token that a Temporal worker has added since it was interrupted', async () => {
+    const computer = new Computer();
+    const claim = (token: string) =>
+      computer.operate(() => {
+        rmSync(`${STATE}/tokens`, { recursive: true, force: true });
+        makeDirectory(`${STATE}/tokens`);
+        replaceFile(`${STATE}/tokens/${token}`, '');
+      });
+    claim('first');
+    await expect(computer.migrate([() => Promise.reject(new Error('interrupted'))])).rejects.toThrow();
+    claim('second');
+    await computer.migrate();
+    expect(computer.contentsOf(STATE).files).toEqual({ ...AFTER, 'tokens/second': '' });
+  });
+
+  it.each([{ version: 1 }, { version: 3, migratingFrom: 1 }, { version: 3 }])(
+    'is refused once a node has run on the copy inside the folder: %j',
+    async (stage) => {
+      const computer = new Computer({ ...OWN_LABEL, ...stage });
+      computer.operate(() => writeStateLabel(COPY, OWN_LABEL));
+      await expect(computer.migrate()).rejects.toThrow('a node has run on its copy-of-version-1');
+    },
+  );
+
+  it('is repeated after a rollback that exchanged the contents of the folder and its copy', async () => {
+    const computer = new Computer();
+    computer.operate(() => writeStateLabel(COPY, { ...OWN_LABEL, version: 3 }));
+    await computer.migrate();
+    computer.expectMigrated();
+  });
+
   it('is refused while a node has its store open', async () => {
     const computer = new Computer();
     await computer.run(() => FileLock.acquire(nodeFileSystem, `${STATE}/from-0/lock`));
@@ -211,5 +242,23 @@ describe('a state folder', () => {
       await cluster.seal(epoch);
     }
     expect(cluster.problems('a')).toBe('');
+  });
+
+  it('that is a restored copy counts as lost for a log and decisions that are turned on only later', async () => {
+    const cluster = new TableCluster({ machine: { kinds: { note: [1] }, execute() {} } });
+    await cluster.start('a');
+    const node = cluster.node('a');
+    cluster.kill('a');
+    node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
+    const config = cluster.json('a', 'node.json');
+    node.write('node.json', { ...config, replication: undefined });
+    await cluster.start('a');
+    expect(cluster.has('a', 'state/replica.lost')).toBe(true);
+    node.write('node.json', config);
+    await cluster.start('a');
+    expect(cluster.has('a', 'state/replica.lost')).toBe(false);
+    expect(cluster.has('a', 'state/decisions/log.lost-1')).toBe(true);
+    await cluster.start('a');
+    expect(cluster.has('a', 'state/decisions/log.lost-2')).toBe(false);
   });
 });
