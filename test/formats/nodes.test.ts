@@ -2,10 +2,20 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
+import { openBank } from '../../src/node/index.js';
 import { withChecksum } from '../../src/node/ledger/files.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { MATCHING_BANKS, openBanks, runEpoch, runPeriod, TABLE_BANKS, unpackFolders } from './banks.js';
+import { memoryTransports } from '../host/transport/memory-streams.js';
+import {
+  MATCHING_BANKS,
+  openBanks,
+  PASSWORD,
+  runEpoch,
+  runPeriod,
+  TABLE_BANKS,
+  unpackFolders,
+} from './banks.js';
 import { RELEASES } from './releases.js';
 
 beforeAll(() => build());
@@ -63,6 +73,12 @@ describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) =
   });
 });
 
+function raiseLayout(file: string): void {
+  const database = new (loadSqlite().DatabaseSync)(file, { readOnly: false });
+  database.exec(`PRAGMA user_version = ${99 * 0x0101}`);
+  database.close();
+}
+
 describe('a node’s file of a newer version', () => {
   const { folder: release } = RELEASES[0]!;
   const NEWER = /version 99, and this release reads .*: upgrade Concordat/;
@@ -82,14 +98,34 @@ describe('a node’s file of a newer version', () => {
     ).toMatch(NEWER);
   });
 
+  it.each(['results/000001/observations.json', 'ledger/secret.json', 'ledger/journal/00000001.json'])(
+    'is refused by `breaks`: %s',
+    async (name) => {
+      const { folder, run } = nodesOf(release);
+      const { checksum, ...members } = folder.json(`west/${name}`);
+      const text = JSON.stringify({ ...members, version: 99 });
+      folder.write(`west/${name}`, checksum === undefined ? text : withChecksum(text));
+      expect(refusal(await run('breaks list --config west/node.json'), 2)).toMatch(NEWER);
+    },
+  );
+
+  it('is refused by `breaks`, if it is the history of observations', async () => {
+    const { folder, run } = nodesOf(release);
+    raiseLayout(folder.at('west/results/observations/node.sqlite'));
+    expect(refusal(await run('breaks list --config west/node.json'), 2)).toMatch(NEWER);
+  });
+
+  it('keeps a node from starting, if it is its signature of a successor', async () => {
+    const { folder } = nodesOf(release);
+    folder.write('left/successors/2.signed.json', { version: 99 });
+    const options = { password: PASSWORD, transport: memoryTransports()('left'), records: () => [] };
+    await expect(openBank({ config: folder.at('left/node.json'), ...options })).rejects.toThrow(NEWER);
+  });
+
   it('is refused by `export`, if it is a list of results or a database', async () => {
     const { folder, run } = nodesOf(release);
     const command = 'export --config north/node.json --out table';
-    const database = new (loadSqlite().DatabaseSync)(folder.at('north/state/from-0/bases'), {
-      readOnly: false,
-    });
-    database.exec(`PRAGMA user_version = ${99 * 0x0101}`);
-    database.close();
+    raiseLayout(folder.at('north/state/from-0/bases'));
     expect(refusal(await run(command), 2)).toMatch(NEWER);
     const list = 'north/results/000001/list.json';
     const { checksum: _, ...members } = folder.json(list);

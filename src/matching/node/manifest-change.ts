@@ -18,7 +18,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { refusalOf } from '../../crypto/encoding/error.js';
 import { type Channel, encodeFrame } from '../../host/transport/channels.js';
 import type { PeerTransport } from '../../host/transport/types.js';
-import { readJsonAs } from '../../node/ledger/files.js';
+import { IMPLIED_VERSION, readJsonAs } from '../../node/ledger/files.js';
 import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
@@ -44,7 +44,7 @@ import { replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
 
 /** The file with the successor for which this bank has signed. It is among the operator's files, to outlast a lost state. */
-const signedShape = v.object({ manifest: v.string(), signature: v.string() });
+const signedShape = v.object({ ...IMPLIED_VERSION, manifest: v.string(), signature: v.string() });
 
 /** One bank's part in replacing the manifest of one session. */
 export class ManifestChange {

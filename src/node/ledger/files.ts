@@ -35,6 +35,9 @@ export function folderWithSeal(results: string, epoch: number): string {
 /** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
+/** The first member of the shape of a file that is written without a version. A later version will name itself. */
+export const IMPLIED_VERSION = { version: v.optional(v.literal(1)) };
+
 /**
  * Parses and validates JSON text. An error names the invalid member, but never quotes its value.
  * @throws `INPUT_UNREADABLE` or `VERSION_UNSUPPORTED` for `source`

@@ -19,7 +19,7 @@ import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import { parseJsonAs, pathsIn, readChecksummed, readJsonAs, withChecksum } from './files.js';
+import { IMPLIED_VERSION, parseJsonAs, pathsIn, readChecksummed, readJsonAs, withChecksum } from './files.js';
 import { type BreakWork, LedgerJournal, type LedgerTerms } from './journal.js';
 import {
   BREAK_CLASSES,
@@ -153,7 +153,7 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     const entries = pathsIn(join(ledger, 'journal'), /\.json$/);
     await this.readResults();
     await this.readNew(entries, (file) => {
-      const signed = readJsonAs(signedShape, file);
+      const signed = readJsonAs(v.strictObject({ ...IMPLIED_VERSION, ...signedShape.entries }), file);
       const action = parseJsonAs(actionShape, signed.text, file);
       this.journal.add(this.#manifestOf(action), action, signed);
     });
@@ -204,7 +204,7 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
           ledgerError(`${file} is missing, and the ids of the breaks in the journal depend on it`);
         createJsonFile(file, { secret: toHex(randomBytes(32)) }, withChecksum);
       }
-      this.#secret = readChecksummed(v.object({ secret: hex32 }), file).secret;
+      this.#secret = readChecksummed(v.object({ ...IMPLIED_VERSION, secret: hex32 }), file).secret;
     }
     return this.#secret;
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { DraftHeader } from '../../protocol/draft/draft.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
@@ -80,7 +80,11 @@ const observationsShape = v.object({
 type Observations = v.InferOutput<typeof observationsShape>;
 
 /** The shape of {@link OBSERVATIONS_FILE}: the observations, or the version of the history that has them. */
-const fileShape = v.union([observationsShape, v.object({ version: v.literal(1), changedIn: naturalNumber })]);
+const fileShape = v.pipe(
+  // A union would not say that it is the version that differs.
+  v.looseObject({ version: v.literal(1) }),
+  v.union([observationsShape, v.object({ version: v.literal(1), changedIn: naturalNumber })]),
+);
 const lineShape = v.union([naturalNumber, observationShape]);
 
 function readObservationsFile(folder: string): v.InferOutput<typeof fileShape> | null {
@@ -104,6 +108,15 @@ export const observationLines = ({ unnamed, breaks }: Observations): string[] =>
 /** The observations in each version of the history. Epochs with unchanged breaks share them. */
 const parsedVersions = new WeakMap<LineVersion, Observations>();
 
+function readUnlessDamaged(history: LineHistory, changedIn: number): LineVersion | null {
+  try {
+    return history.read(changedIn);
+  } catch (error) {
+    if (!isConcordatError(error) || error.code === 'VERSION_UNSUPPORTED') throw error;
+    return null;
+  }
+}
+
 /**
  * Reads the observations of an epoch's folder, or returns null if the bank has none.
  * @throws `INPUT_UNREADABLE`, also if the history lacks them, because the ledger would then hide open breaks
@@ -112,7 +125,7 @@ export function readObservations(folder: string, history: LineHistory): Observat
   const stored = readObservationsFile(folder);
   if (!stored || 'breaks' in stored) return stored;
   const version =
-    unlessRefused(() => history.read(stored.changedIn)) ??
+    readUnlessDamaged(history, stored.changedIn) ??
     inputError(
       join(folder, OBSERVATIONS_FILE),
       'its breaks in results/observations are missing, damaged or unreadable; restore that folder, or delete this file to go on without them',
