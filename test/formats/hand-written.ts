@@ -1,9 +1,10 @@
 // The encodings on the wire that have no codec, each applied to fixed inputs. Released hashes depend on these inputs.
 
+import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
-import { compareBytes } from '../../src/crypto/encoding/bytes.js';
+import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
 import { Writer } from '../../src/crypto/encoding/encoding.js';
-import { hash } from '../../src/crypto/hashes/hash.js';
+import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
 import { abridgeTable } from '../../src/data/conflict/abridged.js';
 import { buildConflictTable } from '../../src/data/conflict/conflict.js';
 import { Sketch } from '../../src/data/sketch/sketch.js';
@@ -11,6 +12,7 @@ import { SketchItems } from '../../src/data/sketch/sketch-items.js';
 import { SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
+import { endorseLink } from '../../src/host/transport/link-endorsement.js';
 import { writeColumns } from '../../src/matching/core/exchange/row-codec.js';
 import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
 import { BANKS, RULE, RULES } from './codecs.js';
@@ -45,6 +47,12 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () =>
   link: {
     frames: () =>
       (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
+    'endorsed-digest': () =>
+      endorseLink(
+        { consortiumId: digestOf(0) } as Manifest,
+        { bank: 1, transport: 'tls', key: digestOf(1), expires: 300 },
+        (digest) => concatBytes(digest, digest),
+      ),
   },
   protocol: {
     channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
@@ -57,5 +65,6 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () =>
     'epochs.abridged-table': abridgedTables,
     'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
     'matching.columns': matchingColumns,
+    'hash-domains': () => HASH_DOMAINS.toSorted().map((domain) => hash(domain, digestOf(0))),
   },
 };

@@ -41,7 +41,7 @@ export const HASH_DOMAINS = [
   /** The fingerprint of a joining bank: its name and its four long-term public keys. */
   'bank-keys',
   /**
-   * Six parts: a signed statement, with version, consortium, type, epoch, slot and body. One to three parts:
+   * Five parts: a signed statement, with consortium, type, epoch, slot and body. One to three parts:
    * the digest of a long body, for a sketch (symbols), a fetch (value, ids), an acknowledgement (draft,
    * slices held) or an inclusion request (digest of records, rows, symbols).
    */
