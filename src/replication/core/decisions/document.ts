@@ -57,6 +57,7 @@ export interface VerifiedDecision extends DecisionSummary, DecisionGuarantee {
   readonly dryRun: boolean;
 }
 
+/** @internal The canonical encoding of a decision's document. */
 export const recordCodec = struct<DecisionRecord & { readonly consortiumId: Uint8Array }>({
   consortiumId: fixed(32, 'consortium'),
   terms: termsCodec,
