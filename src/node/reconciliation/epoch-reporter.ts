@@ -18,7 +18,7 @@ import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfigu
 import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
-import { describeBanks, describeStall } from './stall-text.js';
+import { describeBanks, describeStall, obstaclesOf } from './stall-text.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {
@@ -157,10 +157,13 @@ export class EpochReporter {
         return;
       case 'missed': {
         const { reconcileFunction } = this.consortium.manifest.parameters;
-        const slow = reconcileFunction ? 'the reconcile function may outlast the schedule; otherwise ' : '';
+        const nameOf = (bank: number) => this.nameOf(bank);
+        const causes = obstaclesOf(output, nameOf);
+        if (reconcileFunction) causes.push('the reconcile function may outlast the schedule');
+        const known = causes.length > 0 ? `${causes.join('; ')}; otherwise ` : '';
         log.alert('warn', 'scheduled times missed', {
           missed: output.missedTimes,
-          reason: `${slow}compare the clocks and schedules: ${describeBanks(output, (bank) => this.nameOf(bank))}`,
+          reason: `${known}compare the clocks and schedules: ${describeBanks(output, nameOf)}`,
         });
         return;
       }

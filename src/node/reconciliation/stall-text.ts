@@ -5,12 +5,18 @@ import type { BarrierStage } from '../../protocol/barrier/status.js';
 
 /** Says first what keeps each bank from starting, then which epoch waits and which start each bank asks for. */
 export function describeStall(stall: Stall, nameOf: (bank: number) => string): string {
-  const causes = stall.banks.flatMap((bank, index) => {
+  const cause =
+    obstaclesOf(stall, nameOf).join('; ') ||
+    'the banks have no common start time, or still read their exports';
+  return `${cause}. Epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
+}
+
+/** Returns a clause for each bank that something keeps from starting the epoch. */
+export function obstaclesOf(stall: Omit<Stall, 'waitedMs'>, nameOf: (bank: number) => string): string[] {
+  return stall.banks.flatMap((bank, index) => {
     const obstacle = obstacleOf(bank, stall.epoch);
     return obstacle === undefined ? [] : [`${nameOf(index)} ${obstacle}`];
   });
-  const cause = causes.join('; ') || 'the banks have no common start time, or still read their exports';
-  return `${cause}. Epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
 }
 
 /** The stages that keep a bank from starting, each as the predicate of a sentence. */

@@ -48,3 +48,8 @@ it('a bare quorum whose clocks are a period apart keeps sealing, and reports the
   expect(status.epoch + Number(warnings.at(-1)!.missed)).toBe(SCHEDULED_TIMES - 2);
   expect(warnings[0]!.reason).toMatch(/b \(.*offset \+11 s\), c \(.*offset \+22 s\), d \(not linked/);
 });
+
+it('names the banks that are down before it blames the clocks', async () => {
+  const { warnings } = await run(2, 0);
+  expect(warnings[0]!.reason).toMatch(/^c is not linked; d is not linked; otherwise compare the clocks/);
+});
