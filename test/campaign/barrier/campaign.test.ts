@@ -4,7 +4,9 @@ import { IS_LONG } from '../../sweep.js';
 import { runBarrier } from './run.js';
 import { drawBarrierScenario } from './scenario.js';
 
-const SEEDS = IS_LONG ? Array.from({ length: 100 }, (_, i) => i + 1) : [7, 11];
+/** In this seed the faults end in view 6, so the views outlast every wait of the barrier. */
+const LATE_VIEW = 900045;
+const SEEDS = IS_LONG ? [...Array.from({ length: 100 }, (_, i) => i + 1), LATE_VIEW] : [7, 11];
 
 describe('the start barrier and the reconfiguration handshake of whole nodes', () => {
   it.each(Object.keys(SCENARIOS))('keep their guarantees when %s', (title) => attack(title));

@@ -3,6 +3,7 @@
  * the statuses on the links, the nodes' logs and files, and the steps of their cores. Set `TRACE=1` to print the logs.
  */
 
+import { deltaIn } from '../../../src/consortium/consensus/pacemaker.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decodeReconfiguration } from '../../../src/consortium/reconfiguration/reconfiguration.js';
 import { equalBytes, fromHex } from '../../../src/crypto/encoding/bytes.js';
@@ -58,6 +59,8 @@ export class BarrierSimulation {
   readonly #reconfigured = new Set<number>();
   /** The number of sealed epochs. */
   #sealed = 0;
+  /** The highest view that an honest bank has entered, by epoch. */
+  readonly #views = new Map<number, number>();
   /** The epoch that all honest banks must get past after the faults have ended. */
   #target = Number.POSITIVE_INFINITY;
 
@@ -85,7 +88,9 @@ export class BarrierSimulation {
       records: (name, request) => this.honest[banks.indexOf(name)]?.read(request) ?? COMMON_ROWS,
       onLog: (name, _, event, fields) => {
         if (process.env.TRACE) console.log(this.now, name, event, JSON.stringify(fields));
-        this.honest[banks.indexOf(name)]?.observer.onLog(event, fields);
+        const bank = this.honest[banks.indexOf(name)];
+        bank?.observer.onLog(event, fields);
+        if (bank && event === 'view') this.#onView(fields.epoch as number, fields.view as number);
       },
     });
     this.cluster = cluster;
@@ -187,7 +192,7 @@ export class BarrierSimulation {
       this.#isSplitByOperators() ||
       (this.honest.every(({ observer }) => observer.current.epoch > this.#target) &&
         (!scenario.isUnanimous || checker.successor !== null));
-    const limitMs = this.#terminationBound();
+    const limitMs = Math.max(this.#terminationBound(), this.#viewsBound());
     await this.#runUntil(() => isDone() || this.now >= scenario.healMs + limitMs);
     if (checker.violations.length > 0) return;
     checker.require(isDone(), () => {
@@ -215,6 +220,21 @@ export class BarrierSimulation {
       Math.max(0, ...clockErrors.map(({ byMs }) => Math.abs(byMs)));
     const schedule = Math.max(MINUTE, ...honest.map(({ periodMs }) => periodMs));
     return 2 * REPEAT_MS + clocks + 2 * (schedule + (MAX_BACKOFF / 16) * this.preparationTimeoutMs);
+  }
+
+  #onView(epoch: number, view: number): void {
+    this.#views.set(epoch, Math.max(view, this.#views.get(epoch) ?? 0));
+  }
+
+  /**
+   * Returns the time that the views of the open epoch may still take, whose timeouts have doubled during the faults. Each takes
+   * at most 30 of its Δ. The current view may fail, then one that begins during a change of run, and f with Byzantine leaders.
+   */
+  #viewsBound(): number {
+    const { manifest } = this.cluster.generations[0]!;
+    const current = this.#views.get(this.#sealed) ?? 0;
+    const views = Array.from({ length: manifest.faults + 3 }, (_, later) => current + later);
+    return views.reduce((sum, view) => sum + 30 * deltaIn(manifest, view), 0);
   }
 
   /**
