@@ -278,7 +278,10 @@ class FalseParent extends Strategy {
 /** Sends random mentions, of which a few name a row that does not exist, and returns the counterparty's digest as its own. */
 class FalseMentions extends Strategy {
   /** The number of rows that each bank has offered, and the index of the false mentions, by link and attempt. */
-  readonly #attempts = new Map<string, { ours?: number; theirs?: number; index?: number }>();
+  readonly #attempts = new Map<
+    string,
+    { ours?: number; theirs?: number; index?: number; hasAnswered?: boolean }
+  >();
 
   #stateOf(peer: number, attempt: number) {
     const key = `${peer}/${attempt}`;
@@ -308,6 +311,9 @@ class FalseMentions extends Strategy {
     const state = this.#stateOf(from, message.attempt);
     if (message.index === 0) state.theirs = decode(rowCommitmentCodec, message.payload).count;
     if (state.index === undefined || message.payload.length !== 32) return true;
+    // Two such banks would otherwise return each other's digest without end.
+    if (state.hasAnswered) return false;
+    state.hasAnswered = true;
     this.send(from, { ...message, index: state.index + 1 });
     this.send(from, { type: 'signature', signature: this.context.sign(message.payload), asks: false });
     return false;
