@@ -26,6 +26,10 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(580095)).violations).toEqual([]);
   });
 
+  it('go on when both twins of a bank compute the result', () => {
+    expect(campaign.run(campaign.draw(900261)).violations).toEqual([]);
+  });
+
   it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
     expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
   });

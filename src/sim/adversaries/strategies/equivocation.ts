@@ -219,7 +219,10 @@ function createTwins({ bank, create, index, manifest, random }: CoreContext): By
       };
     },
   };
+  /** The instances that await a result, in the order in which the host answers. A result fits only its own request. */
+  const awaiting: Side[] = [];
   const sideOf = (input: Input): Side => {
+    if (input.type === 'reconciled') return awaiting.shift() ?? 'first';
     if (input.type === 'message') return sides[input.from]!;
     if (input.type === 'timer') return input.id.startsWith(TWIN_TIMER_PREFIX) ? 'twin' : 'first';
     return 'both';
@@ -233,6 +236,8 @@ function createTwins({ bank, create, index, manifest, random }: CoreContext): By
           : input;
       const first = side === 'twin' ? NO_CORE_EFFECTS : steps.first(own);
       const second = side === 'first' ? NO_CORE_EFFECTS : steps.twin(own);
+      for (const { type } of first.output) if (type === 'reconcile') awaiting.push('first');
+      for (const { type } of second.output) if (type === 'reconcile') awaiting.push('twin');
       return { ...concatEffects(first, second), persist: [] };
     },
   };
