@@ -68,7 +68,10 @@ write(
   JSON.stringify({ name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields }),
 );
 const banks = Object.fromEntries(BANKS.map((bank, index) => [bank, `127.0.0.1:${7611 + index}`]));
-write('consortium.json', JSON.stringify({ schema: 'schema.json', banks, epochs: { cron: '*/2 * * * * *' } }));
+// The default allowance suits a table of which a small part changes in a day. Here it would run out within two hours.
+const oprfAllowances = Object.fromEntries(BANKS.map((bank) => [bank, 50 * ROWS]));
+const epochs = { cron: '*/2 * * * * *' };
+write('consortium.json', JSON.stringify({ schema: 'schema.json', banks, oprfAllowances, epochs }));
 writeExports(0);
 
 const init = (bank) => [COMMAND, 'node', 'init', 'consortium.json', '--bank', bank, '--data', `${bank}.csv`];
