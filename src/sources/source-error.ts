@@ -1,5 +1,8 @@
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 
+/** The reason for refusing a file that was written to or replaced during a read. */
+export const CHANGED_WHILE_READ = 'it changed while it was read';
+
 /** The details of the error for a source that could not be opened, or read to its end. */
 export type SourceError = {
   /**

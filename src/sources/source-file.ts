@@ -1,5 +1,5 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from '../system/files.js';
-import { sourceError, sourceFailed } from './source-error.js';
+import { CHANGED_WHILE_READ, sourceError, sourceFailed } from './source-error.js';
 
 /**
  * A regular file that is read in ranges. Each read checks that the file's size and modification time have not
@@ -39,7 +39,7 @@ export class SourceFile {
         count = readSync(this.#descriptor, bytes, filled, bytes.length - filled, from + filled);
       const { size, mtimeMs } = fstatSync(this.#descriptor);
       if (filled < bytes.length || size !== this.size || mtimeMs !== this.#written)
-        sourceError('SOURCE_UNREADABLE', this.name, 'it changed while it was read');
+        sourceError('SOURCE_UNREADABLE', this.name, CHANGED_WHILE_READ);
       return bytes;
     } catch (error) {
       return sourceFailed(this.name, error);

@@ -18,7 +18,7 @@ import { realEnvironment } from '../../host/real-environment.js';
 import { encodeFrame } from '../../host/transport/channels.js';
 import { epochFolder } from '../../node/ledger/files.js';
 import { ledgerOptionsOf, type ResultWriter } from '../../node/reconciliation/result-writer.js';
-import { dayAt } from '../../node/service/data-source.js';
+import { dayAt, describeReadFailure } from '../../node/service/data-source.js';
 import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
 import { configurationsUpTo } from '../../node/service/reconfiguration.js';
@@ -391,8 +391,7 @@ export class NodePeriods {
     const { code, reason: message } = errorFields(error);
     const detail = isConcordatError(error) ? (error.detail as BookError) : null;
     const digest = detail?.code === 'EXPORT_UNCONFIRMED' ? detail.digest : null;
-    // The message of a failed read is not logged, because it may quote a cell.
-    const hint = records ? 'the option onError receives the cause' : '`concordat node check` says why';
+    const hint = describeReadFailure(error, records !== undefined);
     const cause = wasRead ? message : `its export is unreadable (${code}): ${hint}`;
     const reason = digest ? `${cause}; if that is right, run \`concordat node confirm ${digest}\`` : cause;
     const since = this.#failure?.since ?? start;

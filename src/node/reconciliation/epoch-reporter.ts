@@ -11,6 +11,7 @@ import type { Output } from '../../protocol/wire/effects.js';
 import { now } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
+import { describeReadFailure } from '../service/data-source.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { describePendingChange } from '../service/pending-change.js';
@@ -87,8 +88,7 @@ export class EpochReporter {
     }
     const { code } = errorFields(end.error);
     this.#unreadable = { epoch, code };
-    // The error's message is not logged, because it may quote a cell.
-    const reason = records ? 'the option onError receives the cause' : '`concordat node check` says why';
+    const reason = describeReadFailure(end.error, records !== undefined);
     log.alert('error', 'records unreadable', { epoch, code, reason });
     report(end.error);
   }

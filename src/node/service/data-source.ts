@@ -6,6 +6,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { applySelection, tableFiles } from '../../sources/bank-tables.js';
 import { isUrl, locate } from '../../sources/locate.js';
+import { CHANGED_WHILE_READ } from '../../sources/source-error.js';
 import type { BadRow } from '../../sources/table-error.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, lstatSync, statSync } from '../../system/files.js';
@@ -114,10 +115,24 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
     isCurrent: (): boolean =>
       before === undefined || (existsSync(from) && modifiedAt() === before && !isOld()),
     expectUnchanged(): void {
-      if (modifiedAt() !== before) inputError(file, 'it changed while it was read');
+      if (modifiedAt() !== before) inputError(file, CHANGED_WHILE_READ);
       if (cut > 0) expectAtCut(from, cut);
     },
   };
+}
+
+/**
+ * Says for the log why a read failed, or where to learn that. The error's message is not logged, because it may quote a
+ * cell.
+ * @param hasOwnReader whether the application supplies the records
+ */
+export function describeReadFailure(error: unknown, hasOwnReader: boolean): string {
+  if (hasOwnReader) return 'the option onError receives the cause';
+  // A later check could not find this cause.
+  const wasChanged = error instanceof Error && error.message.endsWith(CHANGED_WHILE_READ);
+  return wasChanged
+    ? 'the export changed while it was read, and will be read again'
+    : '`concordat node check` says why';
 }
 
 /**

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -10,7 +10,12 @@ import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { ExportReader } from '../../../src/node/feeds/export-reader.js';
 import { RowSet } from '../../../src/node/feeds/row-set.js';
-import { readRecords } from '../../../src/node/service/data-source.js';
+import {
+  describeReadFailure,
+  locateExport,
+  readLocated,
+  readRecords,
+} from '../../../src/node/service/data-source.js';
 import { TableLoader } from '../../../src/sources/table/table-loader.js';
 import { definition, recordsOf, schema, sealed } from './tables.js';
 
@@ -193,3 +198,19 @@ it.each([
     expect(parsing.mock.calls.some(([rows]) => Array.isArray(rows))).toBe(isReadWhole);
   },
 );
+
+it('the log says that an export changed during a read, which no later check shows, and quotes no other error', async () => {
+  const manifest = { schema: schema as Schema } as Manifest;
+  const settings = { bank: 'a', data: { source, skipBadRows: false } };
+  writeFileSync(join(folder, 'bank.dialect.json'), '{}');
+  async function reasonFor(text: string, meanwhile = () => {}): Promise<string> {
+    writeFileSync(source, text);
+    const located = locateExport(settings, schema, 0);
+    meanwhile();
+    return describeReadFailure(await readLocated(located, settings, manifest).catch((error) => error), false);
+  }
+  expect(await reasonFor(fileOf(rowsOf(3)), () => utimesSync(source, 1, 1))).toBe(
+    'the export changed while it was read, and will be read again',
+  );
+  expect(await reasonFor(fileOf(['confidential,x']))).toBe('`concordat node check` says why');
+});
