@@ -19,7 +19,7 @@ import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfigu
 import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
-import { describeBanks, describeStall, obstaclesOf } from './stall-text.js';
+import { describeStall, MissedTimesCause } from './stall-text.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {
@@ -34,6 +34,7 @@ export class EpochReporter {
   #retried = -1;
   /** The epoch and the code of the error with which the last read failed, or null if it succeeded. */
   #unreadable: { readonly epoch: number; readonly code: string } | null = null;
+  readonly #missedTimesCause = new MissedTimesCause();
 
   constructor(
     private readonly consortium: ConsortiumConfiguration,
@@ -156,15 +157,12 @@ export class EpochReporter {
         });
         return;
       case 'missed': {
-        const { reconcileFunction } = this.consortium.manifest.parameters;
-        const nameOf = (bank: number) => this.nameOf(bank);
-        const causes = obstaclesOf(output, nameOf);
-        if (reconcileFunction) causes.push('the reconcile function may outlast the schedule');
-        const known = causes.length > 0 ? `${causes.join('; ')}; otherwise ` : '';
-        log.alert('warn', 'scheduled times missed', {
-          missed: output.missedTimes,
-          reason: `${known}compare the clocks and schedules: ${describeBanks(output, nameOf)}`,
-        });
+        const stall = this.barrier.stall(now());
+        const { parameters } = this.consortium.manifest;
+        const reason = stall
+          ? this.#describe(stall)
+          : this.#missedTimesCause.describe(output.banks, parameters, (bank) => this.nameOf(bank));
+        log.alert('warn', 'scheduled times missed', { missed: output.missedTimes, reason });
         return;
       }
       case 'read-cancelled': {
@@ -187,6 +185,7 @@ export class EpochReporter {
     const { barrier } = this;
     const { monitor, log } = this.service;
     const { epoch, wish, stage } = barrier.status;
+    this.#missedTimesCause.observe(barrier);
     if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
     if (stage !== 'ready') return;
     const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');

@@ -1,26 +1,42 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { Cluster } from '../../../src/testing/cluster.js';
+import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
 import { loadCryptography } from '../../campaign/nodes/cryptography.js';
 import { SCHEMA } from '../../campaign/nodes/tables.js';
 
 const cryptography = await loadCryptography();
 const SCHEDULED_TIMES = 18;
 
-/** Runs some of four banks on a schedule of ten seconds. Each clock is `leadMs` ahead of the previous one. */
-async function run(banks: number, leadMs: number) {
+interface Setting {
+  /** The number of the four banks that run. */
+  readonly banks?: number;
+  /** The time by which each clock is ahead of the previous one. */
+  readonly leadMs?: number;
+  /** The bank whose warnings are returned. */
+  readonly observer?: string;
+  readonly gatherMs?: number;
+  readonly allowances?: number[];
+  readonly records?: ClusterOptions['records'];
+}
+
+/** Runs banks on a schedule of ten seconds, and returns one bank's warnings and the status of the first. */
+async function run({ banks = 4, leadMs = 0, observer = 'a', gatherMs = 4000, allowances, records }: Setting) {
   const warnings: LogFields[] = [];
   const cluster = new Cluster({
     ...cryptography(),
     banks: [...'abcd'],
-    terms: { schema: SCHEMA, parameters: { delta: 2000, statistics: 'none' } },
+    terms: {
+      schema: SCHEMA,
+      parameters: { delta: 2000, statistics: 'none' },
+      ...(allowances && { oprf: { allowances } }),
+    },
     random: new Random(1),
     startTime: Date.UTC(2026, 0, 1),
-    configOf: () => ({ epochs: { cron: '5-55/10 * * * * *', gatherMs: 4000 } }),
-    records: () => [{ k: 1, v: 1 }],
+    configOf: () => ({ epochs: { cron: '5-55/10 * * * * *', gatherMs } }),
+    records: records ?? (() => [{ k: 1, v: 1 }]),
     onLog: (bank, _, event, fields) => {
-      if (bank === 'a' && event === 'scheduled times missed') warnings.push(fields);
+      if (bank === observer && event === 'scheduled times missed') warnings.push(fields);
     },
   });
   onTestFinished(() => cluster.close());
@@ -34,22 +50,50 @@ async function run(banks: number, leadMs: number) {
 }
 
 it('banks whose clocks agree seal at every scheduled time, and do not warn', async () => {
-  const { warnings, status } = await run(4, 0);
+  const { warnings, status } = await run({});
   expect(status.epoch).toBe(SCHEDULED_TIMES);
   expect(warnings).toEqual([]);
 });
 
 it('a bare quorum whose clocks are a period apart keeps sealing, and reports the missed times with the offsets', async () => {
-  const { warnings, status } = await run(3, 11_000);
+  const { warnings, status } = await run({ banks: 3, leadMs: 11_000 });
   expect(status.epoch).toBeGreaterThan(0);
   expect(status.problems).toEqual([]);
   expect(warnings[0]!.missed).toBe(2);
   // The last two times may still get an epoch.
   expect(status.epoch + Number(warnings.at(-1)!.missed)).toBe(SCHEDULED_TIMES - 2);
+  expect(warnings[0]!.reason).toMatch(
+    /^b has a clock that differs from ours; c has a clock .*; d is not linked/,
+  );
   expect(warnings[0]!.reason).toMatch(/b \(.*offset \+11 s\), c \(.*offset \+22 s\), d \(not linked/);
 });
 
-it('names the banks that are down before it blames the clocks', async () => {
-  const { warnings } = await run(2, 0);
-  expect(warnings[0]!.reason).toMatch(/^c is not linked; d is not linked; otherwise compare the clocks/);
+const causes = (warnings: LogFields[]) => new Set(warnings.map(({ reason }) => `${reason}`.split('. ')[0]));
+
+it('names the banks that are down', async () => {
+  const { warnings } = await run({ banks: 2 });
+  expect(causes(warnings)).toEqual(new Set(['c is not linked; d is not linked']));
+});
+
+it('names a bank that is out of OPRF budget whatever its stage is at the instant of the warning', async () => {
+  const { warnings, status } = await run({
+    gatherMs: 19_000,
+    allowances: [100, 100, 100, 1],
+    // Bank d never has the sealed rows, whose outputs would cost it nothing.
+    records: (bank) => Array.from({ length: 5 }, (_, k) => ({ k, v: bank === 'd' ? 2 : 1 })),
+  });
+  expect(status.epoch).toBeGreaterThan(3);
+  expect(warnings.length).toBeGreaterThan(1);
+  expect(causes(warnings)).toEqual(new Set(['d has used up its OPRF budget']));
+});
+
+it('names the bank that has cost the times even if it is back before the warning is due', async () => {
+  const { warnings } = await run({
+    gatherMs: 19_000,
+    allowances: [100, 100, 100, 1],
+    records: () => Array.from({ length: 5 }, (_, k) => ({ k, v: 1 })),
+    observer: 'd',
+  });
+  expect(warnings.length).toBe(2);
+  expect(causes(warnings)).toEqual(new Set(['d has used up its OPRF budget']));
 });

@@ -1,10 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
-import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
-import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { describeStall, MissedTimesCause } from '../../../src/node/reconciliation/stall-text.js';
+import {
+  type BarrierStage,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+} from '../../../src/protocol/barrier/status.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
-import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
+import { DAY, DELTA, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 describe('the start barrier and the reconfiguration handshake', () => {
   it.each(Object.entries(barrierAttacks()))('keep their guarantees: %s', (_, attack) => {
@@ -89,6 +94,40 @@ it.each([
   const text = describeStall({ epoch: EPOCH, waitedMs: 0, banks }, () => 'a');
   expect(text.split('. ')[0]).toBe(cause);
   expect(text).not.toMatch(/wish|stage/);
+});
+
+describe('the cause of missed times', () => {
+  /** Lets bank d pass through the stages while the others begin the epoch, and returns the cause that bank a gives. */
+  function causeAfter(stages: readonly BarrierStage[], clockOffsetMs = 0): string {
+    const cause = new MissedTimesCause();
+    const bank = new Driver().at(NOON);
+    const go = statusOf({ run: NOON, stage: 'go' });
+    for (const stage of stages) cause.observe(bank.hear([go, go, statusOf({ run: NOON, stage })]).barrier);
+    bank.barrier.stalls.missedTimes++;
+    cause.observe(bank.barrier);
+    const banks = [null, 0, 0, clockOffsetMs].map((offset) => ({
+      isPresent: true,
+      status: go,
+      clockOffsetMs: offset,
+    }));
+    const parameters = { delta: DELTA } as Manifest['parameters'];
+    return cause.describe(banks, parameters, (index) => 'abcd'[index]!).split('. ')[0]!;
+  }
+  const SLOW = 'epochs outlast the schedule’s period, or the banks’ schedules differ';
+
+  it.each<[BarrierStage[], string]>([
+    [['out-of-budget', 'unavailable', 'waiting', 'evaluating'], 'd has used up its OPRF budget'],
+    [['out-of-budget', 'ready'], 'd was not ready in time'],
+    [['waiting'], 'd was not ready in time'],
+    [['ready', 'waiting'], SLOW],
+  ])('after the stages %j is: %s', (stages, cause) => {
+    expect(causeAfter(stages)).toBe(cause);
+  });
+
+  it('is a clock only if the delay of a message cannot explain its offset', () => {
+    expect(causeAfter(['ready'], -DELTA)).toBe(SLOW);
+    expect(causeAfter(['ready'], -3 * DELTA)).toBe('d has a clock that differs from ours');
+  });
 });
 
 describe('a run number', () => {
