@@ -7,10 +7,20 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { unzipSync } from 'fflate';
+import { openKeystore } from '../../src/cli/keystore.js';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
+import { dkgOf } from '../../src/consortium/setup/manifest-proposal.js';
+import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
+import { encode } from '../../src/crypto/encoding/encoding.js';
 import { partition } from '../../src/data/schema/partition.js';
 import { Dataset, parseSchema } from '../../src/index.js';
+import { oprfEvidenceJson } from '../../src/node/oprf/evidence-file.js';
+import { readSetupFile } from '../../src/node/setup/bank-files.js';
+import { createConsortium as createLocalConsortium } from '../../src/protocol/local/consortium.js';
+import { Random } from '../../src/protocol/local/random.js';
+import { oprfEvidenceCodec } from '../../src/protocol/oprf/evidence.js';
+import { batchId, signOprfMessage } from '../../src/protocol/oprf/messages.js';
 import { sealDocument } from '../../src/protocol/seal/documents.js';
 import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
@@ -55,6 +65,7 @@ const VERIFICATIONS = [
   '--manifest shared/manifest.json shared/seal.json --result shared/reconciled.csv',
   '--manifest shared/manifest.json shared/receipt.json --receipt',
   '--manifest shared/manifest.json shared/absence.json --receipt',
+  '--manifest proofs/manifest.json proofs/seal.json',
   '--manifest partitions/manifest.json partitions/seals.json --partitions',
   '--manifest private/manifest.json private/seal-0.json',
   '--manifest private/manifest.json private/seal.json --successors private/successors --result private/reconciled.csv',
@@ -65,6 +76,8 @@ const VERIFICATIONS = [
   '--manifest matching/manifest.json matching/pair-1.json',
   '--manifest matching/manifest.json matching/pair-2.json --successors matching/successors',
   '--manifest matching/manifest.json matching/receipt.json --receipt',
+  '--manifest faults/manifest.json faults/oprf-evidence.json --oprf-evidence',
+  '--manifest faults/west.pub.json faults/complaint.json --complaint',
 ];
 
 const MAIN = resolve('dist/cli/main.js');
@@ -116,6 +129,66 @@ async function recordShared(): Promise<void> {
   keep('out', ['manifest.json', 'seal.json', 'reconciled.csv', 'tree.bin'], 'shared');
   await concordat('receipt --key 1 --out release/shared/receipt.json');
   await concordat('receipt --key 9 --absent --out release/shared/absence.json');
+}
+
+/** The same dry run without the adversary, under a manifest that requires proofs of statistics. */
+async function recordProofs(): Promise<void> {
+  const files = TABLE_BANKS.map((bank) => `${bank}.csv`).join(' ');
+  await concordat(`reconcile ${files} --schema schema.json --proofs required --seed 1 --out proven`);
+  keep('proven', ['manifest.json', 'seal.json'], 'proofs');
+}
+
+/** Evidence that west has signed a false answer to an OPRF request. */
+async function recordOprfEvidence(): Promise<void> {
+  const suite = await loadSuite();
+  const { manifest, secrets } = createLocalConsortium({
+    name: 'faults',
+    ids: TABLE_BANKS,
+    faults: 1,
+    schema: parseSchema(TABLE_SCHEMA),
+    suite,
+    random: new Random(1),
+    oprf: { allowances: TABLE_BANKS.map(() => 100) },
+  });
+  const server = manifest.indexOf('west');
+  const blinded = manifest.oprf!.commitments[0]!;
+  const heading = { client: 0, server, version: 1, left: 0, batch: batchId(blinded) };
+  const answer = signOprfMessage(
+    { manifest, secrets: secrets[server]!, identity: suite.identity },
+    { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
+  );
+  write('release/faults/manifest.json', manifestDocument(manifest));
+  write(
+    'release/faults/oprf-evidence.json',
+    oprfEvidenceJson(encode(oprfEvidenceCodec, { blinded, answer })),
+  );
+}
+
+/** North's complaint in a setup in which west has signed a dealing with an altered share for it. */
+async function recordComplaint(): Promise<void> {
+  const suite = await loadSuite();
+  const filesOf = (kind: string) => TABLE_BANKS.map((bank) => `${bank}.${kind}.json`).join(' ');
+  write('setup/schema.json', TABLE_SCHEMA);
+  for (const bank of TABLE_BANKS) await concordat(`keygen --id ${bank} --kdf-cost 10`, 'setup');
+  await concordat(`manifest --schema schema.json ${filesOf('pub')}`, 'setup');
+  for (const bank of TABLE_BANKS)
+    await concordat(`reveal --keystore ${bank}.keystore.json manifest.proposal.json`, 'setup');
+
+  const reveal = JSON.parse(readFileSync(at('setup/west.reveal.json'), 'utf8'));
+  const dealing = fromHex(reveal.dealing);
+  // The body ends with one share of 32 bytes for each bank, in the manifest's order: east, north, south, west.
+  const body = dealing.subarray(0, -64);
+  body[body.length - 3 * 32]! ^= 1;
+  const generation = dkgOf(readSetupFile(at('setup/manifest.proposal.json'), ['proposal']).proposal)!;
+  const west = await openKeystore(at('setup/west.keystore.json'), { password: PASSWORD }, suite.bls);
+  dealing.set(suite.identity.sign(west.identity, generation.dealingDigest(3, body)), body.length);
+  write('setup/west.reveal.json', { ...reveal, dealing: toHex(dealing) });
+
+  // The command refuses to sign, and writes the complaint.
+  const sign = `sign --keystore north.keystore.json manifest.proposal.json ${filesOf('reveal')}`;
+  await concordat(sign, 'setup').catch(() => {});
+  keep('setup', ['west.pub.json'], 'faults');
+  cpSync(at('setup/against-west.complaint.json'), at('release/faults/complaint.json'));
 }
 
 async function recordPartitions(): Promise<void> {
@@ -213,6 +286,9 @@ async function recordMatching(): Promise<void> {
 
 try {
   await recordShared();
+  await recordProofs();
+  await recordOprfEvidence();
+  await recordComplaint();
   await recordPartitions();
   await recordPrivate();
   await recordMatching();
