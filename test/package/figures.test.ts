@@ -33,7 +33,7 @@ async function outputOf(command: string): Promise<string> {
 
 const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree|ran on \d+ keys/g;
 
-const sections = ['README.md', 'docs/evaluation.md'].flatMap((file) =>
+const sections = ['README.md', 'docs/evaluation.md', 'docs/tutorials/message-sizes.md'].flatMap((file) =>
   textOf(file)
     .split(/^## /m)
     .map((text) => ({
