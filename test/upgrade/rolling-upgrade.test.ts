@@ -255,8 +255,8 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
       const [, from, to] = wordsOf(line, 'south');
       renameSync(folder.at(from!), folder.at(to!));
     }
-    const node = await startNode(RELEASED, 'south');
     rmSync(folder.at('south/state-2'), { recursive: true });
+    const node = await startNode(RELEASED, 'south');
     expect(logged('restored copy', [node])).toHaveLength(1);
     await waitForLine(node, 'recovered');
     for (let epochs = 0; epochs < 3; epochs++) expect((await sealNextEpoch()).inputs).not.toContain('south');

@@ -94,7 +94,10 @@ function restoreFromCopy(copy: string, directory: string): void {
       directory,
       `its migration was interrupted, and ${copy} is gone: move it away, and start once with --log lost`,
     );
-  for (const { name, isFolder } of entriesOf(directory)) if (!isFolder) rmSync(join(directory, name));
+  // The folders that the copy has stay, because they hold the locks.
+  const kept = new Set([...entriesOf(copy)].filter(({ isFolder }) => isFolder).map(({ name }) => name));
+  for (const { name, isFolder } of [...entriesOf(directory)])
+    if (!isFolder || !kept.has(name)) rmSync(join(directory, name), { recursive: true, force: true });
   copyTree(copy, directory);
 }
 

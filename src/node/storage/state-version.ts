@@ -72,21 +72,21 @@ export function readStateLabel(directory: string, newest = STATE_VERSION): State
   // Every release keeps the checksum and this member as they are, so a flipped bit never passes for another version.
   const { version } = readChecksummed(v.object({ version: integerIn(1) }), file);
   asInput(directory, () => expectVersion('state folder', version, 1, newest));
-  expectCopiesUnused(directory, version);
+  expectCopiesUnused(directory);
   return readChecksummed(labelShape, file);
 }
 
-/** Refuses a folder whose copy has lost its mark. A node has then run on the copy, and signed what these logs lack. */
-function expectCopiesUnused(directory: string, version: number): void {
-  const shape = v.pick(labelShape, ['version', 'isCopy']);
+/**
+ * Refuses a folder whose copy has no mark. A node has then run on both, and nothing shows which ran last, so the logs of
+ * either may lack a signature.
+ */
+function expectCopiesUnused(directory: string): void {
   for (const name of readdirSync(directory).filter((each) => each.startsWith('copy-of-version-'))) {
     const file = join(directory, name, LABEL_FILE);
-    const copy = existsSync(file) ? readChecksummed(shape, file) : null;
-    // A newer version is the migrated state, left there by a rollback that exchanged the contents of the two folders.
-    if (copy && !copy.isCopy && copy.version <= version)
+    if (existsSync(file) && !readChecksummed(v.pick(labelShape, ['isCopy']), file).isCopy)
       inputError(
         directory,
-        `a node has run on its ${name}, so its logs are out of date: put that copy in its place`,
+        `a node has run on its ${name}, so either may be out of date: move the whole folder away, and start once with --log lost`,
       );
   }
 }

@@ -14,7 +14,7 @@ import {
   writeStateLabel,
 } from '../../../src/node/storage/state-version.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { readFileSync, rmSync, writeFileSync } from '../../../src/system/files.js';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from '../../../src/system/files.js';
 import { makeDirectory, replaceFile } from '../../../src/system/output.js';
 import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
@@ -158,20 +158,31 @@ describe('the migration of a state folder', () => {
     expect(computer.contentsOf(STATE).files).toEqual({ ...AFTER, 'tokens/second': '' });
   });
 
-  it.each([{ version: 1 }, { version: 3, migratingFrom: 1 }, { version: 3 }])(
-    'is refused once a node has run on the copy inside the folder: %j',
-    async (stage) => {
-      const computer = new Computer({ ...OWN_LABEL, ...stage });
-      computer.operate(() => writeStateLabel(COPY, OWN_LABEL));
-      await expect(computer.migrate()).rejects.toThrow('a node has run on its copy-of-version-1');
-    },
-  );
+  it.each([
+    [{ version: 1 }, 1],
+    [{ version: 3, migratingFrom: 1 }, 1],
+    [{ version: 3 }, 1],
+    // A later release has run on the copy, or the folder and its copy were exchanged.
+    [{ version: 2 }, 3],
+  ])('is refused once a node has run on the copy inside the folder: %j, %d', async (stage, version) => {
+    const computer = new Computer({ ...OWN_LABEL, ...stage });
+    computer.operate(() => writeStateLabel(COPY, { ...OWN_LABEL, version }));
+    await expect(computer.migrate()).rejects.toThrow(/a node has run on its copy-of-version-1.*--log lost/);
+  });
 
-  it('is repeated after a rollback that exchanged the contents of the folder and its copy', async () => {
+  it('removes the folders that an interrupted attempt has made', async () => {
     const computer = new Computer();
-    computer.operate(() => writeStateLabel(COPY, { ...OWN_LABEL, version: 3 }));
-    await computer.migrate();
-    computer.expectMigrated();
+    const moveCache: Migration = (directory) => {
+      mkdirSync(join(directory, 'caches'));
+      renameSync(join(directory, 'oprf'), join(directory, 'caches/oprf'));
+    };
+    const interrupt = () => Promise.reject(new Error('interrupted'));
+    await expect(computer.migrate([moveCache, interrupt])).rejects.toThrow('interrupted');
+    await computer.migrate([moveCache, () => {}]);
+    expect(computer.contentsOf(STATE).files).toEqual({
+      'from-0/log': 'votes',
+      'caches/oprf/cache': 'elements',
+    });
   });
 
   it('is refused while a node has its store open', async () => {
