@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
@@ -96,6 +96,29 @@ describe('a node’s file of a newer version', () => {
     expect(
       refusal(await run('receipt --manifest left/manifest.json left/results/000001 --match 1'), 2),
     ).toMatch(NEWER);
+  });
+
+  it('is refused by `receipt`, if it is the manifest whose protocol encodes those proofs', async () => {
+    const { folder, run } = nodesOf(release);
+    const canonical = folder.json('left/manifest.json').canonical!;
+    folder.alter('left/manifest.json', { canonical: `${canonical.slice(0, 4)}0063${canonical.slice(8)}` });
+    folder.write(
+      'left/results/000001/proofs.jsonl',
+      '{"format":"concordat-match-proofs","version":1}\n"ff"\n',
+    );
+    expect(
+      refusal(await run('receipt --manifest left/manifest.json left/results/000001 --match 1'), 2),
+    ).toMatch(NEWER);
+  });
+
+  it('is refused by `log verify`, and not reported as damaged', async () => {
+    const { folder, run } = nodesOf(release);
+    folder.write('north/state/version.json', withChecksum('{"version":99}'));
+    const history = folder.at('north/state/from-0/history');
+    const bytes = readFileSync(history);
+    writeFileSync(history, bytes.with(200, bytes[200]! ^ 1));
+    const command = 'log verify north/state/from-0 --manifest north/manifest.json --bank north';
+    expect(refusal(await run(command), 2)).toMatch(NEWER);
   });
 
   it.each(['results/000001/observations.json', 'ledger/secret.json', 'ledger/journal/00000001.json'])(

@@ -60,13 +60,14 @@ async function writeReceipt(folder: string, match: number, flags: Flags): Promis
     );
   expectFile(out);
   expectNoInput(dirname(out), [basename(out)], [manifestFile, proofsFile, join(folder, 'matched.csv')]);
+  // The manifest comes first, because proofs of another protocol version would look damaged.
+  const manifestJson = readJson(manifestFile);
+  const suite = await loadSuite();
+  const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
   const proofs = readInput(proofsFile, MAX_PROOFS_BYTES);
   const found = asVerification(proofsFile, () => findMatch(proofs, match));
   if (typeof found === 'number')
     return usageError(`--match: there is no match ${match}, because matched.csv has only ${grouped(found)}`);
-  const manifestJson = readJson(manifestFile);
-  const suite = await loadSuite();
-  const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
   // A node keeps its later manifests beside its first.
   const successors = join(dirname(manifestFile), 'successors');
   const isLater = !equalBytes(found.source.coSigned.result.consortiumId, manifest.consortiumId);
