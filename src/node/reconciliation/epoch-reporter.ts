@@ -19,7 +19,7 @@ import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfigu
 import { basesPath } from '../storage/store.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
-import { describeStall, MissedTimesCause } from './stall-text.js';
+import { DelayAccount, describeStall } from './stall-text.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {
@@ -34,7 +34,7 @@ export class EpochReporter {
   #retried = -1;
   /** The epoch and the code of the error with which the last read failed, or null if it succeeded. */
   #unreadable: { readonly epoch: number; readonly code: string } | null = null;
-  readonly #missedTimesCause = new MissedTimesCause();
+  readonly #delays = new DelayAccount((bank) => this.nameOf(bank));
 
   constructor(
     private readonly consortium: ConsortiumConfiguration,
@@ -157,11 +157,7 @@ export class EpochReporter {
         });
         return;
       case 'missed': {
-        const stall = this.barrier.stall(now());
-        const { parameters } = this.consortium.manifest;
-        const reason = stall
-          ? this.#describe(stall)
-          : this.#missedTimesCause.describe(output.banks, parameters, (bank) => this.nameOf(bank));
+        const reason = this.#delays.close(output.banks);
         log.alert('warn', 'scheduled times missed', { missed: output.missedTimes, reason });
         return;
       }
@@ -185,7 +181,7 @@ export class EpochReporter {
     const { barrier } = this;
     const { monitor, log } = this.service;
     const { epoch, wish, stage } = barrier.status;
-    this.#missedTimesCause.observe(barrier);
+    this.#delays.observe(barrier.stalls, now());
     if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
     if (stage !== 'ready') return;
     const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');

@@ -1,74 +1,67 @@
 /** Puts a stall of the start barrier, or missed scheduled times, into words for the log and for `/ready`. */
 
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
-import type { StartBarrier } from '../../protocol/barrier/start-barrier.js';
+import type { StallDetector } from '../../protocol/barrier/stall.js';
 import type { BarrierStage } from '../../protocol/barrier/status.js';
+import type { Instant } from '../../protocol/barrier/time.js';
+
+type NameOf = (bank: number) => string;
 
 /** Says first what keeps each bank from starting, then which epoch waits and which start each bank asks for. */
-export function describeStall(stall: Stall, nameOf: (bank: number) => string): string {
-  const cause =
-    joinClauses(
-      stall.banks.map((bank) => obstacleOf(bank, stall.epoch)),
-      nameOf,
-    ) || 'the banks have no common start time, or still read their exports';
-  return `${cause}. Epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
+export function describeStall(stall: Stall, nameOf: NameOf): string {
+  const causes = causesOf(stall, nameOf).join('; ');
+  return `${causes}. Epoch ${stall.epoch} is due and has not begun: ${describeBanks(stall, nameOf)}`;
 }
 
 /**
- * Explains scheduled times that were missed although epochs begin. A bank's stage at one instant says little about
- * that, because even a bank that delays every epoch passes through the ordinary stages in each.
+ * Explains missed scheduled times by measuring how long each cause lasts while the bank is behind its schedule. The
+ * state at one instant says little, because even a bank that delays every epoch passes through the ordinary stages.
  */
-export class MissedTimesCause {
-  /** The stage in which each bank's latest preparation has ended. */
-  readonly #outcomes = new Map<number, BarrierStage>();
-  /** The last epoch for which this bank has stopped waiting, and the banks that were not ready then. */
-  #lastStart: { readonly epoch: number; readonly without: readonly number[] } = { epoch: -1, without: [] };
-  /** The count of missed times, and each bank's obstacle at the last of them. The warning may come a minute later. */
-  #lastMiss = { count: 0, obstacles: new Map<number, string>() };
+export class DelayAccount {
+  /** The milliseconds of each cause, since the last warning or since the bank was last on schedule. */
+  readonly #durations = new Map<string, number>();
+  #lastTick = { at: 0, causes: [] as string[] };
+  /** The count of missed times, and the durations at the last of them. The warning may come a minute later. */
+  #lastMiss = { count: 0, durations: new Map<string, number>() };
 
-  /** Notes the banks' stages. Call it after each tick of the barrier. */
-  observe(barrier: StartBarrier): void {
-    for (const [bank, { stage }] of barrier.board.statuses) {
-      // A bank without budget falls behind, and is unavailable whenever it catches up.
-      const isConsequence = stage === 'unavailable' && this.#outcomes.get(bank) === 'out-of-budget';
-      if (stage !== 'waiting' && stage !== 'evaluating' && !isConsequence) this.#outcomes.set(bank, stage);
-    }
-    const { epoch, stage } = barrier.status;
-    if (stage === 'go' && epoch > this.#lastStart.epoch)
-      this.#lastStart = { epoch, without: barrier.awaited() };
-    const count = barrier.stalls.missedTimes;
-    if (count === this.#lastMiss.count) return;
-    const obstacles = new Map(this.#lastStart.without.map((bank) => [bank, 'was not ready in time']));
-    for (const [bank, outcome] of this.#outcomes) {
-      const obstacle = OBSTACLES[outcome];
-      if (obstacle) obstacles.set(bank, obstacle);
-    }
-    this.#lastMiss = { count, obstacles };
+  constructor(private readonly nameOf: NameOf) {}
+
+  /** Adds the time since the last call to the causes that held then. Call it after each tick of the barrier. */
+  observe(stalls: StallDetector, now: Instant): void {
+    const durations = this.#durations;
+    const { at, causes } = this.#lastTick;
+    for (const cause of causes) durations.set(cause, (durations.get(cause) ?? 0) + now.elapsed - at);
+    if (stalls.missedTimes > this.#lastMiss.count)
+      this.#lastMiss = { count: stalls.missedTimes, durations: new Map(durations) };
+    const wait = stalls.waiting(now);
+    const current = wait ? causesOf(wait, this.nameOf) : ['an epoch is under way'];
+    this.#lastTick = { at: now.elapsed, causes: stalls.isBehind ? current : [] };
+    if (!stalls.isBehind) durations.clear();
   }
 
-  /** Says first which banks have delayed the epochs and why, then which start each bank asks for. */
-  describe(
-    banks: readonly StalledBank[],
-    { delta, reconcileFunction }: Manifest['parameters'],
-    nameOf: (bank: number) => string,
-  ): string {
-    const clauses = banks.map(({ isPresent, clockOffsetMs }, bank) => {
-      if (!isPresent) return 'is not linked';
-      // The delay of a status alone explains an offset of up to Δ.
-      if (Math.abs(clockOffsetMs ?? 0) > 2 * delta) return 'has a clock that differs from ours';
-      return this.#lastMiss.obstacles.get(bank);
-    });
-    const slow = reconcileFunction ? 'epochs, with their reconcile function,' : 'epochs';
-    const cause =
-      joinClauses(clauses, nameOf) || `${slow} outlast the schedule’s period, or the banks’ schedules differ`;
-    return `${cause}. The banks now: ${describeBanks({ banks }, nameOf)}`;
+  /** Returns the text of a warning, and begins a new account. Causes that lasted less than half the longest are left out. */
+  close(banks: readonly StalledBank[]): string {
+    const durations = [...this.#lastMiss.durations].sort(([, one], [, other]) => other - one);
+    const causes = durations
+      .filter(([, ms]) => 2 * ms >= durations[0]![1])
+      .map(([cause, ms]) => `${cause} (for ${Math.ceil(ms / 1000)} s)`);
+    this.#durations.clear();
+    return `${causes.join('; ')}. The banks now: ${describeBanks({ banks }, this.nameOf)}`;
   }
 }
 
-/** Puts each bank's name before its predicate, and leaves out the banks that have none. */
-const joinClauses = (predicates: readonly (string | undefined)[], nameOf: (bank: number) => string): string =>
-  predicates.flatMap((predicate, bank) => (predicate ? [`${nameOf(bank)} ${predicate}`] : [])).join('; ');
+/** Returns a clause for each bank that something keeps from starting the epoch, and one if the others do not meet. */
+function causesOf({ epoch, banks }: Stall, nameOf: NameOf): string[] {
+  const causes = [];
+  const starts = new Set<number>();
+  for (const [index, bank] of banks.entries()) {
+    const obstacle = obstacleOf(bank, epoch);
+    if (obstacle) causes.push(`${nameOf(index)} ${obstacle}`);
+    else if (bank.status?.epoch === epoch) starts.add(bank.status.wish);
+  }
+  if (starts.size > 1) causes.push('the banks’ clocks or schedules give different start times');
+  return causes.length > 0 ? causes : ['the banks are exchanging the messages that start an epoch'];
+}
 
 /** The stages that keep a bank from starting, each as the predicate of a sentence. */
 const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
@@ -81,13 +74,16 @@ const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
 function obstacleOf({ isPresent, status }: StalledBank, epoch: number): string | undefined {
   if (!isPresent) return 'is not linked';
   if (!status) return 'has sent no status';
-  if (status.epoch !== epoch) return `is in epoch ${status.epoch}`;
+  // A bank that is past the epoch holds nobody up.
+  if (status.epoch > epoch) return undefined;
+  if (status.epoch < epoch) return OBSTACLES[status.stage] ?? 'is in an earlier epoch';
   if (status.decision === 'stop') return 'has stopped for a new manifest';
+  if (status.stage === 'waiting' && status.run > 0) return 'still reads its records';
   return OBSTACLES[status.stage] ?? (status.wish === 0 ? 'has not asked for the epoch' : undefined);
 }
 
 /** Says which start each bank last asked for, whether it is ready, and how far its clock is from this bank's. */
-const describeBanks = ({ banks }: Pick<Stall, 'banks'>, nameOf: (bank: number) => string): string =>
+const describeBanks = ({ banks }: Pick<Stall, 'banks'>, nameOf: NameOf): string =>
   banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank)})`).join(', ');
 
 function describeBank({ isPresent, status, clockOffsetMs }: StalledBank): string {

@@ -18,10 +18,13 @@ interface Setting {
   readonly gatherMs?: number;
   readonly allowances?: number[];
   readonly records?: ClusterOptions['records'];
+  /** Causes faults once the banks have started. */
+  readonly disturb?: (cluster: Cluster) => unknown;
 }
 
 /** Runs banks on a schedule of ten seconds, and returns one bank's warnings and the status of the first. */
-async function run({ banks = 4, leadMs = 0, observer = 'a', gatherMs = 4000, allowances, records }: Setting) {
+async function run(setting: Setting) {
+  const { banks = 4, leadMs = 0, observer = 'a', gatherMs = 4000, allowances, records, disturb } = setting;
   const warnings: LogFields[] = [];
   const cluster = new Cluster({
     ...cryptography(),
@@ -45,6 +48,7 @@ async function run({ banks = 4, leadMs = 0, observer = 'a', gatherMs = 4000, all
     node.computer.clockOffset += i * leadMs;
     await node.start();
   }
+  await disturb?.(cluster);
   await cluster.scheduler.advance(10_000 * SCHEDULED_TIMES + 2000 - cluster.scheduler.now);
   return { warnings, status: nodes[0]!.handle!.status() };
 }
@@ -62,38 +66,62 @@ it('a bare quorum whose clocks are a period apart keeps sealing, and reports the
   expect(warnings[0]!.missed).toBe(2);
   // The last two times may still get an epoch.
   expect(status.epoch + Number(warnings.at(-1)!.missed)).toBe(SCHEDULED_TIMES - 2);
-  expect(warnings[0]!.reason).toMatch(
-    /^b has a clock that differs from ours; c has a clock .*; d is not linked/,
-  );
+  expect(warnings[0]!.reason).toMatch(/clocks or schedules give different start times \(for \d+ s\)/);
   expect(warnings[0]!.reason).toMatch(/b \(.*offset \+11 s\), c \(.*offset \+22 s\), d \(not linked/);
 });
 
-const causes = (warnings: LogFields[]) => new Set(warnings.map(({ reason }) => `${reason}`.split('. ')[0]));
+/** Returns the longest cause of each warning, without its duration. */
+const causes = (warnings: LogFields[]) => warnings.map(({ reason }) => `${reason}`.split(' (for ')[0]);
 
-it('names the banks that are down', async () => {
-  const { warnings } = await run({ banks: 2 });
-  expect(causes(warnings)).toEqual(new Set(['c is not linked; d is not linked']));
+it('names the banks that were down, even if they are back before the warning is due', async () => {
+  const { warnings } = await run({
+    async disturb({ nodes, scheduler }) {
+      const down = [nodes.get('c')!, nodes.get('d')!];
+      for (const node of down) node.computer.crash('kill');
+      await scheduler.advance(75_000);
+      for (const node of down) await node.start();
+    },
+  });
+  expect(warnings.length).toBe(2);
+  for (const { reason } of warnings) expect(reason).toMatch(/^([cd] is not linked \(for \d+ s\)[;.] ){2}The/);
 });
 
-it('names a bank that is out of OPRF budget whatever its stage is at the instant of the warning', async () => {
-  const { warnings, status } = await run({
+it('blames no bank for a slow network, although some are ready later than others', async () => {
+  const { warnings } = await run({
+    gatherMs: 1,
+    disturb({ network }) {
+      network.maxLatencyMs = 1900;
+    },
+  });
+  expect(new Set(causes(warnings))).toEqual(new Set(['an epoch is under way']));
+});
+
+it('names the obstacle that a bank has had since the last warning, and no harmless offset of a clock', async () => {
+  let isExportMissing = false;
+  const { warnings } = await run({
+    leadMs: 1500,
     gatherMs: 19_000,
     allowances: [100, 100, 100, 1],
-    // Bank d never has the sealed rows, whose outputs would cost it nothing.
-    records: (bank) => Array.from({ length: 5 }, (_, k) => ({ k, v: bank === 'd' ? 2 : 1 })),
+    records(bank) {
+      if (bank === 'd' && isExportMissing) throw new Error('no export');
+      // Bank d never has the sealed rows, whose outputs would cost it nothing.
+      return Array.from({ length: 5 }, (_, k) => ({ k, v: bank === 'd' ? 2 : 1 }));
+    },
+    async disturb({ scheduler }) {
+      await scheduler.advance(40_000);
+      isExportMissing = true;
+    },
   });
-  expect(status.epoch).toBeGreaterThan(3);
-  expect(warnings.length).toBeGreaterThan(1);
-  expect(causes(warnings)).toEqual(new Set(['d has used up its OPRF budget']));
+  expect(causes(warnings)[0]).toBe('d has used up its OPRF budget');
+  expect(causes(warnings).at(-1)).toMatch(/^d cannot take part/);
 });
 
-it('names the bank that has cost the times even if it is back before the warning is due', async () => {
+it('a bank that has fallen behind names its own obstacle, and not the banks that are ahead', async () => {
   const { warnings } = await run({
     gatherMs: 19_000,
     allowances: [100, 100, 100, 1],
     records: () => Array.from({ length: 5 }, (_, k) => ({ k, v: 1 })),
     observer: 'd',
   });
-  expect(warnings.length).toBe(2);
-  expect(causes(warnings)).toEqual(new Set(['d has used up its OPRF budget']));
+  expect(causes(warnings)).toEqual(['d has used up its OPRF budget', 'd has used up its OPRF budget']);
 });

@@ -1,15 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
-import { describeStall, MissedTimesCause } from '../../../src/node/reconciliation/stall-text.js';
-import {
-  type BarrierStage,
-  decodeBarrierStatus,
-  encodeBarrierStatus,
-} from '../../../src/protocol/barrier/status.js';
+import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
+import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
-import { DAY, DELTA, Driver, EPOCH, NOON, statusOf } from './driver.js';
+import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 describe('the start barrier and the reconfiguration handshake', () => {
   it.each(Object.entries(barrierAttacks()))('keep their guarantees: %s', (_, attack) => {
@@ -70,7 +65,7 @@ describe('a stall', () => {
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
     expect(describeStall(bank.barrier.stall(later)!, (index) => 'abcd'[index]!)).toBe(
-      'b cannot take part, for example because its export is missing or too old; c is in epoch 0; d is not linked. ' +
+      'b cannot take part, for example because its export is missing or too old; c is in an earlier epoch; d is not linked. ' +
         'Epoch 1 is due and has not begun: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
         'b (not ready, clock offset +11 s), ' +
         'c (not ready, asks to start at 9007199254740991, clock offset -3 s), d (not linked, no status)',
@@ -88,7 +83,9 @@ it.each([
   [statusOf({ run: NOON, stage: 'withdrawn' }), 'a has withdrawn its records and needs a later start'],
   [statusOf({ run: NOON, stage: 'out-of-budget' }), 'a has used up its OPRF budget'],
   [statusOf({ run: NOON, stage: 'evaluating' }), 'a still waits for OPRF evaluations'],
-  [statusOf({ wish: NOON }), 'the banks have no common start time, or still read their exports'],
+  [statusOf({ epoch: 0, stage: 'out-of-budget' }), 'a has used up its OPRF budget'],
+  [statusOf({ run: NOON }), 'a still reads its records'],
+  [statusOf({ run: NOON, stage: 'ready' }), 'the banks are exchanging the messages that start an epoch'],
 ])('the text of a stall opens with its cause, case %#', (status, cause) => {
   const banks = [{ isPresent: true, status, clockOffsetMs: null }];
   const text = describeStall({ epoch: EPOCH, waitedMs: 0, banks }, () => 'a');
@@ -96,38 +93,12 @@ it.each([
   expect(text).not.toMatch(/wish|stage/);
 });
 
-describe('the cause of missed times', () => {
-  /** Lets bank d pass through the stages while the others begin the epoch, and returns the cause that bank a gives. */
-  function causeAfter(stages: readonly BarrierStage[], clockOffsetMs = 0): string {
-    const cause = new MissedTimesCause();
-    const bank = new Driver().at(NOON);
-    const go = statusOf({ run: NOON, stage: 'go' });
-    for (const stage of stages) cause.observe(bank.hear([go, go, statusOf({ run: NOON, stage })]).barrier);
-    bank.barrier.stalls.missedTimes++;
-    cause.observe(bank.barrier);
-    const banks = [null, 0, 0, clockOffsetMs].map((offset) => ({
-      isPresent: true,
-      status: go,
-      clockOffsetMs: offset,
-    }));
-    const parameters = { delta: DELTA } as Manifest['parameters'];
-    return cause.describe(banks, parameters, (index) => 'abcd'[index]!).split('. ')[0]!;
-  }
-  const SLOW = 'epochs outlast the schedule’s period, or the banks’ schedules differ';
-
-  it.each<[BarrierStage[], string]>([
-    [['out-of-budget', 'unavailable', 'waiting', 'evaluating'], 'd has used up its OPRF budget'],
-    [['out-of-budget', 'ready'], 'd was not ready in time'],
-    [['waiting'], 'd was not ready in time'],
-    [['ready', 'waiting'], SLOW],
-  ])('after the stages %j is: %s', (stages, cause) => {
-    expect(causeAfter(stages)).toBe(cause);
-  });
-
-  it('is a clock only if the delay of a message cannot explain its offset', () => {
-    expect(causeAfter(['ready'], -DELTA)).toBe(SLOW);
-    expect(causeAfter(['ready'], -3 * DELTA)).toBe('d has a clock that differs from ours');
-  });
+it('the text of a stall blames neither a bank that is ahead, nor one of the banks that ask for different times', () => {
+  const statuses = [statusOf({ wish: NOON }), statusOf({ wish: NOON + 1 }), statusOf({ epoch: EPOCH + 1 })];
+  const banks = statuses.map((status) => ({ isPresent: true, status, clockOffsetMs: null }));
+  expect(describeStall({ epoch: EPOCH, waitedMs: 0, banks }, String).split('. ')[0]).toBe(
+    'the banks’ clocks or schedules give different start times',
+  );
 });
 
 describe('a run number', () => {
