@@ -7,6 +7,9 @@ import type { Instant } from '../../protocol/barrier/time.js';
 
 type NameOf = (bank: number) => string;
 
+/** The time without a tick after which the delay is this node's own, because it has not watched the others. */
+const MAX_TICK_GAP_MS = 5000;
+
 /** Says first what keeps each bank from starting, then which epoch waits and which start each bank asks for. */
 export function describeStall(stall: Stall, nameOf: NameOf): string {
   const causes = causesOf(stall, nameOf).join('; ');
@@ -30,7 +33,10 @@ export class DelayAccount {
   observe(stalls: StallDetector, now: Instant): void {
     const durations = this.#durations;
     const { at, causes } = this.#lastTick;
-    for (const cause of causes) durations.set(cause, (durations.get(cause) ?? 0) + now.elapsed - at);
+    const ms = now.elapsed - at;
+    const wasPaused = causes.length > 0 && ms > MAX_TICK_GAP_MS;
+    for (const cause of wasPaused ? ['this node is busy or suspended'] : causes)
+      durations.set(cause, (durations.get(cause) ?? 0) + ms);
     if (stalls.missedTimes > this.#lastMiss.count)
       this.#lastMiss = { count: stalls.missedTimes, durations: new Map(durations) };
     const wait = stalls.waiting(now);

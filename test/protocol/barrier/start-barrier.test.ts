@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
-import { describeStall } from '../../../src/node/reconciliation/stall-text.js';
+import { DelayAccount, describeStall } from '../../../src/node/reconciliation/stall-text.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
@@ -99,6 +99,13 @@ it('the text of a stall blames neither a bank that is ahead, nor one of the bank
   expect(describeStall({ epoch: EPOCH, waitedMs: 0, banks }, String).split('. ')[0]).toBe(
     'the banks’ clocks or schedules give different start times',
   );
+});
+
+it('a node that was suspended does not blame the banks for which it was waiting', () => {
+  const delays = new DelayAccount(String);
+  const bank = new Driver();
+  for (const days of [0, 1, 2]) delays.observe(bank.at(NOON + days * DAY).tick().barrier.stalls, bank.now);
+  expect(delays.close([])).toMatch(/^this node is busy or suspended \(for 172800 s\)\. /);
 });
 
 describe('a run number', () => {
