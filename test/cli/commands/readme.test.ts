@@ -29,6 +29,16 @@ it('the evaluators’ command prints at most 40 lines, with each fact once and e
     expect(text.split(fact), fact).toHaveLength(2);
 });
 
+it('the evaluators’ command for mixed types gives a table with a value of every type', async () => {
+  const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
+  const words = /^npx concordat (reconcile .*)/m.exec(page)![1]!.split(' ');
+  const located = words.map((word) => (word.startsWith('examples/') ? join(ROOT, word) : word));
+  const { stdout } = await concordat(cwd, ...located);
+  expect(linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
+  const table = readFileSync(join(cwd, 'out/reconciled.csv'), 'utf8');
+  expect(table).toContain('2024-12-30,1234.50,2024-12-30T07:30:00.123Z,Müller & Söhne,true');
+});
+
 describe('the README', () => {
   it('has at most 1,200 words', () => expect(readme.match(/\S+/g)!.length).toBeLessThanOrEqual(1200));
 
