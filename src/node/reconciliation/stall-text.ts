@@ -39,25 +39,30 @@ export class DelayAccount {
       durations.set(cause, (durations.get(cause) ?? 0) + ms);
     if (stalls.missedTimes > this.#lastMiss.count)
       this.#lastMiss = { count: stalls.missedTimes, durations: new Map(durations) };
-    const wait = stalls.waiting(now);
-    const current = wait ? causesOf(wait, this.nameOf) : ['an epoch is under way'];
-    this.#lastTick = { at: now.elapsed, causes: stalls.isBehind ? current : [] };
-    if (!stalls.isBehind) durations.clear();
+    const backlog = stalls.backlog(now);
+    this.#lastTick = { at: now.elapsed, causes: backlog ? causesOf(backlog, this.nameOf) : [] };
+    if (!backlog) durations.clear();
   }
 
-  /** Returns the text of a warning, and begins a new account. Causes that lasted less than half the longest are left out. */
+  /** Returns the text of a warning, and begins a new account. Causes shorter than a tenth of the longest are left out. */
   close(banks: readonly StalledBank[]): string {
     const durations = [...this.#lastMiss.durations].sort(([, one], [, other]) => other - one);
     const causes = durations
-      .filter(([, ms]) => 2 * ms >= durations[0]![1])
+      .filter(([, ms]) => 10 * ms >= durations[0]![1])
       .map(([cause, ms]) => `${cause} (for ${Math.ceil(ms / 1000)} s)`);
     this.#durations.clear();
     return `${causes.join('; ')}. The banks now: ${describeBanks({ banks }, this.nameOf)}`;
   }
 }
 
-/** Returns a clause for each bank that something keeps from starting the epoch, and one if the others do not meet. */
-function causesOf({ epoch, banks }: Stall, nameOf: NameOf): string[] {
+/**
+ * Returns a clause for each bank that something keeps from starting the epoch, and one if the others do not meet. Such a
+ * bank also delays an epoch that is under way without it, because the leader waits for its commitment.
+ */
+function causesOf(
+  { epoch, banks, isUnderWay }: Omit<Stall, 'waitedMs'> & { readonly isUnderWay?: boolean },
+  nameOf: NameOf,
+): string[] {
   const causes = [];
   const starts = new Set<number>();
   for (const [index, bank] of banks.entries()) {
@@ -65,13 +70,14 @@ function causesOf({ epoch, banks }: Stall, nameOf: NameOf): string[] {
     if (obstacle) causes.push(`${nameOf(index)} ${obstacle}`);
     else if (bank.status?.epoch === epoch) starts.add(bank.status.wish);
   }
+  if (isUnderWay) return causes.length > 0 ? causes : ['an epoch is under way'];
   if (starts.size > 1) causes.push('the banks’ clocks or schedules give different start times');
   return causes.length > 0 ? causes : ['the banks are exchanging the messages that start an epoch'];
 }
 
 /** The stages that keep a bank from starting, each as the predicate of a sentence. */
 const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
-  unavailable: 'cannot take part, for example because its export is missing or too old',
+  unavailable: 'cannot take part, for example because its export is unusable or it is catching up',
   withdrawn: 'has withdrawn its records and needs a later start',
   'out-of-budget': 'has used up its OPRF budget',
   evaluating: 'still waits for OPRF evaluations',

@@ -73,22 +73,19 @@ export class StallDetector {
     outbox.output({ type: 'stalled', ...stall });
   }
 
-  /** Whether a scheduled time waits for its seal. */
-  get isBehind(): boolean {
-    return this.pending.count > 0;
-  }
-
-  /** Returns the state of all banks if an epoch has been due for at least `minMs` without being under way, or else null. */
-  waiting(now: Instant, minMs = 0): Stall | null {
-    if (!this.wait) return null;
-    const waitedMs = now.elapsed - this.wait.since;
-    return waitedMs < minMs ? null : { epoch: this.wait.epoch, waitedMs, banks: this.#describeBanks(now) };
+  /** Returns the state of all banks while a scheduled time waits for its seal, or else null. */
+  backlog(now: Instant): (Omit<Stall, 'waitedMs'> & { readonly isUnderWay: boolean }) | null {
+    const { count, epoch } = this.pending;
+    return count === 0 ? null : { epoch, banks: this.#describeBanks(now), isUnderWay: this.wait === null };
   }
 
   /** Returns the stall, or null if no epoch has waited for longer than an ordinary start takes. */
   current(now: Instant): Stall | null {
+    if (!this.wait) return null;
     const { delta, gatherMs = 2 * delta } = this.options;
-    return this.waiting(now, READ_MS + START_DELTAS * delta + gatherMs);
+    const waitedMs = now.elapsed - this.wait.since;
+    if (waitedMs < READ_MS + START_DELTAS * delta + gatherMs) return null;
+    return { epoch: this.wait.epoch, waitedMs, banks: this.#describeBanks(now) };
   }
 
   #describeBanks(now: Instant): StalledBank[] {

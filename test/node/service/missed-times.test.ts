@@ -16,6 +16,7 @@ interface Setting {
   /** The bank whose warnings are returned. */
   readonly observer?: string;
   readonly gatherMs?: number;
+  readonly delta?: number;
   readonly allowances?: number[];
   readonly records?: ClusterOptions['records'];
   /** Causes faults once the banks have started. */
@@ -31,7 +32,7 @@ async function run(setting: Setting) {
     banks: [...'abcd'],
     terms: {
       schema: SCHEMA,
-      parameters: { delta: 2000, statistics: 'none' },
+      parameters: { delta: setting.delta ?? 2000, statistics: 'none' },
       ...(allowances && { oprf: { allowances } }),
     },
     random: new Random(1),
@@ -86,7 +87,7 @@ it('names the banks that were down, even if they are back before the warning is 
   for (const { reason } of warnings) expect(reason).toMatch(/^([cd] is not linked \(for \d+ s\)[;.] ){2}The/);
 });
 
-it('blames no bank for a slow network, although some are ready later than others', async () => {
+it('names no bank first on a slow network, although some are ready later than others', async () => {
   const { warnings } = await run({
     gatherMs: 1,
     disturb({ network }) {
@@ -114,6 +115,16 @@ it('names the obstacle that a bank has had since the last warning, and no harmle
   });
   expect(causes(warnings)[0]).toBe('d has used up its OPRF budget');
   expect(causes(warnings).at(-1)).toMatch(/^d cannot take part/);
+});
+
+it('names a bank that the barrier does not wait for, and the leader does', async () => {
+  const { warnings } = await run({
+    gatherMs: 1,
+    delta: 5000,
+    allowances: [100, 100, 100, 1],
+    records: (bank) => Array.from({ length: 5 }, (_, k) => ({ k, v: bank === 'd' ? 2 : 1 })),
+  });
+  expect(new Set(causes(warnings))).toEqual(new Set(['d has used up its OPRF budget']));
 });
 
 it('a bank that has fallen behind names its own obstacle, and not the banks that are ahead', async () => {

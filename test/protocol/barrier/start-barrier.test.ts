@@ -65,7 +65,7 @@ describe('a stall', () => {
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
     expect(describeStall(bank.barrier.stall(later)!, (index) => 'abcd'[index]!)).toBe(
-      'b cannot take part, for example because its export is missing or too old; c is in an earlier epoch; d is not linked. ' +
+      'b cannot take part, for example because its export is unusable or it is catching up; c is in an earlier epoch; d is not linked. ' +
         'Epoch 1 is due and has not begun: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
         'b (not ready, clock offset +11 s), ' +
         'c (not ready, asks to start at 9007199254740991, clock offset -3 s), d (not linked, no status)',
