@@ -46,6 +46,8 @@ export interface BarrierTick {
   readonly mayEnter: boolean;
   /** Whether the operator has requested the barrier's current epoch. */
   readonly isRequested: boolean;
+  /** Whether the bank cannot act on a `begin` output yet, as after the loss of its log. The epoch then still waits. */
+  readonly isStartHeld: boolean;
   /** Whether the export has changed since the last `records` input. */
   readonly isExportChanged: boolean;
   /** The state of the OPRF outputs for those records. It is `ready` under the shared profile. */

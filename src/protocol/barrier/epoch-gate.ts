@@ -111,9 +111,9 @@ export class EpochGate {
     return this.startedAt !== null;
   }
 
-  /** Whether the epoch is agreed, or the bank offers its records in a run that it has started. */
-  get isUnderWay(): boolean {
-    return this.isAgreed || (this.isStarted && !this.isWithdrawn);
+  /** Whether the bank offers its records in a run that it has started. */
+  get isOffering(): boolean {
+    return this.isStarted && !this.isWithdrawn;
   }
 
   /** Returns the banks that are not ready for this bank's run. */

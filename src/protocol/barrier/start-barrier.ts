@@ -222,7 +222,8 @@ export class StartBarrier {
     this.#announce(tick.linked, now);
     // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for one.
     const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
-    if (isDue && !gate.isUnderWay) this.stalls.onWaiting(gate.epoch, outbox, now);
+    const isUnderWay = gate.isAgreed || (gate.isOffering && !tick.isStartHeld);
+    if (isDue && !isUnderWay) this.stalls.onWaiting(gate.epoch, outbox, now);
     else this.stalls.clear();
     this.stalls.onSchedule(gate.epoch, due, outbox, now);
   }

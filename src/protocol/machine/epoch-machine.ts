@@ -347,6 +347,7 @@ export class EpochMachine {
       ...facts,
       type: 'tick',
       mayEnter: facts.mayEnter && state.base.name === 'held',
+      isStartHeld: state.run.name === 'waiting' || bank.hasAmnesia,
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,

@@ -6,7 +6,12 @@ import { drawBarrierScenario } from './scenario.js';
 
 /** In this seed the faults end in view 6, so the views outlast every wait of the barrier. */
 const LATE_VIEW = 900045;
-const SEEDS = IS_LONG ? [...Array.from({ length: 100 }, (_, i) => i + 1), LATE_VIEW] : [7, 11];
+/** In this seed a restored bank cannot start its runs, because too few banks answer its question about their epochs. */
+const HELD_START = 910006;
+const SEEDS = [
+  HELD_START,
+  ...(IS_LONG ? [...Array.from({ length: 100 }, (_, i) => i + 1), LATE_VIEW] : [7, 11]),
+];
 
 describe('the start barrier and the reconfiguration handshake of whole nodes', () => {
   it.each(Object.keys(SCENARIOS))('keep their guarantees when %s', (title) => attack(title));

@@ -146,6 +146,7 @@ export class Driver {
       linked: this.#linked,
       mayEnter: true,
       isRequested: false,
+      isStartHeld: false,
       isExportChanged: false,
       evaluation: 'ready',
       allowedWaitMs: 0,

@@ -74,6 +74,22 @@ describe('a stall', () => {
     expect(bank.barrier.stall(corrected)!.banks[1]!.clockOffsetMs).toBe(0);
     expect(bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON }).barrier.stall(later)).toBeNull();
   });
+
+  it.each([
+    [false, 0],
+    [true, 1],
+  ])(
+    'is reported although the barrier begins run after run, only if the start is held: %s',
+    (isStartHeld, count) => {
+      const bank = new Driver();
+      for (let second = 0; second < 60; second++) {
+        const go = statusOf({ run: NOON + (second < 35 ? 0 : 1), stage: 'go' });
+        bank.at(NOON + 1000 * second).hear([go, go, null], { isStartHeld });
+      }
+      expect(bank.emitted('begin')).toHaveLength(2);
+      expect(bank.emitted('stalled')).toHaveLength(count);
+    },
+  );
 });
 
 it.each([
