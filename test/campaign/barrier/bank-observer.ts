@@ -119,6 +119,8 @@ export class BankObserver {
         const backoff = Math.min(2 ** current.runs.size, MAX_BACKOFF);
         current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff };
         current.isWithdrawn = false;
+        // A poll would miss a run that is withdrawn within a second.
+        current.silentSince = null;
         this.#starts.shift()!(current.begun);
         break;
       }
