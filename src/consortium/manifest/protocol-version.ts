@@ -4,7 +4,7 @@
  */
 
 /** The newest version that this release knows. A new consortium gets it. */
-export const NEWEST_PROTOCOL = 8;
+export const NEWEST_PROTOCOL = 9;
 
 /** The oldest version that a node of this release runs: the one before the newest, once that was released. */
 export const OLDEST_RUNNING_PROTOCOL = 8;
