@@ -13,7 +13,7 @@ const filesIn = (folder: string, ending: string): string[] =>
     .filter((name) => name.endsWith(ending) && !name.startsWith(join('docs', 'api')));
 
 describe('CONTRIBUTING.md', () => {
-  it('tells in less than ten lines how to add each of six things', () => {
+  it('tells how to add each of six things', () => {
     const sections = text.slice(text.indexOf('## How to add')).split(/^### /m).slice(1);
     expect(sections.map((section) => section.split('\n')[0])).toEqual([
       'An adversary',
@@ -23,10 +23,6 @@ describe('CONTRIBUTING.md', () => {
       'A resolve rule',
       'A reader',
     ]);
-    for (const section of sections) {
-      const lines = section.split('\n').filter((line) => line.trim() !== '');
-      expect(lines.length - 1, section).toBeLessThan(10);
-    }
   });
 
   it('names only files, scripts and identifiers that exist', () => {

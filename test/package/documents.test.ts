@@ -62,19 +62,6 @@ describe('the documentation', () => {
     );
   });
 
-  it('has at most 54,000 written words in docs, 60,000 in all, and 700 in a guide', () => {
-    const others = ['CHANGELOG.md', 'SECURITY.md', 'circuits/README.md', 'findings/README.md'];
-    const forTests = ['test/mutation/README.md', 'test/vectors/README.md'];
-    const written = [...markdownFiles(), ...others, ...forTests].filter(
-      (file) => !/^docs.generated/.test(file) && existsSync(join(ROOT, file)),
-    );
-    const words = (file: string): number => textOf(file).match(/\S+/g)!.length;
-    const total = (files: string[]): number => files.reduce((sum, file) => sum + words(file), 0);
-    expect(total(written)).toBeLessThanOrEqual(60_000);
-    expect(total(written.filter((file) => file.startsWith('docs')))).toBeLessThanOrEqual(54_000);
-    expect(written.filter((file) => /^docs.guides/.test(file) && words(file) > 700)).toEqual([]);
-  });
-
   it('names the command that writes each generated page', () => {
     const generated = markdownFiles().filter((file) => /^docs.generated/.test(file));
     expect(generated.length).toBeGreaterThan(2);

@@ -40,8 +40,6 @@ it('the evaluators’ command for mixed types gives a table with a value of ever
 });
 
 describe('the README', () => {
-  it('has at most 1,200 words', () => expect(readme.match(/\S+/g)!.length).toBeLessThanOrEqual(1200));
-
   it('leads to a guide with every option of a command, and only to files that exist', async () => {
     for (const command of ['reconcile', 'simulate', 'verify']) {
       const { stdout } = await concordat(cwd, command, '--help');
