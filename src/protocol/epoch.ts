@@ -484,7 +484,7 @@ export class Epoch implements ConsensusApplication {
 
   /**
    * Whether the current view waits for a later run, because this bank has neither records for it nor a prepared
-   * value to finish. Such a view would fail however fast the network is, so it must not double the timeouts. The
+   * value to finish. Such a view would fail however fast the network is, so it must not raise the timeouts. The
    * bank still leaves it together with f + 1 others.
    */
   get #isPaused(): boolean {

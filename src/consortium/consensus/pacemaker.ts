@@ -1,6 +1,6 @@
 /**
  * The pacemaker: the timeouts of a view, and the collection of timeouts into timeout certificates. Timeouts
- * back off exponentially, and a bank joins a view change once f + 1 others have, both as in PBFT. Each
+ * grow from view to view, and a bank joins a view change once f + 1 others have, both as in PBFT. Each
  * timeout is the exact sum of the message delays that an honest leader may need; docs/reference/protocol.md, "Delays",
  * lists them.
  */
@@ -28,29 +28,31 @@ export const RESEND_TIMER = 'repeat';
 export const VIEW_TIMERS: readonly string[] = [NEW_VIEW_TIMER, PROGRESS_TIMER, LIMIT_TIMER];
 export const CONSENSUS_TIMERS: readonly string[] = [...VIEW_TIMERS, RESEND_TIMER];
 
-/**
- * The view timers double at most this often. A factor of 2^10 outlasts any delay that is worth waiting for.
- */
-const MAX_DOUBLINGS = 10;
+/** The view timers grow at most by this factor, which outlasts any delay that is worth waiting for. */
+const MAX_GROWTH = 1024;
 
-/** f and Δ, from which all timeouts of a view are computed. Δ does not include the time for proofs. */
-export type Pace = Pick<Committee, 'faults' | 'delta'>;
+/** The terms from which all timeouts of a view are computed. Δ does not include the time for proofs. */
+export type Pace = Pick<Committee, 'faults' | 'delta' | 'viewBackoff'>;
 
 /**
  * Returns the Δ that applies in a view, in milliseconds. It is the committee's in views 0 to f, at least one
- * of which has an honest leader, and doubles with each later view. All waits of a view are multiples of it,
+ * of which has an honest leader, and grows with each later view. All waits of a view are multiples of it,
  * so on a slow network some view eventually waits long enough.
+ *
+ * Views also fail because banks crash. With doubling, as in PBFT, the first view after such an outage is about as
+ * long as the outage. With linear growth, as in Tendermint, its length grows only with the outage's square root.
  */
-export function deltaIn({ faults, delta }: Pace, view: number): number {
-  return delta * 2 ** Math.min(Math.max(view - faults, 0), MAX_DOUBLINGS);
+export function deltaIn({ faults, delta, viewBackoff }: Pace, view: number): number {
+  const steps = Math.max(view - faults, 0);
+  return delta * Math.min(viewBackoff === 'linear' ? 1 + steps : 2 ** steps, MAX_GROWTH);
 }
 
 /**
- * Returns the milliseconds that a view allows for making and verifying proofs. They double from view to view
+ * Returns the milliseconds that a view allows for making and verifying proofs. They grow from view to view
  * as Δ does.
  */
-export const provingTimeIn = ({ faults, provingTime }: Committee, view: number): number =>
-  deltaIn({ faults, delta: provingTime }, view);
+export const provingTimeIn = ({ faults, provingTime, viewBackoff }: Committee, view: number): number =>
+  deltaIn({ faults, delta: provingTime, viewBackoff }, view);
 
 /**
  * Returns the milliseconds that a bank waits for the new-view message: Δ for the leader to enter the view, Δ
@@ -82,7 +84,7 @@ export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pa
 export const viewLimit = (pace: Pace, view: number): number => 28 * deltaIn(pace, view);
 
 /**
- * Returns the milliseconds after which a bank resends its timeout. It does not double, because no work is
+ * Returns the milliseconds after which a bank resends its timeout. It does not grow, because no work is
  * awaited. A view that goes well has ended by then.
  */
 export function resendInterval(delta: number): number {

@@ -41,7 +41,12 @@ import {
 import { defaultDisclosureRateLimit } from './payload-size.js';
 import { profileOf } from './profile.js';
 import { type ProofTerms, proofTermsCodec, proofTermsFault } from './proof-terms.js';
-import { NEWEST_PROTOCOL, OLDEST_VERIFIED_PROTOCOL } from './protocol-version.js';
+import {
+  NEWEST_PROTOCOL,
+  OLDEST_VERIFIED_PROTOCOL,
+  type ProtocolRules,
+  protocolRules,
+} from './protocol-version.js';
 import { executorCount, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
 import { expectTerms } from './terms.js';
@@ -250,6 +255,11 @@ export class Manifest {
   /** The protocol version, which fixes messages, encodings and built-in rules. Only a successor can raise it. */
   get protocol(): number {
     return this.body.protocol;
+  }
+
+  /** @internal The growth of an epoch's view timeouts. */
+  get viewBackoff(): ProtocolRules['viewBackoff'] {
+    return protocolRules(this.protocol).viewBackoff;
   }
 
   /** The name of the consortium. */

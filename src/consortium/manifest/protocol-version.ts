@@ -12,6 +12,23 @@ export const OLDEST_RUNNING_PROTOCOL = 8;
 /** The oldest version that is read and verified. It never changes. Versions 1 to 7 were never released. */
 export const OLDEST_VERIFIED_PROTOCOL = 8;
 
+/** The rules in which the protocol versions differ. All other code asks for a rule, and never compares versions. */
+export interface ProtocolRules {
+  /** The growth of an epoch's view timeouts after view f. */
+  readonly viewBackoff: 'linear' | 'exponential';
+}
+
+const PROTOCOL_8: ProtocolRules = {
+  viewBackoff: 'exponential',
+};
+
+const PROTOCOL_9: ProtocolRules = {
+  viewBackoff: 'linear',
+};
+
+/** Returns the rules of a protocol version that this release knows, such as that of a verified manifest. */
+export const protocolRules = (protocol: number): ProtocolRules => (protocol === 8 ? PROTOCOL_8 : PROTOCOL_9);
+
 /** The versions that this release runs, in words. */
 export const RUNNING_PROTOCOLS = `protocol ${[...new Set([OLDEST_RUNNING_PROTOCOL, NEWEST_PROTOCOL])].join(' and ')}`;
 

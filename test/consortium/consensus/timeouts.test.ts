@@ -14,6 +14,7 @@ import {
   TimeoutCollector,
   viewLimit,
 } from '../../../src/consortium/consensus/pacemaker.js';
+import { protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { TimeoutMessage } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../../protocol/fixtures/network.js';
@@ -104,24 +105,28 @@ describe('a collector of timeouts', () => {
 });
 
 describe('the times of a view', () => {
-  const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA }));
+  const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA, ...protocolRules(9) }));
   const all = [deltaIn, firstProposalTimeout, slotTimeout, viewLimit];
 
   it('are the same however many faults are borne', () => {
     for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 28]);
   });
 
-  it('are the same in the first f + 1 views, and then double with every view up to a bound', () => {
-    for (const pace of paces)
-      for (const time of all) {
-        const { faults } = pace;
-        for (let view = 0; view <= faults; view++) expect(time(pace, view)).toBe(time(pace, 0));
-        for (let view = faults; view < faults + 10; view++)
-          expect(time(pace, view + 1)).toBe(2 * time(pace, view));
-        expect(time(pace, faults + 11)).toBe(time(pace, faults + 10));
-        expect(time(pace, 2 ** 32 - 1)).toBe(time(pace, faults + 10));
-      }
-  });
+  it.each([
+    [8, [2, 4, 8, 1024, 1024, 1024, 1024]],
+    [9, [2, 3, 4, 11, 12, 1024, 1024]],
+  ])(
+    'are the same in the first f + 1 views, and then grow up to a bound: protocol %i',
+    (protocol, factors) => {
+      for (const { faults, delta } of paces)
+        for (const time of all) {
+          const pace = { faults, delta, ...protocolRules(protocol) };
+          const growth = (view: number): number => time(pace, view) / time(pace, 0);
+          for (let view = 0; view <= faults; view++) expect(growth(view)).toBe(1);
+          expect([1, 2, 3, 10, 11, 1023, 2 ** 31].map((later) => growth(faults + later))).toEqual(factors);
+        }
+    },
+  );
 
   // The delays that a wait has to cover, in Δ, each as it is documented.
   const [message, collecting, partial, slices, acknowledged] = [1, 8, 2, 4, 4];
@@ -129,7 +134,7 @@ describe('the times of a view', () => {
   const votes = message + acknowledged + message;
 
   it('cover the waits of an honest leader, and of those who wait for it', () => {
-    const pace = { faults: 2, delta: 1 };
+    const pace = { faults: 2, delta: 1, ...protocolRules(9) };
     expect(OBJECTION_DELAYS).toBe(message + partial + message);
     expect(attestationTimeout(DELTA)).toBe(attested * DELTA);
     expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
@@ -139,7 +144,7 @@ describe('the times of a view', () => {
 
   it('leave an honest leader all that Byzantine banks can cost it, until everybody has the certificate of the first phase', () => {
     const needed = message + collecting + OBJECTION_DELAYS + attested + votes + 3 * message;
-    expect(viewLimit({ faults: 2, delta: 1 }, 0)).toBe(needed);
+    expect(viewLimit({ faults: 2, delta: 1, ...protocolRules(9) }, 0)).toBe(needed);
   });
 });
 

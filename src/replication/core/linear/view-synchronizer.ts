@@ -94,7 +94,7 @@ export class ViewSynchronizer {
     if (timed === null) this.#lastServedView = this.#view;
     if (timed === this.#timerView) return;
     this.#timerView = timed;
-    const pace = { faults: voters.faults, delta: settings.timeout };
+    const pace = { faults: voters.faults, delta: settings.timeout, viewBackoff: 'exponential' } as const;
     outbox.timer(LEADER_TIMER, timed === null ? null : deltaIn(pace, timed - this.#lastServedView));
   }
 
