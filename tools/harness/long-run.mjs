@@ -1,6 +1,6 @@
 /**
- * Runs four nodes with the default configuration and an epoch every two seconds, and prints one line of JSON
- * each minute with every node's memory, open files and disk use. It needs Linux.
+ * Runs four nodes with an epoch every two seconds, a raised OPRF allowance and otherwise the defaults. It prints one
+ * line of JSON each minute with every node's memory, open files and disk use, and needs Linux.
  *
  * Usage: node tools/harness/long-run.mjs FOLDER [MINUTES]
  */
