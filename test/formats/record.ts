@@ -10,17 +10,11 @@ import { unzipSync } from 'fflate';
 import { openKeystore } from '../../src/cli/keystore.js';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
-import { dkgOf } from '../../src/consortium/setup/manifest-proposal.js';
-import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
-import { encode } from '../../src/crypto/encoding/encoding.js';
 import { partition } from '../../src/data/schema/partition.js';
 import { Dataset, parseSchema } from '../../src/index.js';
 import { oprfEvidenceJson } from '../../src/node/oprf/evidence-file.js';
-import { readSetupFile } from '../../src/node/setup/bank-files.js';
 import { createConsortium as createLocalConsortium } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
-import { oprfEvidenceCodec } from '../../src/protocol/oprf/evidence.js';
-import { batchId, signOprfMessage } from '../../src/protocol/oprf/messages.js';
 import { sealDocument } from '../../src/protocol/seal/documents.js';
 import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
@@ -35,6 +29,7 @@ import {
   TABLE_BANKS,
 } from './banks.js';
 import { encodingHashes } from './encodings.js';
+import { alterShare, falseAnswerEvidence, signDealing } from './forgeries.js';
 
 const TABLE_SCHEMA = {
   name: 'accounts',
@@ -141,7 +136,7 @@ async function recordProofs(): Promise<void> {
 /** Evidence that west has signed a false answer to an OPRF request. */
 async function recordOprfEvidence(): Promise<void> {
   const suite = await loadSuite();
-  const { manifest, secrets } = createLocalConsortium({
+  const consortium = createLocalConsortium({
     name: 'faults',
     ids: TABLE_BANKS,
     faults: 1,
@@ -150,18 +145,10 @@ async function recordOprfEvidence(): Promise<void> {
     random: new Random(1),
     oprf: { allowances: TABLE_BANKS.map(() => 100) },
   });
-  const server = manifest.indexOf('west');
-  const blinded = manifest.oprf!.commitments[0]!;
-  const heading = { client: 0, server, version: 1, left: 0, batch: batchId(blinded) };
-  const answer = signOprfMessage(
-    { manifest, secrets: secrets[server]!, identity: suite.identity },
-    { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
-  );
+  const { manifest } = consortium;
+  const evidence = falseAnswerEvidence(consortium, manifest.indexOf('west'), suite);
   write('release/faults/manifest.json', manifestDocument(manifest));
-  write(
-    'release/faults/oprf-evidence.json',
-    oprfEvidenceJson(encode(oprfEvidenceCodec, { blinded, answer })),
-  );
+  write('release/faults/oprf-evidence.json', oprfEvidenceJson(evidence));
 }
 
 /** North's complaint in a setup in which west has signed a dealing with an altered share for it. */
@@ -175,14 +162,11 @@ async function recordComplaint(): Promise<void> {
     await concordat(`reveal --keystore ${bank}.keystore.json manifest.proposal.json`, 'setup');
 
   const reveal = JSON.parse(readFileSync(at('setup/west.reveal.json'), 'utf8'));
-  const dealing = fromHex(reveal.dealing);
-  // The body ends with one share of 32 bytes for each bank, in the manifest's order: east, north, south, west.
-  const body = dealing.subarray(0, -64);
-  body[body.length - 3 * 32]! ^= 1;
-  const generation = dkgOf(readSetupFile(at('setup/manifest.proposal.json'), ['proposal']).proposal)!;
-  const west = await openKeystore(at('setup/west.keystore.json'), { password: PASSWORD }, suite.bls);
-  dealing.set(suite.identity.sign(west.identity, generation.dealingDigest(3, body)), body.length);
-  write('setup/west.reveal.json', { ...reveal, dealing: toHex(dealing) });
+  const { identity } = await openKeystore(at('setup/west.keystore.json'), { password: PASSWORD }, suite.bls);
+  // The manifest's order is east, north, south, west.
+  const altered = alterShare(reveal.dealing, 1);
+  const dealing = signDealing(altered, at('setup/manifest.proposal.json'), { index: 3, identity }, suite);
+  write('setup/west.reveal.json', { ...reveal, dealing });
 
   // The command refuses to sign, and writes the complaint.
   const sign = `sign --keystore north.keystore.json manifest.proposal.json ${filesOf('reveal')}`;

@@ -2,13 +2,12 @@ import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync } fr
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../../src/cli/keystore.js';
 import { expectCompatibleSuccessor } from '../../../src/consortium/reconfiguration/reconfiguration.js';
-import { dkgOf } from '../../../src/consortium/setup/manifest-proposal.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { eraseShare, readShare, shareFile, writeShare } from '../../../src/node/oprf/share-file.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
-import { readSetupFile } from '../../../src/node/setup/bank-files.js';
+import { alterShare, signDealing } from '../../formats/forgeries.js';
 import { blocksOf, textOf } from '../../package/documents.js';
 import { concordat, refusal } from '../built.js';
 import { Folder } from '../folder.js';
@@ -155,19 +154,14 @@ describe('the setup in the guide', () => {
   it('ends at a bad dealing with evidence, and at a damaged one without', async () => {
     folder = copyOf(revealed);
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
-    const dealing = fromHex(folder.json(reveal).dealing!);
-    const body = dealing.subarray(0, -64);
-    body[body.length - 4 * 32]! ^= 1;
-    folder.alter(reveal, { dealing: toHex(dealing) });
+    const altered = alterShare(folder.json(reveal).dealing!, 0);
+    folder.alter(reveal, { dealing: altered });
     expect(refusal(await run(SETUP[3]), 1)).toContain('no dealing that bank-d signed');
     expect(named('complaint.json')).toEqual([]);
 
-    const generation = dkgOf(readSetupFile(folder.at('manifest.proposal.json'), ['proposal']).proposal)!;
-    dealing.set(
-      suite.identity.sign((await secretsOf('bank-d')).identity, generation.dealingDigest(3, body)),
-      body.length,
-    );
-    folder.alter(reveal, { dealing: toHex(dealing) });
+    const { identity } = await secretsOf('bank-d');
+    const dealing = signDealing(altered, folder.at('manifest.proposal.json'), { index: 3, identity }, suite);
+    folder.alter(reveal, { dealing });
     expect(refusal(await run(SETUP[3]), 1)).toContain(complaint);
     expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
     expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');

@@ -1,7 +1,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
-import { encode } from '../../../src/crypto/encoding/encoding.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
@@ -15,11 +14,10 @@ import type { BarrierStage } from '../../../src/protocol/barrier/status.js';
 import { StragglerTimeout } from '../../../src/protocol/barrier/time.js';
 import { type Consortium, createConsortium, keysFrom } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
-import { oprfEvidenceCodec } from '../../../src/protocol/oprf/evidence.js';
-import { batchId, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import { concordat } from '../../cli/built.js';
+import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { wholeClaims } from '../oprf/harness.js';
 import { BANKS, KEYS, MANIFEST, suite, until, World } from './world.js';
 
@@ -176,23 +174,7 @@ describe('nodes under the private profile', () => {
   });
 
   it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
-    const blinded = manifest.oprf!.commitments[0]!;
-    const heading = {
-      client: 0,
-      server: 3,
-      version: 1,
-      left: 0,
-      batch: batchId(blinded),
-    };
-    const answer = signOprfMessage(
-      { manifest, secrets: first.secrets[3]!, identity: suite.identity },
-      { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
-    );
-    tracker().onEvent({
-      type: 'evidence',
-      server: 3,
-      evidence: encode(oprfEvidenceCodec, { blinded, answer }),
-    });
+    tracker().onEvent({ type: 'evidence', server: 3, evidence: falseAnswerEvidence(first, 3, suite) });
     const [fault] = faultsOf({ manifest, epoch: 0, linked: [], oprf: tracker() as never }, []);
     const verify = (under: typeof manifest) =>
       concordat(
