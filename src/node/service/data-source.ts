@@ -1,5 +1,6 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { daysFromCivil, formatDay } from '../../data/schema/date.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -129,7 +130,8 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
 export function describeReadFailure(error: unknown, hasOwnReader: boolean): string {
   if (hasOwnReader) return 'the option onError receives the cause';
   // A later check could not find this cause.
-  const wasChanged = error instanceof Error && error.message.endsWith(CHANGED_WHILE_READ);
+  const wasChanged =
+    isConcordatError(error) && 'reason' in error.detail && error.detail.reason === CHANGED_WHILE_READ;
   return wasChanged
     ? 'the export changed while it was read, and will be read again'
     : '`concordat node check` says why';
