@@ -1,11 +1,8 @@
-import { existsSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { expectCurrentState, LABEL_FILE, storeFolderNames } from '../../node/storage/state-version.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
@@ -32,9 +29,10 @@ interface LogFlags extends JsonFlag {
 async function run(directory: string, flags: LogFlags): Promise<void> {
   const suite = defaultSuite(await loadBls());
   const options = { directory, bank: flags.bank, manifest: readManifest(readJson(flags.manifest), suite) };
-  expectCurrentStore(resolve(directory));
   const report = await verifyStore(options, suite).catch((error) => {
     if (isConcordatError(error, 'LOG_CORRUPT')) return { faults: [error.message] };
+    if (isConcordatError(error, 'VERSION_UNSUPPORTED') || isConcordatError(error, 'INPUT_UNREADABLE'))
+      throw error;
     // A store that is missing or another bank's is not damaged.
     if (isConcordatError(error)) usageError(error.message);
     throw error;
@@ -46,13 +44,6 @@ async function run(directory: string, flags: LogFlags): Promise<void> {
   if (report.faults.length > 0) process.exitCode = 1;
   else lines.push('The store is intact.');
   printLines(flags, report, lines);
-}
-
-/** Refuses a store of another state version, which would look damaged. An archived store has no version to check. */
-function expectCurrentStore(store: string): void {
-  const state = dirname(store);
-  if (existsSync(join(state, LABEL_FILE)) && storeFolderNames(state).includes(basename(store)))
-    expectCurrentState(state);
 }
 
 const facts = (report: StoreReport): string[] => [

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { type ChainState, chainCodec } from '../../consortium/manifest/chain.js';
 import { statementKey } from '../../consortium/signing/statement.js';
 import type { Suite } from '../../consortium/signing/suite.js';
@@ -10,6 +10,8 @@ import { historyRecordCodec } from '../../host/storage/records.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { existsSync } from '../../system/files.js';
+import { expectCurrentState, LABEL_FILE, storeFolderNames } from './state-version.js';
 import { openHistory, openLog, type StoreOptions } from './store.js';
 
 /** The findings of {@link verifyStore}. */
@@ -34,14 +36,23 @@ export interface StoreReport {
   readonly faults: readonly string[];
 }
 
+/** Refuses a store of another state version, which would look damaged. An archived store has no version to check. */
+function expectCurrentStore(store: string): void {
+  const state = dirname(store);
+  if (existsSync(join(state, LABEL_FILE)) && storeFolderNames(state).includes(basename(store)))
+    expectCurrentState(state);
+}
+
 /**
  * Verifies a store: every record of both files, every seal against the manifest and its predecessor, the
  * checkpoints against the remaining seals, and that the log holds no conflicting statements. It takes no lock
  * and changes nothing, so the node may be running. It cannot detect that both files are an older copy.
- * @throws `LogError` if a file is missing, foreign or corrupt
+ * @throws `LogError` if a file is missing, foreign or corrupt; `VERSION_UNSUPPORTED` or `INPUT_UNREADABLE` if the
+ * state folder has another version
  */
 export async function verifyStore(options: StoreOptions, suite: Suite): Promise<StoreReport> {
   const { manifest, directory, fileSystem = nodeFileSystem } = options;
+  expectCurrentStore(resolve(directory));
   const fs = readOnly(fileSystem);
   // Reads the log first, because a running node writes its history first.
   const log = await openLog(fs, directory, options);
