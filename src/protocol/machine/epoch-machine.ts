@@ -296,18 +296,24 @@ export class EpochMachine {
   }
 
   /**
-   * Starts a waiting run, unless the bank has lost its log and does not know yet which epoch the others are in, lacks the
+   * Whether a run must wait: the bank has lost its log and does not know yet which epoch the others are in, lacks the
    * base of the stored claims, or offers to give up the epoch for a successor, which a vote to commit would prevent.
    */
+  get #isStartHeld(): boolean {
+    const { bank, barrier, simulation } = this.parts;
+    const { epoch, run, base } = this.#state;
+    if (bank.hasAmnesia) return true;
+    if (run.name !== 'waiting') return false;
+    if (simulation?.holdsStart || bank.next.epoch !== epoch) return true;
+    if (barrier && base.name !== 'held') return true;
+    return Boolean(barrier?.core.status.consent) && !run.isLate;
+  }
+
   #startIfAllowed(): void {
     const state = this.#state;
-    const { bank, barrier, simulation } = this.parts;
+    if (state.run.name !== 'waiting' || this.#isStartHeld) return;
     const { epoch } = state;
-    if (simulation?.holdsStart) return;
-    if (state.run.name !== 'waiting' || bank.hasAmnesia || bank.next.epoch !== epoch) return;
     const { run, isLate } = state.run;
-    if (barrier && state.base.name !== 'held') return;
-    if (barrier?.core.status.consent && !isLate) return;
     const claims = this.#claimsOf(run);
     state.run = { name: 'running', run, isLate };
     if (!claims) {
@@ -347,7 +353,7 @@ export class EpochMachine {
       ...facts,
       type: 'tick',
       mayEnter: facts.mayEnter && state.base.name === 'held',
-      isStartHeld: state.run.name === 'waiting' || bank.hasAmnesia,
+      isStartHeld: this.#isStartHeld,
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,
