@@ -110,7 +110,7 @@ export type BarrierOutput =
   /** Warn the operator. The output is repeated every minute while the stall lasts. */
   | ({ readonly type: 'stalled' } & Stall)
   /** Warn the operator that two more scheduled times got no epoch. `missedTimes` counts all. At most one a minute. */
-  | ({ readonly type: 'missed'; readonly missedTimes: number } & Omit<Stall, 'waitedMs'>)
+  | ({ readonly type: 'missed'; readonly missedTimes: number } & Pick<Stall, 'banks'>)
   /** Ask the other banks for the seals that this one has missed. */
   | { readonly type: 'catch-up' }
   /** Keep these for the next start: the last sealed run, and the `since` of the schedule if it has moved. */

@@ -54,7 +54,7 @@ export class StallDetector {
     if (missedTimes - lastWarning.missedTimes < MISSES_PER_WARNING) return;
     if (now.elapsed - lastWarning.at < REPORT_INTERVAL_MS) return;
     this.lastWarning = { missedTimes, at: now.elapsed };
-    outbox.output({ type: 'missed', epoch, missedTimes, banks: this.#describeBanks(now) });
+    outbox.output({ type: 'missed', missedTimes, banks: this.#describeBanks(now) });
   }
 
   /** Ends the wait, because the epoch is under way, sealed or no longer due. */
