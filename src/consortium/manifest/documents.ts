@@ -1,6 +1,6 @@
 /** The JSON file of a manifest, and the checks that all documents with canonical bytes and a summary share. */
 
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import type { SchemaPartition } from '../../data/schema/key-range.js';
@@ -185,6 +185,15 @@ export function canonicalBytes(
   if (typeof canonical !== 'string') return malformed('"canonical" is not text');
   if (canonical.length > MAX_CANONICAL) return malformed('"canonical" is too long');
   return fromHex(canonical, 'canonical');
+}
+
+/**
+ * Whether canonical bytes begin with a consortium id that none of the manifests has. Readers check this before they decode
+ * the rest, because the bytes of another protocol version would look damaged.
+ */
+export function namesOtherManifest(canonical: Uint8Array, manifests: readonly Manifest[]): boolean {
+  const id = canonical.subarray(0, 32);
+  return id.length === 32 && !manifests.some((each) => equalBytes(each.consortiumId, id));
 }
 
 /**

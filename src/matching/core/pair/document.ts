@@ -1,6 +1,11 @@
 /** A pair's co-signed result as a JSON document, and its verification. */
 
-import { canonicalBytes, expectSummary, readManifest } from '../../../consortium/manifest/documents.js';
+import {
+  canonicalBytes,
+  expectSummary,
+  namesOtherManifest,
+  readManifest,
+} from '../../../consortium/manifest/documents.js';
 import { loadSuite } from '../../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import type { SignatureSuite } from '../../../consortium/signing/suite.js';
@@ -152,8 +157,7 @@ export function pairResultDocument(rules: MatchingRules, pair: CoSignedPair): Pa
 }
 
 /**
- * Returns the canonical bytes of a document that begins with a result, if that names one of these manifests. The id is checked
- * before the rest is decoded, because the bytes of another protocol version would look damaged.
+ * Returns the canonical bytes of a document that begins with a result, if that names one of these manifests.
  * @throws `RESULT_WRONG_CONSORTIUM`, or the errors of {@link canonicalBytes}
  */
 export function canonicalBytesUnder(
@@ -162,8 +166,7 @@ export function canonicalBytesUnder(
   document: unknown,
 ): Uint8Array {
   const canonical = canonicalBytes(kind, document);
-  const isKnown = manifests.some((each) => equalBytes(each.consortiumId, canonical.subarray(0, 32)));
-  if (canonical.length >= 32 && !isKnown) refuse('RESULT_WRONG_CONSORTIUM');
+  if (namesOtherManifest(canonical, manifests)) refuse('RESULT_WRONG_CONSORTIUM');
   return canonical;
 }
 

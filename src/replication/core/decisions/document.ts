@@ -1,6 +1,6 @@
-import { canonicalBytes, expectSummary } from '../../../consortium/manifest/documents.js';
+import { canonicalBytes, expectSummary, namesOtherManifest } from '../../../consortium/manifest/documents.js';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
-import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
+import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode, fixed, nullable, struct } from '../../../crypto/encoding/encoding.js';
 import { certifiedOutcome } from './decision.js';
 import {
@@ -100,8 +100,7 @@ export function verifyDecision(
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
   const canonical = canonicalBytes('decision', document);
-  // The id is checked before the rest is decoded, because the bytes of another protocol version would look damaged.
-  if (canonical.length >= 32 && !equalBytes(canonical.subarray(0, 32), manifest.consortiumId))
+  if (namesOtherManifest(canonical, [manifest]))
     decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
   const record = decode(recordCodec, canonical);
   const { terms, certificate, proofs } = record;
