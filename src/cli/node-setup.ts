@@ -91,7 +91,7 @@ import {
 } from '../system/output.js';
 import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
-import { type AllowanceFlags, addAllowanceOptions, emptyStartOption, wholeNumber } from './options.js';
+import { type AllowanceFlags, addAllowanceOptions, wholeNumber } from './options.js';
 import type { JsonFlag } from './output.js';
 import { printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
@@ -200,9 +200,8 @@ export function defineSetupCommands(node: Command): void {
     .argument('<bank>', 'the name of that bank')
     .description('Remove a bank, which need not take part.')
     .option('--schema <schema.json>', 'the new schema, if the present one names that bank as an authority')
-    .addOption(emptyStartOption())
-    .action((bank: string, flags: ChangeFlags & { emptyStart?: boolean; schema?: string }) =>
-      changeManifest({ type: 'remove', bank, emptyStart: flags.emptyStart, schema: flags.schema }, flags),
+    .action((bank: string, flags: ChangeFlags & { schema?: string }) =>
+      changeManifest({ type: 'remove', bank, schema: flags.schema }, flags),
     );
   const change = changing('change')
     .description('Change the schema or other terms, with the same members.')

@@ -230,10 +230,6 @@ export const lostShareOption = (): Option =>
 export const newKeyOption = (): Option =>
   new Option('--new-key', 'replace the OPRF key; every bank must then evaluate its whole dataset again');
 
-/** `--empty-start`. */
-export const emptyStartOption = (): Option =>
-  new Option('--empty-start', 'give up the sealed table, and rebuild it from the banks’ records');
-
 /**
  * Applies `--proofs` to a simulation or a dry run, which makes real proofs under the development keys.
  * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`

@@ -305,11 +305,6 @@ export class Bank {
     return this.#epoch?.runs.active.base ?? this.base;
   }
 
-  /** @internal Whether the bank's votes in the first unsealed epoch would let it sign an empty start without its base. */
-  get mayAbandon(): boolean {
-    return this.#wal.mayAbandon(this.next.epoch);
-  }
-
   /** All evidence of faults that this bank holds. */
   get evidence(): readonly Evidence[] {
     return this.#accusations.evidence;
@@ -375,7 +370,7 @@ export class Bank {
         this.#epochSync.requestHistory();
         break;
       case 'reconfigure':
-        this.#signReconfiguration(input.epoch, input.successor, input.abandons);
+        this.#signReconfiguration(input.epoch, input.successor);
         break;
       case 'history-response':
       case 'pruned':
@@ -416,16 +411,15 @@ export class Bank {
     return this.#wal.abstains(this.next.epoch);
   }
 
-  #signReconfiguration(epoch: number, successor: Manifest, abandons = false): void {
+  #signReconfiguration(epoch: number, successor: Manifest): void {
     const { manifest, index } = this.options;
     expectCompatibleSuccessor(manifest, successor);
     // A successor that inherited a lost base could never seal an epoch.
     if (!this.base && keepsTable(manifest.body, successor.body))
       refuseReconfiguration(
         { code: 'RECONFIGURATION_BASE_MISSING', epoch },
-        'the successor keeps the sealed table, which this bank has yet to fetch; if no bank has it, declare an empty start',
+        'the successor keeps the sealed table, which this bank has yet to fetch; if no bank has it, run `concordat node recover`',
       );
-    if (abandons || !this.base) this.#wal.abandon(epoch);
     const signature = this.#wal.sign(reconfigurationStatement(epoch, successor));
     this.#outbox.output({ type: 'reconfiguration-signed', epoch, signed: { bank: index, signature } });
   }

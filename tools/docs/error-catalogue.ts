@@ -310,7 +310,7 @@ const CHANGES: Area = {
     RECONFIGURATION_WRONG_EPOCH:
       'Apply a reconfiguration after the seal of the epoch before it. Nodes choose that epoch themselves.',
     RECONFIGURATION_BASE_MISSING:
-      'A node signs once it has fetched the table. If no bank has it, delete the successor from `successors`, and make one with `--empty-start`.',
+      'A node signs once it has fetched the table. If no bank has it, run `concordat node recover`.',
     RECONFIGURATION_DOWNGRADE: 'Make the successor again, with the protocol version in force or a newer one.',
     RECONFIGURATION_DRY_RUN:
       'Create a real consortium with `concordat node init`. A dry run cannot become one, or follow one.',

@@ -14,7 +14,7 @@ import { describeInheritance, profileFacts, showPrivacyNotice } from '../../repo
 import type { Fact } from '../../report/text/facts.js';
 import { inputError, usageError } from '../../system/errors.js';
 import { addUnlockOptions, withKeystore } from '../keystore.js';
-import { bankName, emptyStartOption, lostShareOption, newKeyOption } from '../options.js';
+import { bankName, lostShareOption, newKeyOption } from '../options.js';
 import { type JsonFlag, printFacts, withJsonFailure } from '../output.js';
 import { keystoreTerminal } from '../secret-input.js';
 
@@ -24,7 +24,6 @@ interface StepFlags extends JsonFlag, UnlockOptions {
   readonly shares: string;
   readonly lostShare?: boolean;
   readonly newKey?: boolean;
-  readonly emptyStart?: boolean;
   readonly keystore: string;
   readonly lost?: boolean;
 }
@@ -66,10 +65,9 @@ export function define(command: Command): void {
   step(
     'refresh',
     refresh,
-    'Request only new OPRF key shares or an empty start; every bank runs this instead of start and approve.',
+    'Request only new OPRF key shares; every bank runs this instead of start and approve.',
   )
     .addOption(newKeyOption())
-    .addOption(emptyStartOption())
     .addOption(lostShareOption());
   step('deal', deal, 'Deal OPRF key shares (private profile only).');
   step('sign', sign, 'Sign the next manifest.');
@@ -142,9 +140,9 @@ const adviceAfterApproval = ({ inForce }: KeyRotation): string =>
 /** Writes the request for a refresh, which is the same at all banks, and approves it. */
 async function refresh(path: string, flags: StepFlags): Promise<void> {
   const { suite, manifest } = await readInForce(flags);
-  const { newKey = false, emptyStart } = flags;
-  if (!manifest.oprf && !emptyStart) usageError(`there is nothing to refresh: ${NO_OPRF_KEY}`);
-  const request = { predecessor: manifest.consortiumId, id: null, newKey, ...(emptyStart && { emptyStart }) };
+  const { newKey = false } = flags;
+  if (!manifest.oprf) usageError(`there is nothing to refresh: ${NO_OPRF_KEY}`);
+  const request = { predecessor: manifest.consortiumId, id: null, newKey };
   const rotation = new KeyRotation(manifest, request, suite);
   const folder = new RotationFolder({ folder: path, shares: flags.shares }, rotation, suite);
   const file = await withKeystore(flags.keystore, flags, suite.bls, (secrets) => {
@@ -212,14 +210,14 @@ function printStep(
   written: { files: string[]; consortiumId?: string },
   advice: string,
 ): void {
-  const { inForce, banks, keyVersion: version, request, emptyStart } = rotation;
+  const { inForce, banks, keyVersion: version, request } = rotation;
   const fingerprint = toHex(rotation.fingerprint);
   const predecessor = dkgPredecessorOf(inForce);
   const oprf = predecessor ? { ...predecessor.oprf, version, predecessor } : undefined;
   const facts: Fact[] = [
     ['New keys', request.id && `of ${request.id}`],
     ...profileFacts({ banks, faults: inForce.faults, oprf }),
-    ['Table', describeInheritance(inForce.body, { ...inForce.body, oprf, emptyStart })],
+    ['Table', describeInheritance(inForce.body, { ...inForce.body, oprf, emptyStart: false })],
     ['Fingerprint', fingerprint],
     ['Successor', written.consortiumId],
     ['Written', written.files.join(', ')],

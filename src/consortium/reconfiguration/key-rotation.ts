@@ -1,6 +1,6 @@
 /**
  * Key rotation: a reconfiguration in which one bank replaces its keys, or in which all banks refresh their
- * OPRF key shares or declare an empty start.
+ * OPRF key shares.
  */
 
 import * as v from 'valibot';
@@ -59,8 +59,6 @@ export interface RotationRequest extends BankPublicKeys {
  */
 export interface RefreshRequest extends Pick<RotationRequest, 'predecessor' | 'newKey'> {
   readonly id: null;
-  /** True to give up the sealed table. */
-  readonly emptyStart?: boolean | undefined;
 }
 
 /**
@@ -84,7 +82,6 @@ export const ROTATION_SHAPES = {
     predecessor: hex(32),
     id: v.null(),
     newKey: v.boolean(),
-    emptyStart: v.optional(v.boolean()),
   }),
   approval: v.strictObject({
     ...header('concordat-rotation-approval'),
@@ -160,12 +157,7 @@ export class KeyRotation {
     if (!equalBytes(request.predecessor, inForce.consortiumId))
       refuse('ROTATION_OTHER_MANIFEST', request.id, 'it is not for the manifest in force');
     if (request.id === null) {
-      this.fingerprint = hash(
-        'rotation',
-        request.predecessor,
-        utf8(request.newKey ? 'new key' : 'refresh'),
-        ...(request.emptyStart ? [utf8('empty start')] : []),
-      );
+      this.fingerprint = hash('rotation', request.predecessor, utf8(request.newKey ? 'new key' : 'refresh'));
       this.banks = inForce.banks;
       return;
     }
@@ -190,11 +182,6 @@ export class KeyRotation {
    */
   approve(secrets: BankSecrets): Uint8Array {
     return secrets.use('vrf', (key) => this.suite.vrf.prove(key, this.fingerprint));
-  }
-
-  /** Whether the successor declares an empty start. That of the manifest in force does not carry over. */
-  get emptyStart(): boolean {
-    return this.request.id === null && this.request.emptyStart === true;
   }
 
   /** The version that the OPRF key will have, if there is one. */
@@ -228,9 +215,10 @@ export class KeyRotation {
    * @throws {@link RotationError} `ROTATION_APPROVAL_INVALID`
    */
   successor(approvals: readonly Uint8Array[], sharing?: DkgResult): ManifestBody {
+    // An empty start of the manifest in force does not carry over.
     const { emptyStart: _, ...terms } = this.inForce.body;
     const banks = this.#banksWithSeedShares(approvals);
-    const body = { ...terms, banks, ...(this.emptyStart && { emptyStart: true }) };
+    const body = { ...terms, banks };
     if (!body.oprf) return body;
     if (!sharing) dkgError({ code: 'OPRF_KEY_PLAN_INVALID' }, 'the OPRF key must be reshared');
     return {

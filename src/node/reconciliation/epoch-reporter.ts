@@ -10,13 +10,11 @@ import type { EpochMachine } from '../../protocol/machine/epoch-machine.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { now } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
-import { storeFolder } from '../service/config.js';
 import { describeReadFailure } from '../service/data-source.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { describePendingChange } from '../service/pending-change.js';
-import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfiguration.js';
-import { basesPath } from '../storage/store.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
 import { DelayAccount, describeStall } from './stall-text.js';
@@ -25,7 +23,7 @@ import { DelayAccount, describeStall } from './stall-text.js';
 const OBSTACLES = {
   'log-lost': 'this bank has lost its log, and cannot sign yet',
   'base-missing':
-    'the new manifest keeps the sealed table, which this bank lacks; if no bank has it, withdraw the change and make it again with --empty-start',
+    'the new manifest keeps the sealed table, which this bank lacks; if no bank has it, run `concordat node recover`',
 } as const;
 
 /** Reports the outputs and the state of one machine. It decides nothing. */
@@ -204,25 +202,9 @@ export class EpochReporter {
     const silent = this.consortium.manifest.banks
       .filter(({ id }, bank) => id !== this.service.config.bank && !lacking.includes(bank))
       .map(({ id }) => id);
-    const remedy = this.#remedyForLostBase();
+    const remedy = 'stop the nodes, and run `concordat node recover` at every bank';
     return silent.length === 0
       ? `no bank has the sealed table: ${remedy}`
       : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
-  }
-
-  #remedyForLostBase(): string {
-    const { epoch } = this.machine.state;
-    const { manifest, chain } = this.consortium;
-    const file = basesPath(storeFolder(this.service.config.directory, tableEpochOf(this.consortium)));
-    const lastResort =
-      `stop one bank's node and put back its file of bases (here ${file}) as it was after epoch ${epoch - 1}, ` +
-      'or create a new consortium in empty folders (`concordat node init`)';
-    if (epoch === chain.epoch)
-      return `${lastResort}, because a manifest cannot be replaced before its first seal`;
-    return (
-      `sign a new manifest with an empty start (\`concordat rotate refresh --empty-start\`). ` +
-      `That needs ${manifest.quorum} banks that have not voted to commit epoch ${epoch}, and this bank ` +
-      `${this.machine.parts.bank.mayAbandon ? 'has not' : 'has'} voted. With fewer, the epoch may be sealed already, so ${lastResort}`
-    );
   }
 }

@@ -27,7 +27,6 @@ export type MembershipChange =
   | {
       readonly type: 'remove';
       readonly bank: string;
-      readonly emptyStart?: boolean | undefined;
       /**
        * The file of a new schema, which is needed to remove an authority. A change of terms beforehand would need
        * the signature of the bank that is to be removed.
@@ -84,7 +83,6 @@ export function successorTerms(
       ...terms,
       ...(oprf && { oprf: {} }),
       ...(roles && { roles }),
-      ...(change.type === 'remove' && change.emptyStart && { emptyStart: true }),
       ...(proofs && { proofs: { ...proofs, contributors: contributors! } }),
     },
     keysProblem: (keys) => keysProblem(inForce, keys, fingerprint),

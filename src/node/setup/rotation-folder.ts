@@ -73,7 +73,7 @@ export class RotationFolder {
       writeOnce(
         this.requestFile,
         documentOf('refresh', request),
-        `${OTHER_ROTATION}, and either all banks give --new-key or none, and likewise --empty-start`,
+        `${OTHER_ROTATION}, and either all banks give --new-key or none`,
       );
   }
 

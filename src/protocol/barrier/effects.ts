@@ -54,18 +54,11 @@ export interface BarrierTick {
   readonly evaluation: 'ready' | 'evaluating' | 'out-of-budget';
   /** The time that the OPRF evaluations of other banks may take, or 0 if there are none. */
   readonly allowedWaitMs: number;
-  /** The operator's consent to a successor manifest, or null if there is none or the bank could not sign for it. */
-  readonly consent: OperatorConsent | null;
-}
-
-/** An operator's consent. It names no epoch, and lasts until the manifest changes or the operator withdraws it. */
-export interface OperatorConsent {
-  /** The consortium id of the successor manifest. */
-  readonly successor: Uint8Array;
-  /** Whether the successor starts from an empty table, and the bank has not voted to commit the current epoch. */
-  readonly mayAbandon: boolean;
-  /** Whether the other banks have failed to supply the base of the current epoch. */
-  readonly isBaseLost: boolean;
+  /**
+   * The consortium id of the successor manifest to which the operator consents, or null if there is none or the bank
+   * could not sign for it. A consent names no epoch, and lasts until the manifest changes or the operator withdraws it.
+   */
+  readonly consent: Uint8Array | null;
 }
 
 /** An event that the host passes to the start barrier. */

@@ -18,7 +18,6 @@ import {
   type BarrierOutput,
   type BarrierTick,
   barrierEntryCodec,
-  type OperatorConsent,
   type Stall,
 } from './effects.js';
 import { EpochGate } from './epoch-gate.js';
@@ -203,7 +202,7 @@ export class StartBarrier {
     const { self, schedule, thresholds } = this.options;
     const publish = () => board.statuses.set(self, this.status);
     board.present = [self, ...tick.linked];
-    this.pending = tick.consent?.successor ?? null;
+    this.pending = tick.consent;
     publish();
     this.#catchUp(now.elapsed);
     schedule.due(now.wall, board.served(gate.epoch));
@@ -256,29 +255,13 @@ export class StartBarrier {
     return this.gate.lastGo > 0 ? 'run' : null;
   }
 
-  /** Offers to sign for the operator's successor, if the banks have stopped or the epoch cannot be finished. */
-  #updateHandshake(consent: OperatorConsent | null): void {
+  /** Offers to sign for the operator's successor, if the banks have stopped. */
+  #updateHandshake(successor: Uint8Array | null): void {
     const { handshake, options, epoch } = this;
     if (handshake?.isFinal) return;
-    const isDue = consent && (this.agreement.status.decision === 'stop' || this.#mustAbandon(consent));
-    if (!isDue) this.handshake = null;
-    else if (!handshake || !equalBytes(handshake.successor, consent.successor))
-      this.handshake = new ReconfigurationHandshake(options, epoch, consent.successor);
-  }
-
-  /**
-   * Returns whether the bank gives up an epoch that the banks decided to run, for an empty start. It does so if the base
-   * is lost, or if a bank has signed and so cannot return, and the banks that do not offer to sign are no quorum. That
-   * signature is not verified, because a Byzantine bank could make a valid one.
-   */
-  #mustAbandon({ successor, mayAbandon, isBaseLost }: OperatorConsent): boolean {
-    const { board, epoch, options } = this;
-    if (!mayAbandon || this.agreement.status.decision !== 'run' || epoch === options.firstEpoch) return false;
-    const consents = board.consentsTo(epoch, successor);
-    consents.delete(options.self);
-    const isSigned = board.present.some((bank) => consents.get(bank)?.signature);
-    const remaining = board.present.filter((bank) => !consents.has(bank));
-    return isBaseLost || (isSigned && remaining.length < options.thresholds.quorum);
+    if (!successor || this.agreement.status.decision !== 'stop') this.handshake = null;
+    else if (!handshake || !equalBytes(handshake.successor, successor))
+      this.handshake = new ReconfigurationHandshake(options, epoch, successor);
   }
 
   #onSealed(next: number, run: number, now: Instant): void {

@@ -107,9 +107,10 @@ export class EpochMachine {
 
   /** Returns the reason why the bank could not sign for a successor manifest now, or null. */
   obstacleTo(successor: Manifest): 'log-lost' | 'base-missing' | null {
-    const { bank } = this.parts;
+    const { bank, manifest } = this.parts;
     if (bank.hasAmnesia || bank.abstains) return 'log-lost';
-    return this.#state.base.name === 'held' || this.#startsEmpty(successor) ? null : 'base-missing';
+    const isHeld = this.#state.base.name === 'held';
+    return !isHeld && keepsTable(manifest.body, successor.body) ? 'base-missing' : null;
   }
 
   /**
@@ -357,14 +358,7 @@ export class EpochMachine {
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,
-      consent:
-        successor && !this.obstacleTo(successor)
-          ? {
-              successor: successor.consortiumId,
-              mayAbandon: this.#startsEmpty(successor) && bank.mayAbandon,
-              isBaseLost: state.base.name === 'unavailable',
-            }
-          : null,
+      consent: successor && !this.obstacleTo(successor) ? successor.consortiumId : null,
     };
     const { persist, send, timers, output } = core.step(tick, this.#now);
     for (const entry of persist) this.#outbox.persist(entry);
@@ -445,14 +439,8 @@ export class EpochMachine {
       if (successor) this.#outbox.output({ ...task, successor });
       return;
     }
-    const hasSigned =
-      successor &&
-      this.#tryBank({ type: 'reconfigure', epoch, successor, abandons: this.#startsEmpty(successor) });
+    const hasSigned = successor && this.#tryBank({ type: 'reconfigure', epoch, successor });
     if (!hasSigned) this.#tellBarrier({ type: 'signed', epoch, signature: null });
-  }
-
-  #startsEmpty(successor: Manifest): boolean {
-    return !keepsTable(this.parts.manifest.body, successor.body);
   }
 }
 

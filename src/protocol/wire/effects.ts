@@ -87,13 +87,7 @@ export type Input =
    * make sure that the banks agree on it, because a bank that signs no longer takes part in that epoch under
    * the old manifest.
    */
-  | {
-      readonly type: 'reconfigure';
-      readonly epoch: number;
-      readonly successor: Manifest;
-      /** @internal True if the epoch cannot go on. As at a bank without its base, only a vote to commit or for a result then bars the signature. */
-      readonly abandons?: boolean;
-    }
+  | { readonly type: 'reconfigure'; readonly epoch: number; readonly successor: Manifest }
   /**
    * The answer to a `history-request` output: the stored epochs from `request.epoch` on, in order. The bank reads
    * only as many as fit into one message. An empty list tells the other bank that none of them is sealed yet.

@@ -177,8 +177,6 @@ export class WriteAheadLog {
    * epochs.
    */
   #reconfigurationEpoch: number | null = null;
-  /** The epoch that the bank has given up, so that its statements there do not bar a reconfiguration. */
-  #abandoned: number | null = null;
   /** A lost log may have had statements for the epochs up to this one. */
   #abstainsThrough = -1;
   readonly #codec: Codec<LogEntry>;
@@ -244,7 +242,7 @@ export class WriteAheadLog {
 
   /**
    * Whether a reconfiguration may be signed: the epoch is unsealed, no other is pending, and nothing is signed
-   * for it or later, unless the bank has abandoned it.
+   * for it or later.
    */
   #mayReconfigureAt(epoch: number): boolean {
     if (
@@ -253,25 +251,8 @@ export class WriteAheadLog {
       this.#lastSealed < this.#abstainsThrough
     )
       return false;
-    if (epoch === this.#abandoned) return this.mayAbandon(epoch);
     for (const key of this.#signed.keys()) if (Number(key.split('/')[0]) >= epoch) return false;
     return true;
-  }
-
-  /**
-   * Whether no seal of this or a later epoch can have this bank's signature. A seal needs a quorum of commit votes,
-   * so a quorum of such banks can still rule it out.
-   */
-  mayAbandon(epoch: number): boolean {
-    return ![...this.#signed.keys()].some((key) => {
-      const [signedIn, type] = key.split('/');
-      return Number(signedIn) >= epoch && (type === 'commit' || type === 'result');
-    });
-  }
-
-  /** Permits a reconfiguration at an epoch that the bank has begun, as long as {@link mayAbandon} holds. */
-  abandon(epoch: number): void {
-    this.#abandoned = epoch;
   }
 
   /** Whether an earlier log was lost and not enough other banks have answered yet. */

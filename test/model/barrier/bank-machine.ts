@@ -122,9 +122,7 @@ class Host extends Driver {
     if (event.type === 'day') this.at(NOON + event.day * DAY);
     if (event.type === 'place') this.placed = event.successor;
     if (event.type === 'crash') this.restart().offered = 0;
-    this.consent = this.placed
-      ? { successor: successorId(this.placed), mayAbandon: false, isBaseLost: false }
-      : null;
+    this.consent = this.placed ? successorId(this.placed) : null;
     for (const output of this.outputs) {
       if (output.type === 'begin') this.offered = output.run;
       if (output.type === 'withdraw') this.offered = 0;

@@ -114,17 +114,9 @@ const HANDSHAKE: Attacks = {
     );
   },
 
-  'the base is lost after a bank has begun, and its operator consents to an empty start'() {
+  'an operator consents after its bank has begun the epoch'() {
     const bank = consent(begun().restart()).hear([consents(), consents(), idle]);
-    const early = bank.emitted('sign').length;
-    bank.consentTo(SUCCESSOR, { mayAbandon: true, isBaseLost: true }).tick();
-    bank.consentTo(OTHER, { mayAbandon: true, isBaseLost: true });
-    bank.hear([consents({}, OTHER), consents({}, OTHER), idle]);
-    return [
-      ...violation(early > 0, 'exclusion: the bank signs although it has not abandoned the epoch'),
-      ...violation(bank.emitted('sign').length === 0, 'termination: a go binds the bank to a lost epoch'),
-      ...violation(bank.emitted('sign').length > 1, 'succession: the bank signs two successors'),
-    ];
+    return violation(bank.emitted('sign').length > 0, 'exclusion: the bank signs in an epoch that it runs');
   },
 
   'an operator removes or replaces the manifest after its bank has signed': () =>

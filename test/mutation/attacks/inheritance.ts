@@ -42,18 +42,9 @@ export async function inheritanceAttacks(): Promise<Attacks> {
 
   /** Restarts a copy of a bank in epoch 1 with its log and without its bases, and asks it to sign. */
   function signsWithoutBase(net: Net, index: number, successor: Manifest): boolean {
-    const { chain } = net.banks[index]!;
+    const chain = net.banks[index]!.next;
     const bank = new Bank({ manifest, index, secrets: secrets[index]!, suite, chain, log: net.logs[index]! });
     return !refusalOf(() => bank.step({ type: 'reconfigure', epoch: 1, successor }));
-  }
-
-  /** Restarts a copy of a bank with its bases too, and asks it to give up epoch 1 for an empty start. */
-  function signsWithBase(net: Net, index: number): boolean {
-    const stored = { chain: net.banks[index]!.chain, log: net.logs[index]!, bases: net.bases[index]! };
-    const bank = new Bank({ manifest, index, secrets: secrets[index]!, suite, ...stored });
-    return !refusalOf(() =>
-      bank.step({ type: 'reconfigure', epoch: 1, successor: empty.manifest, abandons: true }),
-    );
   }
 
   return {
@@ -89,21 +80,17 @@ export async function inheritanceAttacks(): Promise<Attacks> {
     },
 
     'all bases are lost at any moment of an epoch': () => {
-      const net = new Net(old).start().run().start();
+      const net = new Net(old).start().run();
       const violations = new Set<string>();
+      if (!signsWithoutBase(net, 0, empty.manifest))
+        violations.add('an empty start is refused between epochs');
+      if (signsWithoutBase(net, 0, keeping.manifest)) violations.add('a lost base is inherited');
+      net.start();
       while (net.output(0, 'sealed').length < 2) {
-        const commits = net
-          .packets('vote')
-          .filter(({ message }) => message.epoch === 1 && message.phase === 'commit');
-        for (const bank of secrets.keys()) {
-          const hasVoted = commits.some(({ from }) => from === bank);
-          const signs = signsWithoutBase(net, bank, empty.manifest);
-          if (signs && hasVoted) violations.add('a bank both votes to commit and signs an empty start');
-          if (!signs && !hasVoted) violations.add('an empty start is refused before the vote to commit');
-          if (signsWithBase(net, bank) !== signs)
-            violations.add('a base that comes back changes what is signed');
-          if (signsWithoutBase(net, bank, keeping.manifest)) violations.add('a lost base is inherited');
-        }
+        const votes = net.packets('vote').filter(({ message }) => message.epoch === 1);
+        for (const voter of new Set(votes.map(({ from }) => from)))
+          if (signsWithoutBase(net, voter, empty.manifest))
+            violations.add('a bank both votes in an epoch and signs an empty start');
         net.run(100);
       }
       return [...violations];
@@ -121,8 +108,6 @@ export async function inheritanceAttacks(): Promise<Attacks> {
       const rotation = new KeyRotation(empty.manifest, request, suite);
       const approvals = secrets.map((own) => rotation.approve(own));
       if (rotation.successor(approvals).emptyStart) violations.push('a rotation repeats the empty start');
-      const altered = new KeyRotation(empty.manifest, { ...request, emptyStart: true }, suite);
-      if (!refusalOf(() => altered.successor(approvals))) violations.push('the approvals stay valid');
       return violations;
     },
   };

@@ -1,9 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { Bank } from '../../../src/protocol/bank.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
 import { findEntry, setEntry } from '../../../src/testing/disk.js';
-import { BANKS, BASES, SIZE, TableCluster } from './table-cluster.js';
+import { BANKS, BASES, TableCluster } from './table-cluster.js';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -52,73 +50,11 @@ async function loseBases(cluster: TableCluster): Promise<() => void> {
 }
 
 describe('banks that all lose the table', () => {
-  const REBUILT = { state: 'complete', claims: SIZE, changesSince: null };
-  const KEPT = { state: 'complete', changesSince: 0 };
-
-  it('in the middle of an epoch go on with an empty start', async () => {
-    const cluster = await afterFirstEpoch();
-    await killAfterVotes(cluster, 'prepare');
-    for (const bank of BANKS) replace(cluster, bank, BASES);
-    await cluster.start();
-    await cluster.change(BANKS, {}, { emptyStart: true });
-    await cluster.seal(1);
-    expect(cluster.about('a', 1)).toMatchObject(REBUILT);
-  });
-
   it.each([
-    { signers: 'ab', running: 'cabd' },
-    { signers: 'a', running: 'cab' },
-  ])(
-    'finish an empty start that $signers signed before the table came back to $running',
-    async ({ signers, running }) => {
-      const cluster = await afterFirstEpoch();
-      await killAfterVotes(cluster, 'prepare');
-      const restore = await loseBases(cluster);
-      const { step } = Bank.prototype;
-      const signed = new Set<string>();
-      const signing = vi.spyOn(Bank.prototype, 'step').mockImplementation(function (this: Bank, input) {
-        const bank = BANKS[this.index]!;
-        if (input.type !== 'reconfigure') return step.call(this, input);
-        if (!signers.includes(bank)) throw new ConcordatError({ code: 'TEST' }, 'the bank is about to crash');
-        signed.add(bank);
-        return step.call(this, input);
-      });
-      cluster.propose(BANKS, {}, { emptyStart: true });
-      await cluster.until(signers, (bank) => signed.has(bank));
-      await cluster.scheduler.advance(500);
-      cluster.kill();
-      signing.mockRestore();
-      restore();
-      await cluster.start(running);
-      await cluster.switched(running, 1);
-      await cluster.seal(1, running);
-      // The changes start from epoch 0 only if this bank fetched the old table before it switched.
-      expect(cluster.about('a', 1)).toMatchObject({ state: 'complete', claims: SIZE });
-    },
-  );
-
-  it('return to their epoch if the table comes back before any has signed', async () => {
-    const cluster = await afterFirstEpoch();
-    await killAfterVotes(cluster, 'prepare');
-    const restore = await loseBases(cluster);
-    cluster.propose('ab', {}, { emptyStart: true });
-    await cluster.scheduler.advance(1000);
-    expect(cluster.events).toContain('change of manifest pending');
-    restore();
-    await cluster.start('c');
-    await cluster.until(BANKS, (bank) => cluster.about(bank, 1));
-    expect(cluster.about('c', 1)).toMatchObject(KEPT);
-  });
-
-  it.each([
-    [
-      'after their votes to commit',
-      /may be sealed/,
-      1,
-      (cluster: TableCluster) => killAfterVotes(cluster, 'commit'),
-    ],
-    ['before a manifest’s first seal', /first seal/, 2, (cluster: TableCluster) => cluster.change(BANKS, {})],
-  ])('%s sign no empty start, and go on with the file that they ask for', async (_, reason, epoch, reach) => {
+    ['after their first votes', (cluster: TableCluster) => killAfterVotes(cluster, 'prepare')],
+    ['after their votes to commit', (cluster: TableCluster) => killAfterVotes(cluster, 'commit')],
+    ['before a manifest’s first seal', (cluster: TableCluster) => cluster.change(BANKS, {})],
+  ])('%s sign no successor, advise a recovery, and go on if the file comes back', async (_, reach) => {
     const cluster = await afterFirstEpoch();
     await reach(cluster);
     const restore = await loseBases(cluster);
@@ -126,14 +62,11 @@ describe('banks that all lose the table', () => {
     await cluster.request(1);
     // The run times out meanwhile, as it does while operators look for a copy.
     await cluster.scheduler.advance(15_000);
-    expect(cluster.has('a', `successors/${epoch}.succession.json`)).toBe(false);
-    const problems = cluster.problems('c');
+    expect(cluster.problems('c')).toContain('`concordat node recover`');
     restore();
     await cluster.start('c');
     await cluster.until(BANKS, (bank) => cluster.about(bank, 1));
-    expect(cluster.about('c', 1)).toMatchObject(KEPT);
-    expect(problems).toMatch(reason);
-    expect(problems).toContain(cluster.node('c').path(BASES));
+    expect(cluster.about('c', 1)).toMatchObject({ state: 'complete', changesSince: 0 });
   });
 });
 

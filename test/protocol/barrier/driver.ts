@@ -6,7 +6,6 @@ import type {
   BarrierOptions,
   BarrierOutput,
   BarrierTick,
-  OperatorConsent,
 } from '../../../src/protocol/barrier/effects.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { type BarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
@@ -63,7 +62,7 @@ export class Driver {
   /** The tasks that the host leaves for the test to answer. */
   deferred: readonly BarrierOutput['type'][] = [];
   /** The operator's consent, which every tick reports. */
-  consent: OperatorConsent | null = null;
+  consent: Uint8Array | null = null;
   #linked: number[] = [];
 
   /** @param earlyMs the time by which the daily schedule precedes noon */
@@ -119,8 +118,8 @@ export class Driver {
   }
 
   /** Sets the operator's consent or, with null, withdraws it, and ticks. */
-  consentTo(successor: Uint8Array | null, facts: Partial<OperatorConsent> = {}): this {
-    this.consent = successor && { successor, mayAbandon: false, isBaseLost: false, ...facts };
+  consentTo(successor: Uint8Array | null): this {
+    this.consent = successor;
     return this.tick();
   }
 

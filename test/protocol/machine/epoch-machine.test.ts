@@ -129,7 +129,6 @@ describe('the machine of an epoch', () => {
     const machine = createMachine(0, undefined, {
       next: { epoch: 1 },
       base: null,
-      mayAbandon: true,
       step,
     } as never);
     const alert = vi.fn();
@@ -160,7 +159,7 @@ describe('the machine of an epoch', () => {
       [
         'error',
         'sealed table unavailable',
-        { reason: expect.stringMatching(/^no bank has the .* --empty-start/) },
+        { reason: expect.stringMatching(/^no bank has the .* `concordat node recover`/) },
       ],
       ['warn', 'epoch not begun', { reason: expect.stringMatching(/^bank-0 cannot take part/) }],
     ]);
