@@ -339,7 +339,7 @@ export class EpochMachine {
   }
 
   #decide(): void {
-    const { barrier, bank, oprf } = this.parts;
+    const { barrier, oprf } = this.parts;
     const state = this.#state;
     const facts = barrier?.facts(state.epoch);
     this.#isDecisionDue = false;
