@@ -10,3 +10,17 @@ export function getOrInsert<K, V>(map: KeyValueStore<K, V>, key: K, create: () =
   if (!map.has(key)) map.set(key, create());
   return map.get(key) as V;
 }
+
+/** Counts how often each item occurs. The map lists the items in the order in which they first occur. */
+export function countOccurrences<T>(items: Iterable<T>): Map<T, number> {
+  const counts = new Map<T, number>();
+  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
+  return counts;
+}
+
+/** Removes one occurrence of an item from {@link countOccurrences}, and returns whether one was left. It never adds a key. */
+export function takeOccurrence<T>(counts: Map<T, number>, item: T): boolean {
+  const count = counts.get(item) ?? 0;
+  if (count > 0) counts.set(item, count - 1);
+  return count > 0;
+}

@@ -6,6 +6,7 @@
  */
 
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { countOccurrences, takeOccurrence } from '../../data/maps.js';
 import { isDamage } from '../../host/storage/sqlite.js';
 import { StateFile } from '../../host/storage/state-file.js';
 import { asOutput, inputError, outputError } from '../../system/errors.js';
@@ -70,19 +71,13 @@ function tryDelete(file: StateFile, names: readonly string[]): boolean {
 
 /** Compares two lists as multisets. */
 function compare(before: readonly string[], after: readonly string[]) {
-  const counts = new Map<string, number>();
-  for (const line of after) counts.set(line, (counts.get(line) ?? 0) + 1);
-  const take = (line: string): boolean => {
-    const count = counts.get(line) ?? 0;
-    if (count > 0) counts.set(line, count - 1);
-    return count > 0;
-  };
+  const counts = countOccurrences(after);
   const kept: string[] = [];
   const removed: number[] = [];
   for (const [position, line] of before.entries())
-    if (take(line)) kept.push(line);
+    if (takeOccurrence(counts, line)) kept.push(line);
     else removed.push(position);
-  return { kept, removed, added: after.filter(take) };
+  return { kept, removed, added: after.filter((line) => takeOccurrence(counts, line)) };
 }
 
 /** The versions in one folder. It remembers the one that it read last. */

@@ -17,6 +17,7 @@ import { Reader, Writer } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import { SIPHASH_KEY_LENGTH, sipHashBytes, sipHashKey } from '../../../crypto/hashes/siphash.js';
+import { countOccurrences, takeOccurrence } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { otherSide, pick, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
@@ -156,15 +157,9 @@ function compareIds(ourIds: Uint8Array, theirIds: Uint8Array): { lacking: number
   const ours = new BigUint64Array(Uint8Array.from(ourIds).buffer);
   const theirs = new BigUint64Array(Uint8Array.from(theirIds).buffer);
   // Only our ids become keys, because a Byzantine bank could choose ids that collide in the map.
-  const unpaired = new Map<bigint, number>();
-  for (const id of ours) unpaired.set(id, (unpaired.get(id) ?? 0) + 1);
-  const take = (id: bigint): boolean => {
-    const count = unpaired.get(id) ?? 0;
-    if (count > 0) unpaired.set(id, count - 1);
-    return count > 0;
-  };
-  const lacking = [...theirs.keys()].filter((index) => !take(theirs[index]!));
-  const extra = [...ours.keys()].filter((index) => take(ours[index]!));
+  const unpaired = countOccurrences(ours);
+  const lacking = [...theirs.keys()].filter((index) => !takeOccurrence(unpaired, theirs[index]!));
+  const extra = [...ours.keys()].filter((index) => takeOccurrence(unpaired, ours[index]!));
   return { lacking, extra };
 }
 

@@ -3,6 +3,7 @@
 import { compareBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { encode, list } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
+import { countOccurrences, takeOccurrence } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { sharedRowCodec } from '../exchange/row-codec.js';
 import { compareRows } from '../rows.js';
@@ -36,11 +37,6 @@ export function listActions(rules: MatchingRules, actions: readonly ManualMatch[
 
 /** Returns the actions that the other bank has listed too. A digest stands for only one of several equal actions. */
 export function commonActions(ours: readonly ListedAction[], theirs: readonly Uint8Array[]): ListedAction[] {
-  const counts = new Map<string, number>();
-  for (const name of theirs.map(toHex)) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return ours.filter(({ digest }) => {
-    const count = counts.get(toHex(digest)) ?? 0;
-    counts.set(toHex(digest), count - 1);
-    return count > 0;
-  });
+  const counts = countOccurrences(theirs.map(toHex));
+  return ours.filter(({ digest }) => takeOccurrence(counts, toHex(digest)));
 }
