@@ -7,6 +7,7 @@
  */
 
 import { compareBytes } from '../../crypto/encoding/bytes.js';
+import { partitionIndex } from '../schema/integer.js';
 import { AT, digestAt, readUint32 } from './leaf.js';
 import type { ReadPage } from './versions.js';
 
@@ -30,14 +31,7 @@ function bucketOf(prefix: number, buckets: number): number {
 
 /** Returns the offset of the first entry whose prefix is not below the given one. */
 function lowerBound(bucket: Uint8Array, prefix: number): number {
-  let low = 0;
-  let high = bucket.length / ENTRY;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (readUint32(bucket, ENTRY * middle) < prefix) low = middle + 1;
-    else high = middle;
-  }
-  return ENTRY * low;
+  return ENTRY * partitionIndex(bucket.length / ENTRY, (i) => readUint32(bucket, ENTRY * i) < prefix);
 }
 
 /** A growing list of index entries, in 8 bytes each. */

@@ -8,6 +8,7 @@
 import { compareBytes, concatBytes } from '../../crypto/encoding/bytes.js';
 import { encodingError, Reader, Writer } from '../../crypto/encoding/io.js';
 import { readUint32, writeUint32 } from '../base/leaf.js';
+import { partitionIndex } from '../schema/integer.js';
 import { KEY_ID_LENGTH, VERSION_DIGEST_LENGTH } from '../sketch/sketch-key.js';
 import { isBaseRowId, isClaimed } from './base-version.js';
 import { BitReader, BitWriter, bitsFor } from './bits.js';
@@ -77,14 +78,7 @@ export function abridgeTable(
 
 /** Returns the number of ids that come before `id`. */
 function countBelow(ids: SortedIds, id: Uint8Array): number {
-  let low = 0;
-  let high = ids.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareBytes(ids.at(middle)!, id) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionIndex(ids.length, (index) => compareBytes(ids.at(index)!, id) < 0);
 }
 
 /**

@@ -118,11 +118,16 @@ export const abs = (value: bigint): bigint => (value < 0n ? -value : value);
  * none. All items that it accepts must precede all others.
  */
 export function partitionPoint<T>(items: ArrayLike<T>, isBefore: (item: T) => boolean): number {
+  return partitionIndex(items.length, (index) => isBefore(items[index]!));
+}
+
+/** Like {@link partitionPoint}, for `length` items that are not in an array. */
+export function partitionIndex(length: number, isBefore: (index: number) => boolean): number {
   let low = 0;
-  let high = items.length;
+  let high = length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (isBefore(items[middle]!)) low = middle + 1;
+    if (isBefore(middle)) low = middle + 1;
     else high = middle;
   }
   return low;
