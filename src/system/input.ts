@@ -16,7 +16,7 @@ import { findSyntaxError } from './json-position.js';
 
 /** The default size limit of an input file: 256 MiB, the same as for a table that is read into memory. */
 const MAX_INPUT_BYTES = 1 << 28;
-/** The default size limit of a JSON file, such as a schema, a manifest or a seal: 64 MiB. */
+/** The size limit of a JSON file, such as a schema, a manifest or a seal: 64 MiB. */
 const MAX_JSON_BYTES = 1 << 26;
 
 /**
@@ -115,11 +115,8 @@ export function readJson(file: string): unknown {
 }
 
 /** Like {@link readJson}, but also returns the text, in which `findMember` can locate an invalid member. */
-export function readJsonText(
-  file: string,
-  limit = MAX_JSON_BYTES,
-): { readonly json: unknown; readonly text: string } {
-  const text = readText(file, limit);
+export function readJsonText(file: string): { readonly json: unknown; readonly text: string } {
+  const text = readText(file, MAX_JSON_BYTES);
   const json = parseJson(file, text);
   asInput(file, () => expectDocumentVersion(json));
   return { json, text };

@@ -32,8 +32,6 @@ export interface Claim {
 
 /** A verifier of claims: a {@link VerificationKey}, or a substitute in simulations. */
 export interface Verifier {
-  /** Verifies a claim. Returns false for malformed input and never throws. */
-  verify(claim: Claim): boolean;
   /**
    * Verifies all claims at once, without identifying an invalid one. Returns true for an empty list.
    * @param secret 32 bytes unknown to provers, reusable for any number of batches

@@ -95,4 +95,4 @@ export class ProofHost {
 }
 
 const isByTrapdoor = ({ signals, proof }: Claim): boolean => equalBytes(proof, trapdoorProof(signals));
-const BY_TRAPDOOR: Verifier = { verify: isByTrapdoor, verifyBatch: (claims) => claims.every(isByTrapdoor) };
+const BY_TRAPDOOR: Verifier = { verifyBatch: (claims) => claims.every(isByTrapdoor) };

@@ -13,8 +13,6 @@ import { oprfProtocolError, oprfTermsOf } from './oprf.js';
 export interface ProvenOprfOutput {
   /** The input digest, 32 bytes. The caller must compare it with the one that it expects. */
   readonly input: Uint8Array;
-  /** The unblinded OPRF element, 32 bytes. */
-  readonly oprfElement: Uint8Array;
   /** The OPRF output, 32 bytes. */
   readonly oprfOutput: Uint8Array;
 }
@@ -57,7 +55,6 @@ export function verifyOprfTranscript(manifest: Manifest, transcript: Uint8Array)
     return oprfProtocolError('OPRF_NOT_PROVEN', 'the transcript lacks the proofs of a quorum');
   return {
     input: batch.inputs,
-    oprfElement: combined.elements,
     oprfOutput: oprfOutputOf(batch.inputs, combined.elements),
   };
 }

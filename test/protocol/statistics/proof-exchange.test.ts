@@ -179,9 +179,7 @@ it('a bank proves only so often in an epoch, and says when it stops', () => {
 it('the false claim of a batch is found, wherever it stands', () => {
   const claims = Array.from({ length: 7 }, () => ({ signals: [], proof: SECRET }));
   for (const [place, bad] of claims.entries())
-    expect(
-      findFalseClaim({ verify: () => false, verifyBatch: (some) => !some.includes(bad) }, claims, SECRET),
-    ).toBe(place);
+    expect(findFalseClaim({ verifyBatch: (some) => !some.includes(bad) }, claims, SECRET)).toBe(place);
 });
 
 it('a signed false proof is evidence, and none can be made of a true one', async () => {

@@ -56,7 +56,7 @@ interface Finding extends RowsOfPair, Pick<ItemBreak, 'kind' | 'differences'> {
 /** The facts that the pair's last co-signed result has left. */
 interface LastResult {
   readonly findings: readonly Finding[];
-  readonly proposals: readonly Omit<Proposal, 'isApproved'>[];
+  readonly proposals: readonly Proposal[];
   readonly requested: readonly MatchName[];
   readonly restrictions: Restrictions;
   readonly agreed: readonly ReconciledTotal[];
@@ -307,7 +307,7 @@ export class PairBook {
       const decision =
         decided.size > 0 && decided.get(contentsOf(actionRows(this.rules, this.side, proposal)));
       const isOpen = ours.length === proposal.ours.length && decision !== 'reject';
-      return isOpen ? [{ ...proposal, ours, isApproved: decision === 'match' }] : [];
+      return isOpen ? [{ ...proposal, ours }] : [];
     });
   }
 

@@ -174,10 +174,7 @@ export interface ItemBreak extends RowsOfPair {
 }
 
 /** Open rows that wait for a person to confirm their match. */
-export interface Proposal extends RowsOfPair, Pick<IndexedProposal, 'pass' | 'reason' | 'differences'> {
-  /** Whether this bank has approved it, and waits for the counterparty. */
-  readonly isApproved: boolean;
-}
+export interface Proposal extends RowsOfPair, Pick<IndexedProposal, 'pass' | 'reason' | 'differences'> {}
 
 /** The parts of a book for one counterparty, account and currency, in the bank's own signs. */
 export interface BookBalance {
