@@ -4,7 +4,7 @@ import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, wrongType } from '../encoding/argument.js';
 import { equalBytes, eraseBytes } from '../encoding/bytes.js';
-import { isConcordatError } from '../encoding/error.js';
+import { refusalOf } from '../encoding/error.js';
 import { SCALAR_LENGTH } from '../groups/scalars.js';
 import { hash } from '../hashes/hash.js';
 import { root, verifyInclusion } from '../merkle/verify.js';
@@ -68,14 +68,11 @@ function isFragmentValid(dispersal: Dispersal, slice: Slice): boolean {
 function isDigestValid(dispersal: Dispersal, { index, length, digest, proof }: SliceDigest): boolean {
   const { header, binding, fragmentLength } = dispersal;
   if (length !== fragmentLength || !(digest instanceof Uint8Array) || !Array.isArray(proof)) return false;
-  try {
+  const refusal = refusalOf(() => {
     const leaf = digestLeaf(binding, index, digest);
     verifyInclusion({ index, size: header.n, leaf, proof, root: header.fragmentRoot });
-    return true;
-  } catch (error) {
-    if (isConcordatError(error)) return false;
-    throw error;
-  }
+  });
+  return refusal === null;
 }
 
 const isIndexValid = (dispersal: Dispersal, index: number): boolean =>

@@ -16,6 +16,7 @@ import {
   struct,
 } from '../../crypto/encoding/encoding.js';
 import type { Base, BaseRow } from '../base/base.js';
+import { getOrInsert } from '../maps.js';
 import { keyDigestOrOprfOutput, OPRF_ELEMENT_LENGTH } from '../oprf/wire-record.js';
 import { type Field, scaleOf } from '../schema/field.js';
 import { fieldCodec } from '../schema/field-codec.js';
@@ -232,10 +233,8 @@ const indexes = new WeakMap<ResultList, ReadonlyMap<string, OutcomeRow>>();
 /** Returns the rows of the list by plain key digest, in hex. */
 function listedRows({ base, list }: Result): ReadonlyMap<string, OutcomeRow> {
   const { schema } = base.format;
-  const index =
-    indexes.get(list) ?? new Map(list.rows.map((row) => [toHex(plainKeyDigestOf(schema, row.values)), row]));
-  indexes.set(list, index);
-  return index;
+  const entryOf = (row: OutcomeRow) => [toHex(plainKeyDigestOf(schema, row.values)), row] as const;
+  return getOrInsert(indexes, list, () => new Map(list.rows.map(entryOf)));
 }
 
 /** No conflict table has more rows. Decoding also checks each count against the remaining bytes. */

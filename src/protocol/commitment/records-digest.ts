@@ -1,6 +1,7 @@
 import { runParts } from '../../consortium/signing/run.js';
 import { compareBytes, concatBytes, fromHex, joinBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
+import { getOrInsert } from '../../data/maps.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import type { KeyIds } from '../../data/sketch/key-ids.js';
 import type { SketchItems } from '../../data/sketch/sketch-items.js';
@@ -61,9 +62,7 @@ export class RecordsDigest {
     const changed = new Map<number, string[]>();
     for (const id of differences.keys()) {
       const bucket = bucketOf(Number.parseInt(id.slice(0, 8), 16), bits);
-      const ids = changed.get(bucket);
-      if (ids) ids.push(id);
-      else changed.set(bucket, [id]);
+      getOrInsert(changed, bucket, () => []).push(id);
     }
     const { positions, starts, digests } = this.#bucketsOf(bits);
     const parts = digests.slice();

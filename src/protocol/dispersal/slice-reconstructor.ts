@@ -3,6 +3,7 @@ import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { addShares } from '../../crypto/sharing/verifiable-sharing.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Entry } from '../../data/records/dataset.js';
 import type { OpenedStatistics } from '../../data/records/statistics.js';
 import { fitsBase } from '../../data/sketch/numbered-claims.js';
@@ -264,9 +265,7 @@ export class SliceReconstructor {
   }
 
   #claimsOf(dealer: number): ClaimedVersions {
-    const known = this.#claims.get(dealer) ?? claimsOf(this.options.read, dealer);
-    this.#claims.set(dealer, known);
-    return known;
+    return getOrInsert(this.#claims, dealer, () => claimsOf(this.options.read, dealer));
   }
 
   #releaseMessage(): MessageOf<'release'> {

@@ -3,6 +3,7 @@ import { statementDigest } from '../../consortium/signing/statement.js';
 import { SignatureCollector } from '../../crypto/bls/certificate.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseSummary } from '../../data/base/base.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { EpochContext } from '../context.js';
 import type { AgreedSlices, DraftHeader } from '../draft/draft.js';
 import { type Evidence, evidenceForSeal } from '../evidence/format.js';
@@ -171,12 +172,10 @@ export class SealBuilder {
     const claim = { value, root, base, totals, unopened };
     const statement = resultStatement(chain.epoch, claim);
     const key = toHex(statement.body);
-    let tally = this.#tallies.get(key);
-    if (!tally) {
+    const tally = getOrInsert(this.#tallies, key, () => {
       const digest = statementDigest(manifest.consortiumId, statement);
-      tally = { claim, votes: new SignatureCollector(suite.bls, manifest.keys, digest) };
-      this.#tallies.set(key, tally);
-    }
+      return { claim, votes: new SignatureCollector(suite.bls, manifest.keys, digest) };
+    });
     tally.votes.add(from, message.signature);
   }
 

@@ -9,7 +9,7 @@
 import { leaderOf } from '../../consortium/manifest/chain.js';
 import { runOf } from '../../consortium/signing/run.js';
 import { equalBytes, fromHex, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
+import { refusalOf } from '../../crypto/encoding/error.js';
 import { tableSize } from '../../data/base/claims.js';
 import { claimIn, holdingOf } from '../../data/conflict/base-version.js';
 import {
@@ -591,12 +591,9 @@ export function addSymbols(
   symbols: Uint8Array,
   known?: readonly Uint8Array[],
 ): boolean {
-  try {
+  const refusal = refusalOf(() => {
     if (known) decoder.assume(known);
     decoder.add(symbols);
-    return true;
-  } catch (error) {
-    if (isConcordatError(error)) return false;
-    throw error;
-  }
+  });
+  return refusal === null;
 }

@@ -6,6 +6,7 @@ import { isValue } from '../../crypto/proofs/limits.js';
 import { type ProofRow, type ProofSubject, rowCommitment } from '../../crypto/proofs/statistics-proof.js';
 import { claimIn } from '../../data/conflict/base-version.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { forEachNumber } from '../../data/records/number-columns.js';
 import type { Entry } from '../../data/records/record-store.js';
@@ -55,15 +56,13 @@ const provable = new WeakMap<DecodedDraft, boolean>();
 
 /** Returns whether all numbers have at most 64 bits in those versions of the base that inputs hold in the table. */
 function areBaseVersionsProvable(schema: Schema, read: DecodedDraft): boolean {
-  const result =
-    provable.get(read) ??
+  return getOrInsert(provable, read, () =>
     [...read.baseRows].every(
       ([row, held]) =>
         row.baseVersion === undefined ||
         numbersOf(schema, baseEntry(schema, held)).every((value) => value === null || isValue(value)),
-    );
-  provable.set(read, result);
-  return result;
+    ),
+  );
 }
 
 /**

@@ -2,6 +2,7 @@ import type { QuorumCertificate } from '../../../consortium/consensus/certificat
 import { equalBytes, uint64, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, type Decoded, list, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { hash } from '../../../crypto/hashes/hash.js';
+import { getOrInsert } from '../../../data/maps.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
 import { MAX_PAYLOAD } from '../engine/engine.js';
 
@@ -38,11 +39,9 @@ const digests = new WeakMap<Block, Uint8Array>();
 
 /** Returns the block's 32-byte digest, which votes sign. */
 export function digestOf(block: Block): Uint8Array {
-  const digest =
-    digests.get(block) ??
-    hash('replication', BLOCK_DOMAIN, uint64(block.view), uint64(block.first), ...block.payloads);
-  digests.set(block, digest);
-  return digest;
+  return getOrInsert(digests, block, () =>
+    hash('replication', BLOCK_DOMAIN, uint64(block.view), uint64(block.first), ...block.payloads),
+  );
 }
 
 /** Returns whether the certificate names this block. It does not verify the signature. */
