@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
 import { openBank } from '../../src/node/index.js';
 import { withChecksum } from '../../src/node/ledger/files.js';
+import { OWN_LABEL, readStateLabel } from '../../src/node/storage/state-version.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { memoryTransports } from '../host/transport/memory-streams.js';
@@ -58,6 +59,11 @@ describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) =
     expect((await run('breaks verify --config west/node.json')).code).toBe(0);
     const listed = await run('breaks list --status cleared --config west/node.json --json');
     expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ owner: 'nora', first: 0, cleared: 2 }]);
+  });
+
+  it('are migrated only by a release with a new protocol version', () => {
+    const { version, newestProtocol } = readStateLabel(nodesOf(release).folder.at('north/state'))!;
+    expect(version === OWN_LABEL.version || newestProtocol < OWN_LABEL.newestProtocol).toBe(true);
   });
 
   it('resume their books, and match the row that was open', async () => {

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -39,8 +39,9 @@ let offset = read();
 setInterval(() => (offset = read()), 20).unref();
 Date.now = () => now() + offset;`;
 
-const [versionLine, startLine, moveAside, moveCopy, raiseLine, checkLine] = blocksOf(
-  textOf('docs/guides/upgrade.md'),
+const [versionLine, startLine, raiseLine, checkLine] = blocksOf(
+  // The guide raises the version to this release's, and the test to the trial release's.
+  textOf('docs/guides/upgrade.md').replace('--protocol 9', '--protocol 10'),
 ).flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n')) as string[];
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
@@ -145,7 +146,7 @@ async function upgrade(bank: string): Promise<void> {
   await stopNode(bank);
   const node = await startNode(trial, bank);
   expect(logged('migrating state', [node])).toMatchObject([{ from: 1 }]);
-  expect(logged('listening', [node])).toMatchObject([{ protocol: 8, software: TRIAL_VERSION }]);
+  expect(logged('listening', [node])).toMatchObject([{ protocol: 9, software: TRIAL_VERSION }]);
   await awaitFullService(bank);
 }
 
@@ -212,29 +213,38 @@ afterAll(async () => {
 
 describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
   it('is between releases that name their versions', async () => {
-    expect(await outputOf(start(RELEASED, versionLine!))).toBe(`${PACKAGE.version} (protocol 8)\n`);
-    expect(await outputOf(start(trial, versionLine!))).toBe(`${TRIAL_VERSION} (protocol 8 and 9)\n`);
+    expect(await outputOf(start(RELEASED, versionLine!))).toBe(`${PACKAGE.version} (protocol 8 and 9)\n`);
+    expect(await outputOf(start(trial, versionLine!))).toBe(`${TRIAL_VERSION} (protocol 9 and 10)\n`);
   });
 
   it('neither migrates the folder of a running node, nor raises the version too early', async () => {
     expect(await outputOf(start(trial, startLine!, 'north'), 2)).toContain('a second copy of the bank');
     expect(await outputOf(start(trial, raiseLine!, 'north'), 2)).toContain('it has state folder version 1');
     expect(await outputOf(start(RELEASED, raiseLine!, 'north'), 2)).toContain(
-      'runs protocol 8, not protocol 9',
+      'runs protocol 8 and 9, not protocol 10',
     );
   });
 
-  it('survives a kill during the migration, while the other banks go on', async () => {
+  it('leaves the folder untouched if the release does not run the manifest in force', async () => {
     await stopNode('north');
+    const before = snapshotOf('north');
+    expect(await outputOf(start(trial, startLine!, 'north', LATER), 2)).toContain(
+      'runs protocol 10 and 11, not protocol 9',
+    );
+    expect(snapshotOf('north')).toEqual(before);
+  });
+
+  it('survives a kill during the migration, while the other banks go on', async () => {
     const killed = start(trial, startLine!, 'north', { HANG_IN_MIGRATION: '1' });
     await waitForLine(killed, 'migration hangs');
     await sealNextEpoch();
     await awaitOperations();
     killed.child.kill('SIGKILL');
     await killed.ended;
-    const node = await startNode(trial, 'north');
+    expect(readdirSync(folder.at('north/state'))).toContain('migration-copy');
+    await startNode(trial, 'north');
+    expect(readdirSync(folder.at('north/state'))).not.toContain('migration-copy');
     await awaitFullService('north');
-    expect(logged('restored copy', [node])).toEqual([]);
   });
 
   it('is refused by the old release, which leaves the new folder untouched', async () => {
@@ -250,52 +260,36 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(snapshotOf('south')).toEqual(before);
   });
 
-  it('is rolled back from the copy, which counts as a lost log without any option', async () => {
-    for (const line of [moveAside!, moveCopy!]) {
-      const [, from, to] = wordsOf(line, 'south');
-      renameSync(folder.at(from!), folder.at(to!));
-    }
-    rmSync(folder.at('south/state-2'), { recursive: true });
-    const node = await startNode(RELEASED, 'south');
-    expect(logged('restored copy', [node])).toHaveLength(1);
-    await waitForLine(node, 'recovered');
-    for (let epochs = 0; epochs < 3; epochs++) expect((await sealNextEpoch()).inputs).not.toContain('south');
-    await until(async () => (await apis.get('south')!.request('/log')).body.abstains === false);
+  it('reaches all banks, and they still run protocol 9', async () => {
+    await startNode(trial, 'south');
     await awaitFullService('south');
-  });
-
-  it('reaches all banks, and they still run protocol 8', async () => {
-    for (const bank of ['south', 'east', 'west']) await upgrade(bank);
-    expect(logged('restored copy')).toHaveLength(1);
-    expect(await outputOf(start(trial, checkLine!, 'north', LATER), 2)).toContain(
-      'runs protocol 9 and 10, not protocol 8',
-    );
+    for (const bank of ['east', 'west']) await upgrade(bank);
   });
 
   it('raises the protocol version by a successor, which keeps the table and the OPRF key', async () => {
     const last = scheduled.length - 1;
     await Promise.all(BANKS.map((bank) => outputOf(start(trial, raiseLine!, bank))));
     await until(
-      () => logged('listening', nodes.values()).filter(({ protocol }) => protocol === 9).length === 4,
+      () => logged('listening', nodes.values()).filter(({ protocol }) => protocol === 10).length === 4,
     );
     await awaitFullService('north');
     const before = folder.json('north/manifest.json');
     const after = folder.json('north/successors/after-0.manifest.json');
-    expect([before.protocol, after.protocol]).toEqual([8, 9]);
+    expect([before.protocol, after.protocol]).toEqual([9, 10]);
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${last + 1}`))).not.toContain('bases');
     expect(await outputOf(start(trial, checkLine!, 'north'))).toContain(
-      `Protocol 9 is in force. Concordat ${TRIAL_VERSION} runs protocol 8 and 9.`,
+      `Protocol 10 is in force. Concordat ${TRIAL_VERSION} runs protocol 9 and 10.`,
     );
-    expect(await outputOf(start(trial, raiseLine!.replace('9', '8'), 'north'), 2)).toContain(
+    expect(await outputOf(start(trial, raiseLine!.replace('10', '9'), 'north'), 2)).toContain(
       'cannot go back',
     );
   });
 
   it('lets a later release read the older manifest, but not sign for a protocol that the running node lacks', async () => {
-    expect(await outputOf(start(trial, raiseLine!.replace('9', '10'), 'north', LATER), 2)).toContain(
-      `node runs Concordat ${TRIAL_VERSION}, which lacks protocol 10`,
+    expect(await outputOf(start(trial, raiseLine!.replace('10', '11'), 'north', LATER), 2)).toContain(
+      `node runs Concordat ${TRIAL_VERSION}, which lacks protocol 11`,
     );
   });
 
@@ -305,7 +299,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
       const isNew = Buffer.from(bytes).indexOf('trial') === 0;
       return `${protocol}: ${decodeBarrierStatus(bytes) ? 'old' : ''}${isNew ? 'new' : ''}`;
     });
-    expect([...new Set(kinds)].sort()).toEqual(['8: old', '9: new']);
+    expect([...new Set(kinds)].sort()).toEqual(['10: new', '9: old']);
     expect(logged('message refused').filter(({ code }) => code.includes('MALFORMED'))).toEqual([]);
   });
 
@@ -325,7 +319,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(positions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
     for (const api of apis.values())
       await until(async () => (await api.request('/log/state/total')).body.value === total);
-    for (const event of ['evidence', 'log evidence', 'amnesia', 'log stopped'])
+    for (const event of ['evidence', 'log evidence', 'amnesia', 'recovered', 'log stopped'])
       expect(logged(event)).toEqual([]);
   });
 
@@ -337,6 +331,6 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     await Promise.all(
       [start(trial, older), start(trial, newer), start(RELEASED, older)].map((run) => outputOf(run)),
     );
-    expect(await outputOf(start(RELEASED, newer), 2)).toMatch(/protocol version 9.*upgrade Concordat/);
+    expect(await outputOf(start(RELEASED, newer), 2)).toMatch(/protocol version 10.*upgrade Concordat/);
   });
 });

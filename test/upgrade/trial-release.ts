@@ -1,5 +1,5 @@
 /**
- * Builds a trial next release, which is never shipped: a bundle of dist/ with a few patches. It has protocol 9, in which the
+ * Builds a trial next release, which is never shipped: a bundle of dist/ with a few patches. It has protocol 10, in which the
  * barrier's status has a further member, and state version 2, in which the progress in `node.sqlite` has one.
  */
 
@@ -12,20 +12,20 @@ export const TRIAL_VERSION = '1.1.0-trial';
 /** The replacements in each file of dist/. Each text must occur exactly once. */
 const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace: string])[]>> = {
   'system/software.js': [['= readVersion()', `= '${TRIAL_VERSION}'`]],
-  // With LATER_RELEASE, a command stands for the release after this one, which runs protocols 9 and 10.
+  // With LATER_RELEASE, a command stands for the release after this one, which runs protocols 10 and 11.
   'consortium/manifest/protocol-version.js': [
-    ['NEWEST_PROTOCOL = 8', 'NEWEST_PROTOCOL = process.env.LATER_RELEASE ? 10 : 9'],
+    ['NEWEST_PROTOCOL = 9', 'NEWEST_PROTOCOL = process.env.LATER_RELEASE ? 11 : 10'],
     ['OLDEST_RUNNING_PROTOCOL = 8', 'OLDEST_RUNNING_PROTOCOL = NEWEST_PROTOCOL - 1'],
   ],
   // The manifest's version decides the encoding.
   'protocol/barrier/status.js': [
     [
       'export const encodeBarrierStatus = (status, wall) => encode(statusCodec, { ...status,',
-      `const codec9 = struct({ release: fixed(5, 'release'), status: statusCodec });
+      `const codec10 = struct({ release: fixed(5, 'release'), status: statusCodec });
       const RELEASE = new TextEncoder().encode('trial');
-      const codecOf = (protocol) => protocol < 9 ? statusCodec : {
-        write: (writer, status) => codec9.write(writer, { release: RELEASE, status }),
-        read: (reader) => codec9.read(reader).status,
+      const codecOf = (protocol) => protocol < 10 ? statusCodec : {
+        write: (writer, status) => codec10.write(writer, { release: RELEASE, status }),
+        read: (reader) => codec10.read(reader).status,
       };
       export const encodeBarrierStatus = (protocol, status, wall) => encode(codecOf(protocol), { ...status,`,
     ],

@@ -112,8 +112,7 @@ export class RunningBank implements BankHandle {
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
       {
         isStarting: true,
-        onMigration: (from, copy) =>
-          new NodeLog(options.logger).write('info', 'migrating state', { from, copy }),
+        onMigration: (from) => new NodeLog(options.logger).write('info', 'migrating state', { from }),
         log,
         transport,
         reconcileFunction,

@@ -23,6 +23,7 @@ import {
   type ConfigProblem,
   type ConfigSource,
   hasLog,
+  isBeforeSwitch,
   keystoreFile,
   readConfig,
 } from '../service/config.js';
@@ -142,8 +143,16 @@ function startingConfiguration(
   return isRemoved ? previous : latest;
 }
 
-function checkProtocol(checked: CheckedConfig, { manifest }: ConsortiumConfiguration): void {
-  const fault = protocolFault(manifest.protocol);
+/**
+ * Checks that this release runs the manifest in force, and the one before it if the replicated log may still have to be
+ * closed under that. This comes before the migration, after which the old release would refuse the folder.
+ */
+function checkProtocol(checked: CheckedConfig, { manifest, chain, previous }: ConsortiumConfiguration): void {
+  const { directory, replication } = checked.valid;
+  const isUnfinished =
+    directory && replication && previous && isBeforeSwitch(directory, previous.chain.epoch, chain.epoch);
+  const fault =
+    protocolFault(manifest.protocol) ?? (isUnfinished && protocolFault(previous.manifest.protocol));
   if (fault) checked.report('manifest', `${fault}: raise the version with a release that runs both`);
 }
 

@@ -280,3 +280,10 @@ export function keystoreFile(
 /** Returns whether the store for the manifest whose first epoch is `first` has a write-ahead log. */
 export const hasLog = (directory: string, first: number): boolean =>
   existsSync(join(storeFolder(directory, first), 'log'));
+
+/**
+ * Returns whether a node has run under one manifest, and not yet under its successor, given their first epochs. The
+ * successor's folder shows the switch even while a lost log is being replaced in it.
+ */
+export const isBeforeSwitch = (directory: string, first: number, next: number): boolean =>
+  hasLog(directory, first) && !existsSync(storeFolder(directory, next));

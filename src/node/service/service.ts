@@ -8,7 +8,6 @@
 
 import { matchesJson } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { protocolFault } from '../../consortium/manifest/protocol-version.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -21,7 +20,7 @@ import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js
 import { expectProver } from '../epochs/proof-runner.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import type { Panels } from '../operator/panel.js';
-import { OWN_LABEL, openStateFolder, type StateLabel, writeStateLabel } from '../storage/state-version.js';
+import { OWN_LABEL, openStateFolder, writeStateLabel } from '../storage/state-version.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
 import { hasLog, readConfig } from './config.js';
@@ -80,7 +79,6 @@ export class NodeService {
   /** The monotonic time until which peers may still be leaving the manifest that this node has left. */
   #switchEndsAt = 0;
   #hasToken = false;
-  #isStoreLost = false;
   #isResumed = false;
   #failure: string | null = null;
   /** The checked manifest to which the operator consents, with the path and modification time of its file. */
@@ -233,19 +231,16 @@ export class NodeService {
     };
     // Some signatures are retried if they fail, so their callers would not stop the node.
     this.setup.keyring.onTokenFailure = service.fail;
-    // A job may have to finish under an earlier manifest than the one that `inspectNode` checked.
-    const fault = protocolFault(consortium.manifest.protocol);
-    if (fault) usageError(fault);
     this.#opened = consortium;
     const secrets = await this.setup.keyring.secretsOf(consortium);
     this.#hasToken = secrets.hasTokenKey;
-    const label = this.#openState();
+    // Another process may have migrated the folder since `inspectNode` checked it.
+    const label = openStateFolder(config.directory);
     const bankLog = await this.#expectedLogState();
     const links = this.#createLinks(secrets);
     try {
       const shared = { consortium, service, secrets, links, statedLog: this.#logState, bankLog };
       for (const job of this.jobs) await job.open({ ...shared, transport: links.transportOf(job.channels) });
-      // Every job has now recorded a loss in its own store, so the folder need no longer be marked as a copy.
       if (!matchesJson(label, OWN_LABEL)) writeStateLabel(config.directory, OWN_LABEL);
       this.setup.keyring.erase(consortium);
       this.#links = links;
@@ -276,20 +271,6 @@ export class NodeService {
       await links.stop();
       await Promise.all(closing);
     }
-  }
-
-  /**
-   * Checks the version of the state folder, which another process may have migrated since the last check. If the folder
-   * is a restored copy, the log is lost, whatever the operator has stated.
-   */
-  #openState(): StateLabel {
-    const label = openStateFolder(this.#config.directory);
-    if (label.isCopy) {
-      this.#logState = 'lost';
-      this.log.throttled('warn', 'restored copy', { reason: 'its write-ahead logs count as lost' });
-    }
-    this.#isStoreLost ||= this.#logState === 'lost';
-    return label;
   }
 
   #createLinks(secrets: BankSecrets): SessionLinks {
@@ -496,7 +477,7 @@ export class NodeService {
       quorum,
       transport: this.#describeTransport(),
       hasToken: this.#hasToken,
-      isStoreLost: this.#isStoreLost,
+      isStoreLost: this.options.log === 'lost',
       nextAt: Number.isFinite(next) ? new Date(next) : null,
     };
   }

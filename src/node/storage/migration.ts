@@ -1,19 +1,19 @@
 /**
- * Brings a state folder to the version of this release. The folder may be a mount point, so it is not renamed, and the copy
- * lies inside it. With the locks of the bank's stores held, there are four steps, each durable before the next:
+ * Brings a state folder to the version of this release, with no way back. The folder may be a mount point, so it is not
+ * renamed. With the locks of the bank's stores held, there are five steps, each durable before the next:
  *
- * 1. The files are copied to `copy-of-version-N`. Its label marks it as a copy, so a node that runs on it has lost its log.
+ * 1. The files are copied to `migration-copy`, inside the folder. The copy has no label, so no release runs on it.
  * 2. The folder's label gets the new version and `migratingFrom`. Older software now refuses the folder.
  * 3. The migrations run.
  * 4. The label loses `migratingFrom`.
+ * 5. The copy is deleted. Only then does the node start, so no copy ever lacks a signature.
  *
- * After a crash before step 2 the folder is unchanged. After a later one, its files are first replaced by those of the copy.
+ * After a crash before step 2 the folder is unchanged. Until step 4, its files are first replaced by those of the copy.
  * That loses no signature, because no node runs on a folder with `migratingFrom`.
  */
 
 import { join } from 'node:path';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
-import { FileLock } from '../../host/storage/lock.js';
 import { inputError } from '../../system/errors.js';
 import {
   closeSync,
@@ -26,70 +26,68 @@ import {
 } from '../../system/files.js';
 import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
 import {
-  LABEL_FILE,
   MIGRATIONS,
   readStateLabel,
   type StateLabel,
-  storeFolderNames,
+  withStoresLocked,
   writeStateLabel,
 } from './state-version.js';
 
 /**
- * Matches the names that are no part of the state: the label, earlier copies, locks, the file system's own folder, and the
+ * Matches the names that are no part of the state: the label, the copy, locks, the file system's own folder, and the
  * tokens of Temporal's workers, which change before each attempt.
  */
-const NOT_STATE = /^(version\.json|copy-of-version-|lock$|lock\.|lost\+found$|tokens$)/;
+const NOT_STATE = /^(version\.json|migration-copy$|lock$|lock\.|lost\+found$|tokens$)/;
 const COPY_BUFFER_BYTES = 2 ** 20;
 
 /**
  * Migrates a state folder, unless it is new or up to date.
- * @param onStart is called with the old version and the path of its copy, before the copy is made
+ * @param onStart is called with the old version, before anything is changed
  * @throws `LOG_LOCKED` if a node runs on it; the errors of `readStateLabel`, of a migration and of the file system
  */
 export async function migrateState(
   directory: string,
-  onStart: (from: number, copy: string) => void,
+  onStart: (from: number) => void,
   migrations = MIGRATIONS,
 ): Promise<void> {
   const version = migrations.length + 1;
-  const readIfOlder = (): StateLabel | null => {
+  const copy = join(directory, 'migration-copy');
+  const readIfUnfinished = (): StateLabel | null => {
     const label = readStateLabel(directory, version);
-    return label && (label.migratingFrom ?? label.version) < version ? label : null;
+    return label && ((label.migratingFrom ?? label.version) < version || existsSync(copy)) ? label : null;
   };
-  if (!readIfOlder()) return;
-  const locks: FileLock[] = [];
-  try {
-    // The first lock excludes another migration, even from a folder that has no store yet.
-    for (const name of ['.', ...storeFolderNames(directory)])
-      locks.push(await FileLock.acquire(nodeFileSystem, join(directory, name, 'lock')));
+  if (!readIfUnfinished()) return;
+  await withStoresLocked(directory, async () => {
     // Another process may have migrated the folder before this one had the locks.
-    const found = readIfOlder();
+    const found = readIfUnfinished();
     if (!found) return;
+    // A process that was killed may have left a label that a power cut would still take back.
+    await nodeFileSystem.syncDirectory(directory);
     const { migratingFrom, ...label } = found;
     const from = migratingFrom ?? label.version;
-    const copy = join(directory, `copy-of-version-${from}`);
-    onStart(from, copy);
-    if (migratingFrom) restoreFromCopy(copy, directory);
-    else makeCopy(directory, copy, label);
-    writeStateLabel(directory, { ...label, version, migratingFrom: from });
-    for (const migration of migrations.slice(from - 1)) await migration(directory);
-    await syncTree(directory);
-    writeStateLabel(directory, { ...label, version });
-  } finally {
-    for (const lock of locks) await lock.release();
-  }
+    if (from < version) {
+      onStart(from);
+      if (migratingFrom) restoreFromCopy(copy, directory);
+      else makeCopy(directory, copy);
+      writeStateLabel(directory, { ...label, version, migratingFrom: from });
+      for (const migration of migrations.slice(from - 1)) await migration(directory);
+      await syncTree(directory);
+      writeStateLabel(directory, { ...label, version });
+    }
+    rmSync(copy, { recursive: true, force: true });
+    await nodeFileSystem.syncDirectory(directory);
+  });
 }
 
-/** Makes a fresh copy, because one from before a rollback is out of date. It has no label until it is complete. */
-function makeCopy(directory: string, copy: string, label: StateLabel): void {
+/** Makes a fresh copy, because the old release may have run since an attempt that ended in step 1. */
+function makeCopy(directory: string, copy: string): void {
   rmSync(copy, { recursive: true, force: true });
   copyTree(directory, copy);
-  writeStateLabel(copy, { ...label, isCopy: true });
 }
 
 /** Undoes a migration that was interrupted. */
 function restoreFromCopy(copy: string, directory: string): void {
-  if (!existsSync(join(copy, LABEL_FILE)))
+  if (!existsSync(copy))
     inputError(
       directory,
       `its migration was interrupted, and ${copy} is gone: move it away, and start once with --log lost`,

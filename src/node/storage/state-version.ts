@@ -8,6 +8,8 @@ import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
 import { expectVersion } from '../../crypto/encoding/versions.js';
+import { nodeFileSystem } from '../../host/storage/file-system.js';
+import { FileLock } from '../../host/storage/lock.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
@@ -21,7 +23,10 @@ import { readChecksummed, withChecksum } from '../ledger/files.js';
  */
 export type Migration = (directory: string) => void | Promise<void>;
 
-/** The migrations, starting with the one from version 1 to 2. A change to any file's layout adds one, and none is ever removed. */
+/**
+ * The migrations, starting with the one from version 1 to 2. A change to any file's layout adds one, and none is ever
+ * removed. Only a release with a new protocol version may add one, so that every other release can be rolled back.
+ */
 export const MIGRATIONS: readonly Migration[] = [];
 
 /** The version of the state folders that this release writes. */
@@ -36,8 +41,6 @@ const labelShape = v.object({
   software: v.string(),
   /** The newest protocol version that this software runs. */
   newestProtocol: integerIn(1),
-  /** Set in the copy that a migration makes. The bank may have signed since, so the logs in it count as lost. */
-  isCopy: v.optional(v.literal(true)),
   /** Set while a migration is under way, to the version of the copy from which it starts. */
   migratingFrom: v.optional(integerIn(1)),
 });
@@ -57,6 +60,22 @@ export const storeFolderNames = (directory: string): string[] =>
   existsSync(directory) ? readdirSync(directory).filter((name) => /^from-\d+$/.test(name)) : [];
 
 /**
+ * Does work on a state folder while no node can open its stores.
+ * @throws `LOG_LOCKED` if a node runs on it
+ */
+export async function withStoresLocked(directory: string, work: () => void | Promise<void>): Promise<void> {
+  const locks: FileLock[] = [];
+  try {
+    // The first lock excludes another caller, even from a folder that has no store yet.
+    for (const name of ['.', ...storeFolderNames(directory)])
+      locks.push(await FileLock.acquire(nodeFileSystem, join(directory, name, 'lock')));
+    await work();
+  } finally {
+    for (const lock of locks) await lock.release();
+  }
+}
+
+/**
  * Reads the label of a state folder, or returns null if the folder is new.
  * @throws `VERSION_UNSUPPORTED` for a version after `newest`; `INPUT_UNREADABLE`
  */
@@ -66,29 +85,13 @@ export function readStateLabel(directory: string, newest = STATE_VERSION): State
     if (storeFolderNames(directory).length === 0) return null;
     inputError(
       directory,
-      `it has no ${LABEL_FILE}, so it is from a build that was never released, and is not migrated: move it away, and start once with --log lost`,
+      `it has no ${LABEL_FILE}, so it is incomplete, or from a build that was never released: move it away, and start once with --log lost`,
     );
   }
   // Every release keeps the checksum and this member as they are, so a flipped bit never passes for another version.
   const { version } = readChecksummed(v.object({ version: integerIn(1) }), file);
   asInput(directory, () => expectVersion('state folder', version, 1, newest));
-  expectCopiesUnused(directory);
   return readChecksummed(labelShape, file);
-}
-
-/**
- * Refuses a folder whose copy has no mark. A node has then run on both, and nothing shows which ran last, so the logs of
- * either may lack a signature.
- */
-function expectCopiesUnused(directory: string): void {
-  for (const name of readdirSync(directory).filter((each) => each.startsWith('copy-of-version-'))) {
-    const file = join(directory, name, LABEL_FILE);
-    if (existsSync(file) && !readChecksummed(v.pick(labelShape, ['isCopy']), file).isCopy)
-      inputError(
-        directory,
-        `a node has run on its ${name}, so either may be out of date: move the whole folder away, and start once with --log lost`,
-      );
-  }
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Channel, shareTransport } from '../../host/transport/channels.js';
 import type { Panel } from '../../node/operator/panel.js';
-import { hasLog, type NodeConfig, storeFolder } from '../../node/service/config.js';
+import { isBeforeSwitch, type NodeConfig } from '../../node/service/config.js';
 import type { Job, JobContext, OpenJobOptions } from '../../node/service/job.js';
 import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { usageError } from '../../system/errors.js';
@@ -69,9 +69,7 @@ export class ReplicationJob implements Job {
     const { directory, replication } = this.context.setup.config;
     const { previous, chain } = this.context.setup.consortium;
     if (!this.machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return null;
-    // The successor's folder shows the switch even while a lost log is being replaced in it.
-    const hasNotSwitched =
-      hasLog(directory, previous.chain.epoch) && !existsSync(storeFolder(directory, chain.epoch));
+    const hasNotSwitched = isBeforeSwitch(directory, previous.chain.epoch, chain.epoch);
     return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : null;
   }
 

@@ -200,7 +200,7 @@ export const FORMATS = {
   },
   label: {
     file: LABEL_FILE,
-    write: (folder) => void writeStateLabel(folder, { ...OWN_LABEL, isCopy: true }),
+    write: (folder) => void writeStateLabel(folder, { ...OWN_LABEL, migratingFrom: 1 }),
     read: readStateLabel,
   },
   observations: {

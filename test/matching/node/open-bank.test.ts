@@ -1,6 +1,5 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import { verifyMatchReceipt, verifyPairResult } from '../../../src/matching/index.js';
-import { OWN_LABEL, writeStateLabel } from '../../../src/node/storage/state-version.js';
 import { copyEntry, setEntry } from '../../../src/testing/disk.js';
 import { matchedRefs, paid, received, SimulatedBanks, START } from './simulated-banks.js';
 
@@ -201,25 +200,21 @@ describe('a failing computer', () => {
     },
   );
 
-  it.each(['the operator', 'its label'])(
-    'refuses a book that is older than its results, until %s states the loss',
-    async (by) => {
-      const banks = await SimulatedBanks.start();
-      const node = banks.node('a');
-      const backup = node.backUp();
-      await banks.read();
-      node.computer.crash('kill');
-      setEntry(node.computer.disk, node.path('state'), copyEntry(backup).entries.get('state'));
-      await expect(node.start()).rejects.toThrow('older than the results');
-      if (by === 'the operator') node.statedLog = 'lost';
-      else node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
-      await node.start();
-      await node.start();
-      expect(await banks.read('a')).toMatchObject([
-        { period: 2, unconfirmed: [{ reason: 'PAIR_RESTART_NEEDED' }] },
-      ]);
-    },
-  );
+  it('refuses a book that is older than its results, until the operator states the loss', async () => {
+    const banks = await SimulatedBanks.start();
+    const node = banks.node('a');
+    const backup = node.backUp();
+    await banks.read();
+    node.computer.crash('kill');
+    setEntry(node.computer.disk, node.path('state'), copyEntry(backup).entries.get('state'));
+    await expect(node.start()).rejects.toThrow('older than the results');
+    node.statedLog = 'lost';
+    await node.start();
+    await node.start();
+    expect(await banks.read('a')).toMatchObject([
+      { period: 2, unconfirmed: [{ reason: 'PAIR_RESTART_NEEDED' }] },
+    ]);
+  });
 
   it.each(['restored', 'lost'])(
     'matches again with a %s disk once both banks approve a restart',

@@ -1,8 +1,10 @@
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import * as protocols from '../../../src/consortium/manifest/protocol-version.js';
 import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { FileLock } from '../../../src/host/storage/lock.js';
+import * as migration from '../../../src/node/storage/migration.js';
 import { migrateState } from '../../../src/node/storage/migration.js';
 import {
   expectCurrentState,
@@ -20,10 +22,10 @@ import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { DiskDirectory, type DiskEntry, findEntry } from '../../../src/testing/disk.js';
 import { awaitProcess } from '../../../src/testing/handle.js';
 import { Scheduler } from '../../../src/testing/scheduler.js';
-import { TableCluster } from '../bank/table-cluster.js';
+import { BANKS, TableCluster } from '../bank/table-cluster.js';
 
 const STATE = '/bank/state';
-const COPY = `${STATE}/copy-of-version-1`;
+const COPY = `${STATE}/migration-copy`;
 const BEFORE = { 'from-0/log': 'votes', 'oprf/cache': 'elements' };
 const AFTER = { 'from-0/log': 'votes, 2, 3', table: 'rows' };
 
@@ -70,7 +72,7 @@ class Computer extends SimulatedComputer {
   /** Returns a folder's label and its other files, without copies, locks and unfinished labels. */
   contentsOf(folder: string): { label: StateLabel | null; files: Record<string, string> } {
     const textsIn = (name: string, entry: DiskEntry | undefined): [string, string][] => {
-      if (!entry || /copy-of|lock|version\.json\./.test(name)) return [];
+      if (!entry || /migration-copy|lock|version\.json\./.test(name)) return [];
       if (!(entry instanceof DiskDirectory)) return [[name, entry.content.toString()]];
       return [...entry.entries].flatMap(([each, child]) => textsIn(name ? `${name}/${each}` : each, child));
     };
@@ -81,9 +83,9 @@ class Computer extends SimulatedComputer {
     return { label: JSON.parse(label, withoutChecksum), files };
   }
 
-  expectMigrated(label: Partial<StateLabel> = {}): void {
-    expect(this.contentsOf(STATE)).toEqual({ label: { ...OWN_LABEL, ...label, version: 3 }, files: AFTER });
-    expect(this.contentsOf(COPY)).toEqual({ label: { ...OWN_LABEL, isCopy: true }, files: BEFORE });
+  expectMigrated(): void {
+    expect(this.contentsOf(STATE)).toEqual({ label: { ...OWN_LABEL, version: 3 }, files: AFTER });
+    expect(findEntry(this.disk, COPY)).toBeUndefined();
   }
 
   /** Migrates, and crashes at a change of the disk, counted from 1. Returns false if the migration ends before it. */
@@ -98,7 +100,7 @@ class Computer extends SimulatedComputer {
 
 describe('the migration of a state folder', () => {
   it.each(['kill', 'power'] as const)(
-    'survives a %s at every change of the disk, and another on its repetition',
+    'survives a %s at every change of the disk, and a power cut on its repetition',
     async (cause) => {
       const stages = new Set<string>();
       for (let change = 1; ; change++) {
@@ -108,9 +110,9 @@ describe('the migration of a state folder', () => {
         stages.add(`${label!.version} from ${label!.migratingFrom}`);
         // Any folder on which a node would run is whole.
         if (!label!.migratingFrom) expect(files).toEqual(label!.version === 1 ? BEFORE : AFTER);
-        const copy = computer.contentsOf(COPY);
-        if (copy.label) expect(copy).toEqual({ label: { ...OWN_LABEL, isCopy: true }, files: BEFORE });
-        await computer.crashAt(1 + ((7 * change) % 80), cause);
+        // No release runs on stores without a label.
+        expect(computer.contentsOf(COPY).label).toBeNull();
+        await computer.crashAt(1 + ((7 * change) % 80), 'power');
         await computer.migrate();
         computer.expectMigrated();
       }
@@ -127,21 +129,38 @@ describe('the migration of a state folder', () => {
     }
   });
 
-  it('keeps the mark of a restored copy on which no node has run yet', async () => {
-    const computer = new Computer({ ...OWN_LABEL, isCopy: true });
-    await computer.migrate();
-    computer.expectMigrated({ isCopy: true });
-  });
-
-  it('replaces the copy from before a rollback', async () => {
+  it('does not return to the copy of an attempt after which the old release has run', async () => {
     const computer = new Computer();
     computer.operate(() => {
-      writeStateLabel(COPY, { ...OWN_LABEL, isCopy: true });
+      makeDirectory(COPY);
       replaceFile(`${COPY}/stale`, '');
     });
+    await expect(computer.migrate([() => Promise.reject(new Error('interrupted'))])).rejects.toThrow();
     await computer.migrate();
     computer.expectMigrated();
   });
+
+  it.each(['the manifest in force', 'the manifest whose log is still open'])(
+    'is not begun by a release that does not run %s',
+    async (which) => {
+      const cluster = new TableCluster({ machine: { kinds: { note: [1] }, execute() {} } });
+      await cluster.start();
+      await cluster.seal(0);
+      cluster.kill('a');
+      await cluster.change('bcd', {});
+      cluster.kill();
+      cluster.node('a').copyReconfigurations(cluster.node('b'));
+      onTestFinished(() => void vi.restoreAllMocks());
+      const migrating = vi.spyOn(migration, 'migrateState');
+      const fault = vi.spyOn(protocols, 'protocolFault');
+      if (which !== 'the manifest in force') fault.mockReturnValueOnce(null);
+      fault.mockReturnValueOnce('its protocol is too old');
+      await expect(cluster.start('a')).rejects.toThrow('its protocol is too old');
+      expect(migrating).not.toHaveBeenCalled();
+      await cluster.start('a');
+      expect(migrating).toHaveBeenCalledOnce();
+    },
+  );
 
   it('keeps the token that a Temporal worker has added since it was interrupted', async () => {
     const computer = new Computer();
@@ -156,18 +175,6 @@ describe('the migration of a state folder', () => {
     claim('second');
     await computer.migrate();
     expect(computer.contentsOf(STATE).files).toEqual({ ...AFTER, 'tokens/second': '' });
-  });
-
-  it.each([
-    [{ version: 1 }, 1],
-    [{ version: 3, migratingFrom: 1 }, 1],
-    [{ version: 3 }, 1],
-    // A later release has run on the copy, or the folder and its copy were exchanged.
-    [{ version: 2 }, 3],
-  ])('is refused once a node has run on the copy inside the folder: %j, %d', async (stage, version) => {
-    const computer = new Computer({ ...OWN_LABEL, ...stage });
-    computer.operate(() => writeStateLabel(COPY, { ...OWN_LABEL, version }));
-    await expect(computer.migrate()).rejects.toThrow(/a node has run on its copy-of-version-1.*--log lost/);
   });
 
   it('removes the folders that an interrupted attempt has made', async () => {
@@ -232,44 +239,19 @@ describe('a state folder', () => {
     });
   });
 
-  it('that is a restored copy counts as a lost log once, whatever the operator states', async () => {
+  it('loses nothing in a rollback, so two banks may roll back in consecutive epochs', async () => {
     const cluster = new TableCluster();
     await cluster.start();
     await cluster.seal(0);
-    const node = cluster.node('a');
-    const backup = node.backUp();
-    await cluster.seal(1);
-    node.replaceDisk(backup);
-    node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
-    node.statedLog = 'new';
-    await cluster.start('a');
-    expect(cluster.problems('a')).toContain('it has lost its log');
-    await cluster.start('a');
-    expect(cluster.has('a', 'state/from-0/log.lost-1')).toBe(true);
-    expect(cluster.has('a', 'state/from-0/log.lost-2')).toBe(false);
-    await cluster.until('a', () => cluster.events.includes('recovered'));
-    for (const epoch of [2, 3, 4]) {
-      expect(cluster.problems('a')).toContain('it has lost its log');
-      await cluster.seal(epoch);
+    for (const [i, bank] of ['c', 'd'].entries()) {
+      const node = cluster.node(bank);
+      await node.handle!.close();
+      const later = { ...OWN_LABEL, software: '99.0.0', newestProtocol: NEWEST_PROTOCOL + 1 };
+      node.computer.operate(() => writeStateLabel(node.path('state'), later));
+      await cluster.start(bank);
+      await cluster.seal(i + 1);
+      expect(cluster.json(bank, 'state/version.json')).toMatchObject(OWN_LABEL);
+      expect([...BANKS].map((each) => cluster.problems(each))).toEqual(['', '', '', '']);
     }
-    expect(cluster.problems('a')).toBe('');
-  });
-
-  it('that is a restored copy counts as lost for a log and decisions that are turned on only later', async () => {
-    const cluster = new TableCluster({ machine: { kinds: { note: [1] }, execute() {} } });
-    await cluster.start('a');
-    const node = cluster.node('a');
-    cluster.kill('a');
-    node.computer.operate(() => writeStateLabel(node.path('state'), { ...OWN_LABEL, isCopy: true }));
-    const config = cluster.json('a', 'node.json');
-    node.write('node.json', { ...config, replication: undefined });
-    await cluster.start('a');
-    expect(cluster.has('a', 'state/replica.lost')).toBe(true);
-    node.write('node.json', config);
-    await cluster.start('a');
-    expect(cluster.has('a', 'state/replica.lost')).toBe(false);
-    expect(cluster.has('a', 'state/decisions/log.lost-1')).toBe(true);
-    await cluster.start('a');
-    expect(cluster.has('a', 'state/decisions/log.lost-2')).toBe(false);
   });
 });
