@@ -267,13 +267,13 @@ export class NodePeriods {
    * could obtain a second result for the same parent.
    */
   #checkAgainstResults(): void {
-    const { consortium, service, statedLog, store } = this.options;
+    const { consortium, service, bankLog, store } = this.options;
     const { bank, directory, results } = service.config;
     const newest = this.last?.period ?? 0;
     if (this.last) configurationOf(consortium, this.last, results);
     // This table has the newest folder that existed when the operator last stated a loss.
     const losses = store.table<number>('losses');
-    if (statedLog === 'lost') {
+    if (bankLog === 'lost') {
       store.transaction(() => {
         for (const { id } of consortium.manifest.banks)
           if (id !== bank) this.#book.enter(id).updateRestart({ isNeeded: true, isComplete: false });

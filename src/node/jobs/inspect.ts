@@ -43,6 +43,7 @@ import {
   proposedConfiguration,
   readManifestFile,
 } from '../service/reconfiguration.js';
+import { lostLogsUpTo } from '../storage/lost-logs.js';
 import { migrateState } from '../storage/migration.js';
 import { expectCurrentState } from '../storage/state-version.js';
 import { expectCanSucceed, genesisConfiguration, kindOf, TABLE } from './registry.js';
@@ -85,6 +86,7 @@ export async function inspectNode(
       : null;
   await checkKeys(checked, consortium, keyring, options);
   await checkState(checked, options);
+  const log = await statedLogOf(checked, consortium, options);
   let proving: NodeSetup['proving'] = {};
   if (consortium && keys) {
     await checked.check('proofKeys', async () => {
@@ -95,12 +97,12 @@ export async function inspectNode(
       expectProver({ ...proving, manifest: consortium.manifest });
     });
     await checkFunction(checked, consortium.manifest, options);
-    await checkLog(checked, consortium, options);
+    await checkLog(checked, consortium, { log });
   }
   const { directory } = checked.valid;
   const published = directory && isUsable(checked, 'directory') ? readProgress(directory).published : 0;
   const epoch = Math.max(consortium?.chain.epoch ?? 0, published);
-  const inspection = { checked, consortium, suite, options, epoch };
+  const inspection = { checked, consortium, suite, options: { ...options, log }, epoch };
   // Without a readable manifest, the other settings are checked as those of the most common kind.
   const kind = consortium ? kindOf(consortium.manifest.schema) : TABLE;
   const createJobs = await kind.inspect(inspection);
@@ -167,6 +169,18 @@ async function checkState(checked: CheckedConfig, { onMigration }: InspectOption
   });
   if (!isCurrent) delete checked.valid.directory;
   else if (isUsable(checked, 'directory')) await checked.check('directory', () => readProgress(directory));
+}
+
+/** Returns the operator's `--log`, or `lost` if an earlier start with `--log lost` was interrupted. */
+async function statedLogOf(
+  checked: CheckedConfig,
+  consortium: ConsortiumConfiguration | undefined,
+  { log }: InspectOptions,
+) {
+  const { directory } = checked.valid;
+  if (!directory || !consortium || log === 'lost') return log;
+  const lostLogs = await checked.check('directory', () => lostLogsUpTo(directory, consortium.chain.epoch));
+  return lostLogs?.length ? 'lost' : log;
 }
 
 /** Checks that the node has the reconcile function of a manifest, unless a program is to bring it. */

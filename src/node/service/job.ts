@@ -83,8 +83,8 @@ export interface OpenJobOptions {
   readonly links: SessionLinks;
   /** The job's part of the links. It carries whole frames of the job's channels. */
   readonly transport: Transport;
-  /** The state that the operator gave with `--log`, if any. */
-  readonly statedLog: LogState | undefined;
+  /** Whether the operator gave `--log new`. A loss is in `../storage/lost-logs.ts`, and takes precedence. */
+  readonly isStatedNew: boolean;
   /** The state in which the bank's write-ahead log of this manifest is opened. */
   readonly bankLog: LogState;
 }

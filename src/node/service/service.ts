@@ -20,6 +20,7 @@ import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js
 import { expectProver } from '../epochs/proof-runner.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
 import type { Panels } from '../operator/panel.js';
+import { clearLostLogs, lostLogsUpTo, recordLoss } from '../storage/lost-logs.js';
 import { OWN_LABEL, openStateFolder, writeStateLabel } from '../storage/state-version.js';
 import type { LogState } from '../storage/store.js';
 import type { NodeConfig } from './config.js';
@@ -236,11 +237,17 @@ export class NodeService {
     this.#hasToken = secrets.hasTokenKey;
     // Another process may have migrated the folder since `inspectNode` checked it.
     const label = openStateFolder(config.directory);
-    const bankLog = await this.#expectedLogState();
+    if (this.#logState === 'lost') {
+      await recordLoss(config.directory, consortium.chain.epoch);
+      this.#logState = undefined;
+    }
+    const lostLogs = lostLogsUpTo(config.directory, consortium.chain.epoch);
+    const bankLog = lostLogs.length > 0 ? 'lost' : await this.#expectedLogState();
     const links = this.#createLinks(secrets);
     try {
-      const shared = { consortium, service, secrets, links, statedLog: this.#logState, bankLog };
+      const shared = { consortium, service, secrets, links, isStatedNew: this.#logState === 'new', bankLog };
       for (const job of this.jobs) await job.open({ ...shared, transport: links.transportOf(job.channels) });
+      clearLostLogs(config.directory, lostLogs);
       if (!matchesJson(label, OWN_LABEL)) writeStateLabel(config.directory, OWN_LABEL);
       this.setup.keyring.erase(consortium);
       this.#links = links;
@@ -288,7 +295,7 @@ export class NodeService {
     });
   }
 
-  /** Decides in which state the bank's write-ahead log is opened, and so whether the bank may start with an empty one. */
+  /** Decides in which state a write-ahead log that is not listed as lost is opened, and so whether it may be empty. */
   async #expectedLogState(): Promise<LogState> {
     const stated = this.#logState;
     if (!stated) return this.#main.expectedLog(this.#consortium);

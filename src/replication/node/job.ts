@@ -10,7 +10,7 @@ import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
 import { expectLogCanFollow, expectNewManifest } from './log-reconfiguration.js';
-import { markStoresLost, NodeReplication, replicaFile } from './node-replication.js';
+import { NodeReplication, replicaFile } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
 import { measureReplica } from './replica-metrics.js';
 import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
@@ -75,7 +75,6 @@ export class ReplicationJob implements Job {
 
   async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {
     this.#consortium = options.consortium;
-    if (options.statedLog === 'lost') markStoresLost(service.config.directory);
     if (!this.#isOn) return;
     this.#running = await NodeReplication.open({
       ...options,

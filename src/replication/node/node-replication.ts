@@ -14,6 +14,7 @@ import type { SharedTransport } from '../../host/transport/channels.js';
 import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
 import { configurationsUpTo, reconfigurationEpochs } from '../../node/service/reconfiguration.js';
+import { clearLostLogs, readLostLogs } from '../../node/storage/lost-logs.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
@@ -39,25 +40,6 @@ const newReplicaMarker = (directory: string): string => join(directory, 'replica
 /** Records that the bank's replica has never run, so that the node's first start needs no `--log new`. */
 export function markReplicaNew(directory: string): void {
   replaceFile(newReplicaMarker(directory), 'The node creates replica.sqlite when it first starts.\n');
-}
-
-type StoreName = 'replica' | 'decisions';
-
-/** Returns the path of the file that records a loss until the store has been opened. */
-const lostMarker = (directory: string, store: StoreName): string => join(directory, `${store}.lost`);
-
-function markLost(directory: string, store: StoreName): void {
-  replaceFile(lostMarker(directory, store), 'The node removes this file when its log has taken note.\n');
-}
-
-/**
- * Records a loss for the stores that are in a state folder. A loss is stated only once, and a store that is turned off
- * now would otherwise be trusted when it is turned on again.
- */
-export function markStoresLost(directory: string): void {
-  if (hasReplica(directory)) markLost(directory, 'replica');
-  if (existsSync(join(directory, 'decisions')) || existsSync(newReplicaMarker(directory)))
-    markLost(directory, 'decisions');
 }
 
 /**
@@ -98,7 +80,7 @@ export async function loadMachine(file: string): Promise<StateMachine> {
 
 /** The inputs with which a session starts its replica and its decisions. */
 export interface ReplicationOptions
-  extends Pick<OpenJobOptions, 'consortium' | 'secrets' | 'links' | 'statedLog'> {
+  extends Pick<OpenJobOptions, 'consortium' | 'secrets' | 'links' | 'isStatedNew'> {
   readonly setup: NodeSetup;
   readonly dependencies: ServiceCalls;
   /** The state machine of the replicated log, if the node runs one. */
@@ -163,14 +145,13 @@ export class NodeReplication implements ReplicationAccess {
   }
 
   async #openDecisions(): Promise<void> {
-    const { consortium, dependencies, transports, statedLog } = this.options;
+    const { consortium, dependencies, transports, isStatedNew } = this.options;
     const { directory } = dependencies.config;
     const folder = join(directory, 'decisions');
-    const isFirstStart = statedLog === 'new' || existsSync(newReplicaMarker(directory));
-    const marker = lostMarker(directory, 'decisions');
+    const isFirstStart = isStatedNew || existsSync(newReplicaMarker(directory));
     // A log that is missing without an explanation counts as lost. That only makes voting ask for `neverVoted`.
     const isLost =
-      statedLog === 'lost' || existsSync(marker) || !(isFirstStart || existsSync(join(folder, 'log')));
+      readLostLogs(directory).includes('decisions') || !(isFirstStart || existsSync(join(folder, 'log')));
     this.decisions = await DecisionHost.open({
       ...this.#keys,
       predecessors: configurationsUpTo(consortium)
@@ -182,25 +163,31 @@ export class NodeReplication implements ReplicationAccess {
       onOutput: (output) => this.#onDecision(output),
       onFailure: dependencies.fail,
     });
-    rmSync(marker, { force: true });
+    clearLostLogs(directory, ['decisions']);
+  }
+
+  /** Decides in which state the replica's store is opened. Without one, a replica with an empty store asks its peers. */
+  #replicaLogState(): 'new' | 'lost' | undefined {
+    const { setup, consortium, isStatedNew } = this.options;
+    const { directory } = setup.config;
+    const isNew =
+      !existsSync(replicaFile(directory)) && (isStatedNew || existsSync(newReplicaMarker(directory)));
+    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
+    if (isNew && wasReadmitted(consortium, setup.config)) return 'lost';
+    if (!readLostLogs(directory).includes('replica')) return isNew ? 'new' : undefined;
+    // The loss may be older than the log, which could never begin if more than f banks took their stores for lost.
+    return isNew && isStatedNew ? undefined : 'lost';
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
-    const { setup, consortium, secrets, dependencies, transports, links, statedLog } = this.options;
+    const { setup, consortium, secrets, dependencies, transports, links } = this.options;
     const { directory } = dependencies.config;
-    const file = replicaFile(directory);
-    const isNew = !existsSync(file) && (statedLog === 'new' || existsSync(newReplicaMarker(directory)));
-    // The operator states a loss only once, and the replica may not open until a later session or process.
-    if (statedLog === 'lost') markLost(directory, 'replica');
-    const marker = lostMarker(directory, 'replica');
-    // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
-    const isLost = existsSync(marker) || (isNew && wasReadmitted(consortium, setup.config));
-    this.#store = await SqliteStore.open(file);
+    const log = this.#replicaLogState();
+    this.#store = await SqliteStore.open(replicaFile(directory));
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
       machine,
-      ...(isNew && { log: 'new' }),
-      ...(isLost && { log: 'lost' }),
+      log,
       store: this.#store,
       transport: transports.log,
       onOutput: (output) => {
@@ -215,7 +202,7 @@ export class NodeReplication implements ReplicationAccess {
       if (hasSuccessor && isConcordatError(error, 'STORE_FOREIGN')) return null;
       throw error;
     });
-    if (this.replica) rmSync(marker, { force: true });
+    if (this.replica) clearLostLogs(directory, ['replica']);
     if (this.replica && !this.failure)
       this.reconfiguration = new LogReconfiguration(
         setup,
