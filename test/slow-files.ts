@@ -21,6 +21,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/campaign/resolution/campaign.test.ts',
   'test/node/oprf/allowances.test.ts',
   'test/node/bank/lost-state.test.ts',
+  'test/node/storage/lost-logs.test.ts',
   'test/node/service/missed-times.test.ts',
   'test/node/feeds/similar-exports.test.ts',
   'test/model/resolution.test.ts',
