@@ -411,6 +411,11 @@ export class Bank {
     return this.#wal.abstains(this.next.epoch);
   }
 
+  /** @internal The state of the vote on the result, or null unless an epoch is started and has no seal. */
+  get resultVotes(): Epoch['resultVotes'] {
+    return this.#epoch?.resultVotes ?? null;
+  }
+
   #signReconfiguration(epoch: number, successor: Manifest): void {
     const { manifest, index } = this.options;
     expectCompatibleSuccessor(manifest, successor);

@@ -166,6 +166,11 @@ export class Epoch implements ConsensusApplication {
     return this.#finalizer.awaitedBase;
   }
 
+  /** The state of the vote on the result, or null once there is a seal. */
+  get resultVotes(): Finalizer['resultVotes'] {
+    return this.#finalizer.resultVotes;
+  }
+
   /** The number of records that this bank claims, which determines how much memory the epoch holds. */
   get claimCount(): number {
     return this.context.own.claims.records.size;

@@ -41,7 +41,11 @@ import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segmen
 import { runCodec } from '../../src/node/storage/run-store.js';
 import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
-import { consentCodec as consentsCodec, statusCodec } from '../../src/protocol/barrier/status.js';
+import {
+  consentCodec as consentsCodec,
+  longStatusCodec,
+  statusCodec,
+} from '../../src/protocol/barrier/status.js';
 import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
 import { evidenceCodec } from '../../src/protocol/evidence/format.js';
 import { countsCodec } from '../../src/protocol/oprf/budget-counts.js';
@@ -205,6 +209,6 @@ const STATE: Codecs = {
 export const CODECS_BY_VERSION = new Map<string, Codecs>([
   [`link ${LINK_VERSION}`, LINK],
   [`protocol ${OLDEST_RUNNING_PROTOCOL}`, PROTOCOL],
-  [`protocol ${NEWEST_PROTOCOL}`, PROTOCOL],
+  [`protocol ${NEWEST_PROTOCOL}`, { ...PROTOCOL, 'start-barrier.losses': longStatusCodec }],
   [`state ${STATE_VERSION}`, STATE],
 ]);

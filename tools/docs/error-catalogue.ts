@@ -137,6 +137,7 @@ const BANK: Area = {
     BANK_UNAVAILABLE: 'Repeat the call later. If it persists, read `status().problems` and check the disk.',
     RECORDS_FAILED:
       'Correct the function or its rows. Until then, the other banks seal epochs without your records.',
+    EPOCH_HALTED: 'Do what the message says. `cause`, `banks` and `remedy` give the same facts to a program.',
     RECORDS_LATE: 'Deliver the records sooner, or agree with the other banks on a longer `epochs.gatherMs`.',
     FUNCTION_FAILED:
       'Correct [the function](../guides/custom-rules.md#when-it-fails), or raise its time limit. Its own error is `error.cause`, and a node writes it to `function-errors.txt`.',

@@ -14,16 +14,20 @@ export const OLDEST_VERIFIED_PROTOCOL = 8;
 
 /** The rules in which the protocol versions differ. All other code asks for a rule, and never compares versions. */
 export interface ProtocolRules {
+  /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
+  readonly announcesLosses: boolean;
   /** The growth of an epoch's view timeouts after view f. */
   readonly viewBackoff: 'linear' | 'exponential';
 }
 
 const PROTOCOL_8: ProtocolRules = {
   viewBackoff: 'exponential',
+  announcesLosses: false,
 };
 
 const PROTOCOL_9: ProtocolRules = {
   viewBackoff: 'linear',
+  announcesLosses: true,
 };
 
 /** Returns the rules of a protocol version that this release knows, such as that of a verified manifest. */

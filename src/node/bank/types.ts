@@ -85,7 +85,8 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
   readonly logger?: Logger | undefined;
   /**
    * Receives each error that arises in the background: a failure of `records` or of the reconcile function, a disk that the bank
-   * waits for, and the error with which the bank fails. Its message may quote a record.
+   * waits for, a spent OPRF budget, a due epoch that stays unsealed (`EPOCH_HALTED`, once for each epoch and cause),
+   * and the error with which the bank fails. Its message may quote a record.
    */
   readonly onError?: ((error: Error) => void) | undefined;
   /**
@@ -225,7 +226,7 @@ export interface BankStatus {
   readonly linked: readonly string[];
   /** The next time at which the schedule requests an epoch, or null if there is none. */
   readonly nextRun: Date | null;
-  /** The reasons, in words, why the bank could not take part in an epoch now. It is empty if the bank is ready. */
+  /** The reasons, in words, why the bank could not take part in an epoch now, with the cause and the remedy of a halt. It is empty if the bank is ready. */
   readonly problems: readonly string[];
 }
 

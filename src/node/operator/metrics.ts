@@ -4,6 +4,7 @@
  */
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { SOFTWARE_VERSION } from '../../system/software.js';
 import type { Monitor } from './monitor.js';
 import { type MetricValue, type Panel, type Scrape, unixSeconds } from './panel.js';
 import type { ResultReader } from './result-reader.js';
@@ -54,7 +55,7 @@ export function metricsRenderer(
 
 /** Adds the metrics that every node has, whatever its jobs. */
 function measureNode({ single, labelled }: Scrape, monitor: Monitor): void {
-  const { manifest, linked, failure, nextAt } = monitor.status();
+  const { manifest, linked, failure, nextAt, pendingChange } = monitor.status();
   const { bank, totals } = monitor;
   const peers = manifest.banks.map(({ id }) => id).filter((id) => id !== bank);
   const byPeer = (name: string, help: string, value: (peer: string) => MetricValue): void => {
@@ -66,6 +67,8 @@ function measureNode({ single, labelled }: Scrape, monitor: Monitor): void {
   const notices = Object.entries({ info: totals.info, warn: totals.warn, error: totals.error });
   const { user, system } = process.cpuUsage();
   labelled('concordat_node_info', 'The bank of this node.', 'bank', [[bank, 1]]);
+  labelled('concordat_build_info', 'The version of the software.', 'version', [[SOFTWARE_VERSION, 1]]);
+  single('concordat_manifest_change_pending', '1 while a change is not in force.', Boolean(pendingChange));
   single('concordat_healthy', '1 unless the node has failed.', !failure);
   single('concordat_ready', '1 if it could take part in an epoch.', monitor.notReadyReasons.length === 0);
   single('concordat_next_epoch_timestamp_seconds', 'Time of the next scheduled epoch.', unixSeconds(nextAt));

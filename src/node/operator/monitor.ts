@@ -99,6 +99,8 @@ export class Monitor {
   readonly linkRefusals = new Map<string, number>();
   readonly messageRefusals = new Map<string, number>();
   readonly totals = { sealed: 0, missed: 0, viewChanges: 0, disclosed: 0, info: 0, warn: 0, error: 0 };
+  /** The number of failures of the reconcile function, including calls that failed only for some keys. */
+  failedCalls = 0;
   /** Called with the time from an epoch's first view to its seal. */
   onEpochDuration: (seconds: number) => void = () => {};
   progress: EpochProgress | null = null;

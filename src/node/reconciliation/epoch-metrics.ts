@@ -18,6 +18,8 @@ export interface EpochDetails {
   readonly evidence?: readonly Evidence[];
   /** The scheduled times that got no epoch of their own, since the node started or its manifest changed. */
   readonly missedTimes?: number;
+  /** The cause of the present halt, if there is one. */
+  readonly haltCause?: string | undefined;
 }
 
 /** The state of a node, with that of its reconciliation job. */
@@ -71,7 +73,7 @@ export function measureEpochs(
   last: PastEpoch | null,
 ): void {
   const { single, labelled } = metrics;
-  const { epoch, oprf, evidence = [] } = status;
+  const { epoch, oprf, haltCause, evidence = [] } = status;
   const { bank, totals, progress } = monitor;
   const phases = PHASES.map((phase) => [phase, phase === progress?.phase] as const);
   const seals = Object.entries({ held: totals.sealed, missed: totals.missed });
@@ -81,6 +83,8 @@ export function measureEpochs(
   labelled('concordat_epoch_phase', '1 for the phase of the latest epoch.', 'phase', phases);
   labelled('concordat_epochs_sealed_total', 'Seals, by whether this bank has the rows.', 'rows', seals);
   single('concordat_schedule_missed_total', 'Scheduled times that got no epoch.', status.missedTimes);
+  labelled('concordat_epoch_halted', '1 during a halt.', 'cause', haltCause ? [[haltCause, 1]] : []);
+  single('concordat_function_failures_total', 'Failures of the reconcile function.', monitor.failedCalls);
   metrics.addEpochDurations();
   single('concordat_view_changes_total', 'Views entered after the first of an epoch.', totals.viewChanges);
   single('concordat_last_seal_timestamp_seconds', 'Time of the newest result.', unixSeconds(last?.at));

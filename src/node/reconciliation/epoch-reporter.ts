@@ -15,24 +15,26 @@ import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { describePendingChange } from '../service/pending-change.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { DelayAccount, describeStall, type Halt, HaltDetector } from './diagnosis.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
-import { DelayAccount, describeStall } from './stall-text.js';
 
 /** The reasons why a bank could not sign for its operator's successor. */
 const OBSTACLES = {
   'log-lost': 'this bank has lost its log, and cannot sign yet',
-  'base-missing':
-    'the new manifest keeps the sealed table, which this bank lacks; if no bank has it, run `concordat node recover`',
+  'base-missing': 'the new manifest keeps the sealed table, which this bank lacks',
 } as const;
+
+const ABSTENTION =
+  'it has lost its log, and follows without signing for three epochs. They can pass in seconds: the operators request three epochs, one after the other, with `POST /epochs` or `requestEpoch()`';
 
 /** Reports the outputs and the state of one machine. It decides nothing. */
 export class EpochReporter {
-  /** The last epoch in which a run has ended without agreement. */
-  #retried = -1;
+  #detector = new HaltDetector();
   /** The epoch and the code of the error with which the last read failed, or null if it succeeded. */
   #unreadable: { readonly epoch: number; readonly code: string } | null = null;
-  readonly #delays = new DelayAccount((bank) => this.nameOf(bank));
+  readonly nameOf = (bank: number): string => this.consortium.manifest.banks[bank]?.id ?? 'unknown';
+  readonly #delays = new DelayAccount(this.nameOf);
 
   constructor(
     private readonly consortium: ConsortiumConfiguration,
@@ -46,22 +48,19 @@ export class EpochReporter {
     const { bank, oprf } = this.machine.parts;
     const { epoch, base } = this.machine.state;
     const { isCatchingUp } = this.barrier;
-    if (bank.abstainsNext) return 'it has lost its log, and follows without signing';
+    if (bank.abstainsNext) return ABSTENTION;
     if (base.name === 'fetching' && !isCatchingUp)
       return 'it is fetching the sealed table from the other banks';
-    if (base.name === 'unavailable' && !isCatchingUp) return this.#describeLostBase(base.lacking);
+    if (base.name === 'unavailable' && !isCatchingUp) return 'no bank has supplied the sealed table';
     if (this.#unreadable?.epoch === epoch) return `its records cannot be read (${this.#unreadable.code})`;
     if (oprf?.wait) return describeWait(oprf.wait, this.service.config.bank);
     return isCatchingUp ? 'it is catching up' : null;
   }
 
-  /** The state of all banks if a due epoch has not begun, the problem of one that begins again and again, or null. */
-  get delay(): string | null {
-    const { epoch } = this.machine.state;
-    const stall = this.barrier.stall(now());
-    if (stall) return this.#describe(stall);
-    if (this.#retried !== epoch) return null;
-    return `epoch ${epoch} was not agreed in time and is being retried; check that a quorum of banks can sign`;
+  /** The diagnosis of a due epoch that stays unsealed, or null. */
+  get halt(): Halt | null {
+    const stall = this.barrier.stalls.current(now());
+    return stall && this.#detector.diagnose(stall, this.machine, this.service.config, this.nameOf);
   }
 
   /** Describes the consents to a successor, and the reason why this bank cannot go on with it. Null if there is neither. */
@@ -73,7 +72,7 @@ export class EpochReporter {
     let obstacle: string | null = own && OBSTACLES[own];
     if (successor && epoch === chain.epoch) obstacle = 'the manifest in force must first seal an epoch';
     else if (barrier.isStopped && !barrier.board.hasQuorumOfConsents())
-      obstacle ??= `the banks have stopped before epoch ${epoch}, and cannot return to it: the operators of a quorum must consent to one successor, such as that of \`concordat rotate refresh\``;
+      obstacle ??= `the banks have stopped before epoch ${epoch}, and cannot return to it`;
     return describePendingChange(manifest, barrier.board.pending(), obstacle);
   }
 
@@ -95,16 +94,13 @@ export class EpochReporter {
   onOutput(event: Output): void {
     const { log, monitor } = this.service;
     monitor.output(event);
+    if (event.type === 'sealed' || event.type === 'skipped') this.#detector = new HaltDetector();
     switch (event.type) {
-      case 'base-unavailable': {
-        const { epoch, base } = this.machine.state;
-        if (base.name !== 'unavailable') return;
-        log.alert('error', 'sealed table unavailable', {
-          epoch,
-          reason: this.#describeLostBase(base.lacking),
-        });
+      case 'base-unavailable':
+        if (this.machine.state.base.name !== 'unavailable') return;
+        this.#detector.failedRounds++;
+        log.alert('error', 'sealed table unavailable', { lacking: event.lacking.map(this.nameOf) });
         return;
-      }
       case 'base-fetched':
         log.write('info', 'sealed table fetched', { rows: event.base.rows, root: toHex(event.base.root) });
         return;
@@ -136,7 +132,7 @@ export class EpochReporter {
         return;
       case 'amnesia':
       case 'recovered':
-        log.write('warn', event.type, { epoch: event.epoch });
+        log.write('warn', event.type, { epoch: event.epoch, reason: ABSTENTION });
     }
   }
 
@@ -144,15 +140,11 @@ export class EpochReporter {
     const { log, report } = this.service;
     switch (output.type) {
       case 'withdraw':
-        this.#retried = output.epoch;
+        this.#detector.retries++;
         log.alert('warn', 'records withdrawn', { epoch: output.epoch, ...runFields(output.run) });
         return;
       case 'stalled':
-        log.alert('warn', 'epoch not begun', {
-          epoch: output.epoch,
-          waitedMs: Math.round(output.waitedMs),
-          reason: this.#describe(output),
-        });
+        this.#onStall(output);
         return;
       case 'missed': {
         const reason = this.#delays.close(output.banks);
@@ -180,31 +172,31 @@ export class EpochReporter {
     const { monitor, log } = this.service;
     const { epoch, wish, stage } = barrier.status;
     this.#delays.observe(barrier.stalls, now());
+    if (barrier.board.present.length < this.consortium.manifest.size) this.#detector.failedRounds = 0;
     if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
-    if (stage !== 'ready') return;
-    const short = barrier.board.banksWith(epoch, (status) => status.stage === 'out-of-budget');
-    log.throttled('info', 'waiting', {
-      epoch,
-      for: barrier.awaited().map((bank) => this.nameOf(bank)),
-      ...(short.length > 0 && { outOfOprfBudget: short.map((bank) => this.nameOf(bank)) }),
-    });
+    const waiting = stage === 'ready' && barrier.stalls.waiting(now());
+    if (waiting) log.throttled('info', 'waiting', { epoch, reason: describeStall(waiting, this.nameOf) });
   }
 
-  nameOf(bank: number): string {
-    return this.consortium.manifest.banks[bank]?.id ?? 'unknown';
-  }
-
-  #describe(stall: Stall): string {
-    return describeStall(stall, (bank) => this.nameOf(bank));
-  }
-
-  #describeLostBase(lacking: readonly number[]): string {
-    const silent = this.consortium.manifest.banks
-      .filter(({ id }, bank) => id !== this.service.config.bank && !lacking.includes(bank))
-      .map(({ id }) => id);
-    const remedy = 'stop the nodes, and run `concordat node recover` at every bank';
-    return silent.length === 0
-      ? `no bank has the sealed table: ${remedy}`
-      : `no bank has supplied the sealed table: bring back ${silent.join(', ')} or, if no copy is left, ${remedy}`;
+  /** Logs a stall, which the barrier reports once a minute. The program is told of each cause once in an epoch. */
+  #onStall(stall: Stall): void {
+    const { log, monitor, report } = this.service;
+    const { epoch, isUnderWay } = stall;
+    const waitedMs = Math.round(stall.waitedMs);
+    const detector = this.#detector;
+    // The OPRF evaluations of a large table may take hours before the epoch begins.
+    const granted = isUnderWay ? [] : this.machine.parts.oprf?.usage.map(({ total }) => total);
+    const sign = `${monitor.progress?.phase} ${granted}`;
+    if (sign !== detector.progress.sign) detector.progress = { sign, waitedMs };
+    const { halt } = this;
+    if (!halt) {
+      const reason = describeStall(stall, this.nameOf);
+      if (!isUnderWay) log.alert('warn', 'epoch not begun', { epoch, waitedMs, reason });
+      return;
+    }
+    const { reason, ...facts } = halt;
+    log.alert('error', 'epoch halted', { ...halt, waitedMs });
+    if (!detector.reported.has(halt.cause)) report(bankError({ code: 'EPOCH_HALTED', ...facts }, reason));
+    detector.reported.add(halt.cause);
   }
 }

@@ -128,7 +128,8 @@ export class FunctionRunner {
   }
 
   #reportFailure(epoch: number, failure: keyof typeof FAILURE_WORDS, errors: readonly unknown[]): void {
-    const { config, log, attempt, report } = this.service;
+    const { config, log, monitor, attempt, report } = this.service;
+    monitor.failedCalls++;
     const file = errors.length > 0 ? join(config.directory, ERROR_FILE) : undefined;
     const text = errors.map((error) => `epoch ${epoch}: ${inspect(error)}\n`);
     if (file) void attempt('errors not written', () => replaceFile(file, text, { mode: SECRET_FILE }));

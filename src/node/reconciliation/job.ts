@@ -99,6 +99,7 @@ export class ReconciliationJob implements MainJob {
       feed: reader.feed,
       evidence: node?.machine.parts.bank.evidence ?? [],
       missedTimes: barrier.stalls.missedTimes,
+      haltCause: session.haltCause,
     };
   }
 

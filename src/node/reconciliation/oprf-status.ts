@@ -12,7 +12,7 @@ import { monotonicTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
 import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import { takeTopUp } from '../oprf/top-ups.js';
-import type { NodeOprfEvent } from '../oprf/types.js';
+import { type NodeOprfEvent, oprfHostError } from '../oprf/types.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { nextAttemptAt } from '../service/schedule.js';
@@ -22,15 +22,15 @@ const POLL_MS = 1000;
 /** The shortest interval at which an export is reread for prefetching. */
 const REREAD_MS = 5000;
 
-/** Tells the operator of a bank that is short of `tokens` what helps. */
-export const topUpAdvice = (bank: string, tokens: number): string =>
-  `check that the export is right; then wait for the refill, or ask the operators to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
+/** Says what helps a bank that is short of `tokens`. All servers charge alike, although only some may have refused yet. */
+export const topUpAdvice = (bank: string, tokens: number | 'TOKENS'): string =>
+  `check that the export is right; then wait for the refill, or ask the operator of every bank to run \`concordat node top-up ${bank} ${tokens} --reason TEXT\`. A lasting change takes a manifest with higher "oprfAllowances"`;
 
-/** Describes for the operator of `bank` how many OPRF outputs are missing, who refuses them, and what to do. */
-export function describeWait({ lacking, refusedBy, shortfall, isOver }: OprfWait, bank: string): string {
+/** Describes for the operator of `bank` how many OPRF outputs are missing, and what to do. */
+export function describeWait({ lacking, shortfall, isOver }: OprfWait, bank: string): string {
   const missing = `${isOver ? 'in its last epoch it lacked' : 'it lacks'} ${counted(lacking, 'OPRF output')}`;
   if (shortfall === 0) return `${missing}, which too few banks grant; it will ask again`;
-  return `${missing}, and has too few tokens at ${refusedBy.join(', ')}: ${topUpAdvice(bank, shortfall)}`;
+  return `${missing}, and has too few tokens: ${topUpAdvice(bank, shortfall)}`;
 }
 
 /** Prefetches the OPRF outputs for a node's records, and reports progress, budgets and faulty servers under one manifest. */
@@ -43,10 +43,12 @@ export class OprfStatusTracker {
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
   #pollAt = 0;
   #readAt = 0;
+  /** Whether the program has been told of the present shortage, which lasts until the outputs are complete. */
+  #isWaitReported = false;
 
   constructor(
     private readonly manifest: Manifest,
-    private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'wake'>,
+    private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'report' | 'wake'>,
   ) {
     for (const server of manifest.banks.keys())
       if (existsSync(this.#evidenceFile(server))) this.#syncEvidence(server);
@@ -119,6 +121,7 @@ export class OprfStatusTracker {
         log.throttled('info', 'OPRF progress', { done: event.done, total: event.total });
         break;
       case 'complete':
+        this.#isWaitReported = false;
         log.write('info', 'OPRF outputs complete', {
           obtained: event.obtained,
           durationMs: event.durationMs,
@@ -131,15 +134,15 @@ export class OprfStatusTracker {
             reason: 'less than one daily allowance will remain, so a busy day can make this bank wait',
           });
         break;
-      case 'waiting':
-        log.alert('warn', 'OPRF outputs missing', {
-          lacking: event.lacking,
-          refusedBy: event.refusedBy,
-          shortfall: event.shortfall,
-          reason: `this bank takes no part in epochs: ${describeWait(event, this.dependencies.config.bank)}`,
-        });
+      case 'waiting': {
+        const { lacking, refusedBy, shortfall } = event;
+        const reason = `this bank takes no part in epochs: ${describeWait(event, this.dependencies.config.bank)}`;
+        log.alert('warn', 'OPRF outputs missing', { lacking, refusedBy, shortfall, reason });
+        if (!this.#isWaitReported) this.dependencies.report(oprfHostError('OPRF_UNAVAILABLE', reason));
+        this.#isWaitReported = true;
         this.dependencies.wake();
         break;
+      }
       case 'silent':
         this.silent.add(peer);
         log.alert('warn', 'OPRF server silent', {

@@ -147,13 +147,17 @@ export class Session {
     return !this.#isBusy && this.barrier.mayLeave(now());
   }
 
-  /** This bank's own problem, followed by the state of all banks if a due epoch has not begun, or null. */
+  /** This bank's own problem, followed by the cause and the remedy of a halt, or null. */
   get notReadyReason(): string | null {
     if (!this.#opened) return 'it is starting';
-    const { ownProblem, delay } = this.#opened.reporter;
+    const { ownProblem, halt } = this.#opened.reporter;
     const { feed } = this.reader;
     const feedProblem = feed?.isBypassed ? null : feed?.problem;
-    return [feedProblem ?? ownProblem, delay].filter((reason) => reason !== null).join('; ') || null;
+    return [feedProblem ?? ownProblem, halt?.reason].filter(Boolean).join('; ') || null;
+  }
+
+  get haltCause(): string | undefined {
+    return this.#opened?.reporter.halt?.cause;
   }
 
   /** Whether a reconfiguration is being stored, or signatures on a result are being collected. */

@@ -14,6 +14,17 @@ export type BankError =
   | { readonly code: 'RECORDS_FAILED'; readonly epoch: number }
   /** The banks sealed the epoch, or chose a later run, before this bank had read its records. */
   | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
+  /** A due epoch stays unsealed. The message gives the cause and the remedy in words. */
+  | {
+      readonly code: 'EPOCH_HALTED';
+      readonly epoch: number;
+      /** The cause, such as `split-results` or `unreachable`. docs/guides/monitor-a-node.md lists all. */
+      readonly cause: string;
+      /** The names of the banks to which the cause applies, by their own claims. */
+      readonly banks: readonly string[];
+      /** The action that operators must take, such as `recover` or `start-banks`. */
+      readonly remedy: string;
+    }
   /** No output of the reconcile function was certified, so the epoch's disputed keys are unresolved. The message names the banks. */
   | { readonly code: 'RESOLUTION_UNCERTIFIED'; readonly epoch: number }
   /** A partition's export has changed since the cut (ISO 8601), or the cut is in the future by this bank's clock. */

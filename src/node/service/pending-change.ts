@@ -3,8 +3,12 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { shortId } from './config.js';
 
+/** Tells operators what to do about a member that never answers. */
+export const REPLACE_ADVICE =
+  'replace a member that is gone for good with `concordat node add-bank NAME --replaces OLD`';
+
 /**
- * Says which banks consent to which successor, and what holds the change up. Returns null if there is neither.
+ * Says which banks consent to which successor, which banks it waits for, and what holds the change up. Returns null if there is neither.
  * @param consents the id of the successor to which each bank consents, by bank
  * @param obstacle the reason why this bank cannot go on with the change, as a clause
  */
@@ -18,9 +22,12 @@ export function describePendingChange(
     const successor = consents.get(bank);
     if (successor) names.set(shortId(successor), [...(names.get(shortId(successor)) ?? []), id]);
   }
-  const clauses = [...names].map(
-    ([successor, ids]) => `manifest ${successor} has the consent of ${ids.join(', ')} (${quorum} are needed)`,
-  );
+  const clauses = [...names].map(([successor, ids]) => {
+    const awaited = banks.map(({ id }) => id).filter((id) => !ids.includes(id));
+    const wait = awaited.length > 0 ? `, but not of ${awaited.join(', ')}` : '';
+    return `manifest ${successor} has the consent of ${ids.join(', ')} (${quorum} are needed)${wait}`;
+  });
+  if (consents.size > 0 && consents.size < banks.length) clauses.push(REPLACE_ADVICE);
   if (obstacle) clauses.push(obstacle);
   return clauses.length > 0 ? `A change of manifest is pending: ${clauses.join('; ')}` : null;
 }

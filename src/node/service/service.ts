@@ -471,8 +471,8 @@ export class NodeService {
     const { next } = this.#main.schedule;
     const { current, quorum } = this.#main.progress;
     const [failedWork] = this.#retryAt.keys();
-    const reason = failedWork ?? this.#rejection ?? this.#firstOf((job) => job.notReadyReason);
-    const notReadyReason = this.#isResumed ? reason : 'it is starting';
+    const reasons = [failedWork ?? this.#rejection, this.#firstOf((job) => job.notReadyReason)];
+    const notReadyReason = this.#isResumed ? reasons.filter(Boolean).join('; ') || null : 'it is starting';
     return {
       manifest,
       epoch: current ?? chain.epoch,

@@ -48,6 +48,8 @@ export interface BarrierTick {
   readonly isRequested: boolean;
   /** Whether the bank cannot act on a `begin` output yet, as after the loss of its log. The epoch then still waits. */
   readonly isStartHeld: boolean;
+  /** The losses that the bank announces. */
+  readonly losses?: BarrierStatus['losses'];
   /** Whether the export has changed since the last `records` input. */
   readonly isExportChanged: boolean;
   /** The state of the OPRF outputs for those records. It is `ready` under the shared profile. */
@@ -100,7 +102,7 @@ export type BarrierOutput =
   | { readonly type: 'begin'; readonly epoch: number; readonly run: number; readonly isLate: boolean }
   /** The records of this run are stale: the bank must not offer them for any further draft. */
   | { readonly type: 'withdraw'; readonly epoch: number; readonly run: number }
-  /** Warn the operator. The output is repeated every minute while the stall lasts. */
+  /** Find the cause, and tell the operator. The output is repeated every minute while the stall lasts. */
   | ({ readonly type: 'stalled' } & Stall)
   /** Warn the operator that two more scheduled times got no epoch. `missedTimes` counts all. At most one a minute. */
   | ({ readonly type: 'missed'; readonly missedTimes: number } & Pick<Stall, 'banks'>)
@@ -125,10 +127,12 @@ export type BarrierOutput =
   | { readonly type: 'stop-forwarding' }
   | { readonly type: 'refused'; readonly from: number; readonly code: string };
 
-/** An epoch that is due, and that this bank has not begun or has withdrawn from. */
+/** An epoch that has been due for longer than an ordinary start takes, and is not sealed. It may merely be slow. */
 export interface Stall {
   readonly epoch: number;
   readonly waitedMs: number;
+  /** Whether the epoch is agreed, or this bank offers its records in a run that it has begun. */
+  readonly isUnderWay: boolean;
   /** All banks of the manifest, including this one. */
   readonly banks: readonly StalledBank[];
 }

@@ -116,13 +116,6 @@ export class EpochGate {
     return this.isStarted && !this.isWithdrawn;
   }
 
-  /** Returns the banks that are not ready for this bank's run. */
-  awaited(): number[] {
-    const ready = this.board.banksWith(this.epoch, isReadyFor(this.run));
-    const banks = Array.from({ length: this.options.thresholds.size }, (_, bank) => bank);
-    return banks.filter((bank) => !ready.includes(bank));
-  }
-
   /** Takes the answer to a `read` output. `records` is null if the export was unreadable. */
   onRead(records: { readonly expiresAt: number | null } | null, now: Instant): void {
     if (!this.reading) return;

@@ -1,5 +1,5 @@
 /**
- * Notices an epoch that is due and does not begin, and scheduled times that get no epoch. It only reports: no decision
+ * Notices an epoch that is due and is not sealed, and scheduled times that get no epoch. It only reports: no decision
  * of the barrier depends on it.
  */
 
@@ -27,6 +27,7 @@ export class StallDetector {
   /** Each peer's wall clock minus this bank's monotonic one, which stays right if this bank's wall clock is set. */
   private readonly clocks = new Map<number, number>();
   private wait: { readonly epoch: number; readonly since: number; reportedAt: number | null } | null = null;
+  private isUnderWay = false;
 
   constructor(
     private readonly options: BarrierOptions,
@@ -57,13 +58,14 @@ export class StallDetector {
     outbox.output({ type: 'missed', missedTimes, banks: this.#describeBanks(now) });
   }
 
-  /** Ends the wait, because the epoch is under way, sealed or no longer due. */
+  /** Ends the wait, because the epoch is sealed or no longer due. */
   clear(): void {
     this.wait = null;
   }
 
-  /** Notes that an epoch is due and not under way, and reports it once that has lasted too long. */
-  onWaiting(epoch: number, outbox: Outbox<BarrierOutput>, now: Instant): void {
+  /** Notes that an epoch is due and not sealed, and reports it once that has lasted too long. */
+  onWaiting(epoch: number, isUnderWay: boolean, outbox: Outbox<BarrierOutput>, now: Instant): void {
+    this.isUnderWay = isUnderWay;
     this.wait ??= { epoch, since: now.elapsed, reportedAt: null };
     const { reportedAt } = this.wait;
     if (reportedAt !== null && now.elapsed - reportedAt < REPORT_INTERVAL_MS) return;
@@ -74,18 +76,24 @@ export class StallDetector {
   }
 
   /** Returns the state of all banks while a scheduled time waits for its seal, or else null. */
-  backlog(now: Instant): (Omit<Stall, 'waitedMs'> & { readonly isUnderWay: boolean }) | null {
+  backlog(now: Instant): Omit<Stall, 'waitedMs'> | null {
     const { count, epoch } = this.pending;
-    return count === 0 ? null : { epoch, banks: this.#describeBanks(now), isUnderWay: this.wait === null };
+    return count === 0 ? null : { epoch, banks: this.#describeBanks(now), isUnderWay: this.isUnderWay };
+  }
+
+  /** Returns the state of all banks while the epoch is due, or else null. */
+  waiting(now: Instant): Stall | null {
+    if (!this.wait) return null;
+    const { epoch, since } = this.wait;
+    const { isUnderWay } = this;
+    return { epoch, waitedMs: now.elapsed - since, isUnderWay, banks: this.#describeBanks(now) };
   }
 
   /** Returns the stall, or null if no epoch has waited for longer than an ordinary start takes. */
   current(now: Instant): Stall | null {
-    if (!this.wait) return null;
     const { delta, gatherMs = 2 * delta } = this.options;
-    const waitedMs = now.elapsed - this.wait.since;
-    if (waitedMs < READ_MS + START_DELTAS * delta + gatherMs) return null;
-    return { epoch: this.wait.epoch, waitedMs, banks: this.#describeBanks(now) };
+    const isLate = this.wait && now.elapsed - this.wait.since >= READ_MS + START_DELTAS * delta + gatherMs;
+    return isLate ? this.waiting(now) : null;
   }
 
   #describeBanks(now: Instant): StalledBank[] {

@@ -18,7 +18,6 @@ import {
   type BarrierOutput,
   type BarrierTick,
   barrierEntryCodec,
-  type Stall,
 } from './effects.js';
 import { EpochGate } from './epoch-gate.js';
 import { FORWARD_INTERVAL_MS, ReconfigurationForwarder, ReconfigurationHandshake } from './handshake.js';
@@ -60,6 +59,7 @@ export class StartBarrier {
   private gate!: EpochGate;
   private agreement!: StopAgreement;
   private pending: Uint8Array | null = null;
+  private losses: BarrierStatus['losses'];
   private handshake: ReconfigurationHandshake | null = null;
   private served: number;
   /** The last entry that was persisted, or the one with which the epoch was entered. */
@@ -98,6 +98,7 @@ export class StartBarrier {
       pending,
       ...agreement.status,
       consent: handshake?.consent ?? null,
+      losses: this.losses,
     };
   }
 
@@ -119,16 +120,6 @@ export class StartBarrier {
   /** Whether the bank is too far behind to take part in its epoch. */
   get isCatchingUp(): boolean {
     return this.board.epoch > this.epoch + 1;
-  }
-
-  /** Returns the banks that are not ready for this bank's run. */
-  awaited(): number[] {
-    return this.gate.awaited();
-  }
-
-  /** Returns the state of all banks if the epoch has been due for too long without beginning, or else null. */
-  stall(now: Instant): Stall | null {
-    return this.stalls.current(now);
   }
 
   /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
@@ -203,6 +194,7 @@ export class StartBarrier {
     const publish = () => board.statuses.set(self, this.status);
     board.present = [self, ...tick.linked];
     this.pending = tick.consent;
+    this.losses = tick.losses;
     publish();
     this.#catchUp(now.elapsed);
     schedule.due(now.wall, board.served(gate.epoch));
@@ -222,7 +214,7 @@ export class StartBarrier {
     // A bank that may not enter announces no wish, although its schedule, its operator or its peers call for one.
     const isDue = due > 0 || tick.isRequested || gate.wish > 0 || board.wishedRun(gate.epoch) > 0;
     const isUnderWay = gate.isAgreed || (gate.isOffering && !tick.isStartHeld);
-    if (isDue && !isUnderWay) this.stalls.onWaiting(gate.epoch, outbox, now);
+    if (isDue) this.stalls.onWaiting(gate.epoch, isUnderWay, outbox, now);
     else this.stalls.clear();
     this.stalls.onSchedule(gate.epoch, due, outbox, now);
   }

@@ -3,6 +3,7 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
+  type Codec,
   decode,
   encode,
   fixed,
@@ -45,6 +46,14 @@ export const DECISIONS = ['run', 'stop'] as const;
 /** Whether the banks run an epoch, or stop before it to replace their manifest. */
 export type Decision = (typeof DECISIONS)[number];
 
+/**
+ * The things that a bank has lost, and that no other bank can supply:
+ * - `log`: its write-ahead log, so it abstains in its epoch.
+ * - `result`: the result that it signed before a restart. It now computes another one, which it may not sign.
+ * - `share`: its share of the OPRF key.
+ */
+export type Losses = Readonly<Record<'log' | 'result' | 'share', boolean>>;
+
 /** The most rounds of that agreement. Its timeouts grow with each round, and the last waits for over an hour if Δ = 1 s. */
 export const MAX_ROUNDS = 1024;
 
@@ -78,6 +87,8 @@ export interface BarrierStatus {
   readonly rounds: readonly number[];
   readonly decision: Decision | null;
   readonly consent: ReconfigurationConsent | null;
+  /** The bank's losses. They only explain a halt to operators: no decision depends on them. */
+  readonly losses?: Losses | undefined;
 }
 
 /** A status as it is sent. */
@@ -101,7 +112,7 @@ export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 
-export const statusCodec = struct<StatusMessage>({
+const statusMembers = {
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
@@ -111,18 +122,29 @@ export const statusCodec = struct<StatusMessage>({
   ...voteCodecs,
   consent: consentCodec,
   sentAt: varint,
-});
+};
+
+export const statusCodec: Codec<StatusMessage> = struct(statusMembers);
+
+const lossesCodec = struct<Losses>({ log: bool, result: bool, share: bool });
+
+/** The longer form of a status, which only a bank with losses sends, and never under protocol 8. */
+export const longStatusCodec: Codec<StatusMessage> = struct({ ...statusMembers, losses: lossesCodec });
 
 /** Encodes a status as a message for the channel `start-barrier`. */
-export const encodeBarrierStatus = (status: BarrierStatus, wall: number): Uint8Array =>
-  encode(statusCodec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
+export function encodeBarrierStatus(status: BarrierStatus, wall: number): Uint8Array {
+  const codec = Object.values(status.losses ?? {}).includes(true) ? longStatusCodec : statusCodec;
+  return encode(codec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
+}
 
 /** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
 const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
-export const decodeBarrierStatus = (bytes: Uint8Array): StatusMessage | null =>
-  getOrInsert(decoded, bytes, () => unlessRefused(() => decode(statusCodec, bytes)));
+export function decodeBarrierStatus(bytes: Uint8Array): StatusMessage | null {
+  const decodeAs = (codec: Codec<StatusMessage>) => unlessRefused(() => decode(codec, bytes));
+  return getOrInsert(decoded, bytes, () => decodeAs(statusCodec) ?? decodeAs(longStatusCodec));
+}
 
 /** The sizes from which the thresholds follow. A manifest has them. */
 export interface Thresholds {

@@ -144,6 +144,11 @@ export class Finalizer {
     return this.#seal || this.#request ? null : this.#sealBuilder.awaitedBase;
   }
 
+  /** The state of the vote on the result, or null once there is a seal. */
+  get resultVotes(): SealBuilder['resultVotes'] | null {
+    return this.#seal ? null : this.#sealBuilder.resultVotes;
+  }
+
   /** The decided draft, once it has arrived. */
   get read(): DecodedDraft | undefined {
     return this.#decided?.read;

@@ -46,6 +46,7 @@ export class SealBuilder {
   /** The result that f + 1 executors have signed, if this bank could not compute it. */
   #vouched: ResultClaim | null = null;
   #attempt = 0;
+  #isBarred = false;
 
   constructor(
     private readonly context: EpochContext,
@@ -98,6 +99,18 @@ export class SealBuilder {
   /** The executors whose vote has not arrived. */
   get missingVoters(): number[] {
     return this.#executors.filter((bank) => !this.#votes.has(bank));
+  }
+
+  /**
+   * The state of the vote, which explains a missing seal. `outside` are the executors that have not voted for the result
+   * with the most votes, and `dissenters` those of them that have voted otherwise. `isBarred` says whether this bank's
+   * log forbids it to sign the result that it has.
+   */
+  get resultVotes() {
+    const groups = [...this.#tallies.values()].map(({ votes }) => votes.signers);
+    const [largest = []] = groups.sort((a, b) => b.length - a.length);
+    const outside = this.#executors.filter((bank) => !largest.includes(bank));
+    return { outside, dissenters: outside.filter((bank) => this.#votes.has(bank)), isBarred: this.#isBarred };
   }
 
   /** Returns the seal if 2f + 1 executors have voted for the same result, and null otherwise. */
@@ -182,7 +195,9 @@ export class SealBuilder {
   #sign(claim: ResultClaim): void {
     const { chain, self, wal } = this.context;
     const statement = resultStatement(chain.epoch, claim);
-    if (this.#ownVote || !this.#executors.includes(self) || !wal.permits(statement)) return;
+    if (this.#ownVote || !this.#executors.includes(self)) return;
+    this.#isBarred = !wal.permits(statement);
+    if (this.#isBarred) return;
     this.#ownVote = { type: 'result', epoch: chain.epoch, ...claim, signature: wal.signVote(statement) };
     this.#send(this.#ownVote);
     this.#armTimer();

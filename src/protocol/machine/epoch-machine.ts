@@ -9,6 +9,7 @@
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import { invariant } from '../../consortium/signing/invariant.js';
 import { runOf } from '../../consortium/signing/run.js';
@@ -339,7 +340,7 @@ export class EpochMachine {
   }
 
   #decide(): void {
-    const { barrier, oprf } = this.parts;
+    const { barrier, bank, oprf, manifest } = this.parts;
     const state = this.#state;
     const facts = barrier?.facts(state.epoch);
     this.#isDecisionDue = false;
@@ -350,11 +351,14 @@ export class EpochMachine {
     const records = 'snapshot' in state.records ? state.records : null;
     const waitingFor = oprf?.wait ? 'out-of-budget' : 'evaluating';
     const evaluating = core.board.banksWith(state.epoch, ({ stage }) => stage === 'evaluating');
+    const isBarred = !bank.abstainsNext && bank.resultVotes?.isBarred === true;
+    const losses = { log: bank.abstainsNext, result: isBarred, share: oprf?.usage.length === 0 };
     const tick: BarrierTick = {
       ...facts,
       type: 'tick',
       mayEnter: facts.mayEnter && state.base.name === 'held',
       isStartHeld: this.#isStartHeld,
+      losses: protocolRules(manifest.protocol).announcesLosses ? losses : undefined,
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,

@@ -132,6 +132,11 @@ export class BankObserver {
         );
         current.silentSince = null;
         break;
+      case 'epoch halted':
+        facts.add('a reported stall');
+        checker.require(fields.remedy !== 'recover', () => `false alarm: ${text()}`);
+        current.silentSince = null;
+        break;
       case 'scheduled times missed':
         facts.add('a missed scheduled time');
         this.#schedule.reported = fields.missed as number;

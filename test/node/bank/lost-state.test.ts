@@ -45,7 +45,9 @@ function replace(cluster: TableCluster, bank: string, name: string, file?: Retur
 async function loseBases(cluster: TableCluster): Promise<() => void> {
   const [, , copy] = [...BANKS].map((bank) => replace(cluster, bank, BASES));
   await cluster.start();
-  await cluster.until(BANKS, (bank) => cluster.problems(bank).includes('no bank has the sealed table'));
+  await cluster.until(BANKS, (bank) =>
+    cluster.problems(bank).includes('no bank has supplied the sealed table'),
+  );
   return () => replace(cluster, 'c', BASES, copy);
 }
 
@@ -62,7 +64,7 @@ describe('banks that all lose the table', () => {
     await cluster.request(1);
     // The run times out meanwhile, as it does while operators look for a copy.
     await cluster.scheduler.advance(15_000);
-    expect(cluster.problems('c')).toContain('`concordat node recover`');
+    await cluster.until('c', (bank) => cluster.problems(bank).includes('`concordat node recover`'));
     restore();
     await cluster.start('c');
     await cluster.until(BANKS, (bank) => cluster.about(bank, 1));

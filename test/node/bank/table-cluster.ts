@@ -21,7 +21,7 @@ const PATIENCE_MS = 60_000;
 
 interface Options
   extends Pick<ClusterOptions['terms'], 'oprf'>,
-    Partial<Pick<ClusterOptions, 'suite' | 'machine'>> {
+    Partial<Pick<ClusterOptions, 'suite' | 'machine' | 'onLog' | 'onError'>> {
   readonly config?: Partial<BankConfig>;
 }
 
@@ -31,7 +31,7 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ config, oprf, suite, machine }: Options = {}) {
+  constructor({ config, oprf, suite, machine, onLog, onError }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...BANKS],
@@ -40,8 +40,14 @@ export class TableCluster extends Cluster {
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
       configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),
-      onLog: (_bank, _level, event) => this.events.push(event),
-      onError: (_, error) => this.errors.push(error),
+      onLog: (bank, level, event, fields) => {
+        this.events.push(event);
+        onLog?.(bank, level, event, fields);
+      },
+      onError: (bank, error) => {
+        this.errors.push(error);
+        onError?.(bank, error);
+      },
     });
     onTestFinished(() => this.close());
   }

@@ -84,7 +84,7 @@ describe('nodes with the proposed allowances', () => {
     write(BANKS, 'x');
     await cluster.start();
     expect(await seal()).toBe('bcd');
-    await cluster.until('a', () => cluster.problems('a').includes('too few tokens at a, b, c, d'));
+    await cluster.until('a', () => cluster.problems('a').includes('too few tokens'));
     const tokens = Number(/`concordat node top-up a (\d+) --reason/.exec(cluster.problems('a'))![1]);
     const order = { bank: 'a', tokens, reason: 'a merger', user: 'operator', time: '' };
     for (const bank of 'abc') cluster.node(bank).write('state/oprf/top-ups/1.pending.json', order);
@@ -98,6 +98,6 @@ describe('nodes with the proposed allowances', () => {
       ...Array(3).fill('OPRF top-up'),
       'OPRF top-up failed',
     ]);
-    expect(cluster.errors).toEqual([]);
+    expect(cluster.errors).toMatchObject([{ code: 'OPRF_UNAVAILABLE' }]);
   });
 });

@@ -13,11 +13,10 @@ const begun = (): Driver => new Driver().at(NOON).hear([go, go, go]);
 const sealed = (run = NOON, next = EPOCH + 1) => ({ type: 'sealed', next, run }) as const;
 
 describe('the host', () => {
-  it('learns whether the epoch is wanted, and which banks are not ready', () => {
+  it('learns whether the epoch is wanted', () => {
     const bank = new Driver().at(NOON).hear([idle, idle, idle]);
     expect(bank.barrier.isWanted).toBe(false);
     expect(bank.hear([ready, waiting, null]).barrier.isWanted).toBe(true);
-    expect(bank.barrier.awaited()).toEqual([2, 3]);
   });
 
   it('is asked to stay while the bank has announced go', () => {
@@ -113,9 +112,10 @@ describe('a bank that is behind', () => {
 });
 
 describe('a stall', () => {
-  const isStalled = (bank: Driver) => bank.barrier.stall({ elapsed: bank.time + DAY, wall: 0 }) !== null;
+  const isStalled = (bank: Driver) =>
+    bank.barrier.stalls.current({ elapsed: bank.time + DAY, wall: 0 })?.isUnderWay === false;
 
-  it('is not reported while the epoch is under way or agreed, but after a withdrawal', () => {
+  it('counts as under way while the epoch is begun or agreed, but not after a withdrawal', () => {
     expect(isStalled(begun())).toBe(false);
     expect(isStalled(new Driver().at(NOON).step({ type: 'agreed', epoch: EPOCH }).tick())).toBe(false);
     expect(

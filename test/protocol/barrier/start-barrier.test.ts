@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
-import { DelayAccount, describeStall } from '../../../src/node/reconciliation/stall-text.js';
+import { DelayAccount, describeStall } from '../../../src/node/reconciliation/diagnosis.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
@@ -64,22 +64,24 @@ describe('a stall', () => {
     bank.step({ type: 'message', from: 2, bytes: encodeBarrierStatus(absurd, NOON - 3000) });
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
-    expect(describeStall(bank.barrier.stall(later)!, (index) => 'abcd'[index]!)).toBe(
+    expect(describeStall(bank.barrier.stalls.current(later)!, (index) => 'abcd'[index]!)).toBe(
       'b cannot take part, for example because its export is unusable or it is catching up; c is in an earlier epoch; d is not linked. ' +
-        'Epoch 1 is due and has not begun: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
+        'The banks now: a (not ready, asks to start at 2030-01-01T12:00:00.000Z), ' +
         'b (not ready, clock offset +11 s), ' +
         'c (not ready, asks to start at 9007199254740991, clock offset -3 s), d (not linked, no status)',
     );
     const corrected = { ...later, wall: later.wall + 11_000 };
-    expect(bank.barrier.stall(corrected)!.banks[1]!.clockOffsetMs).toBe(0);
-    expect(bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON }).barrier.stall(later)).toBeNull();
+    expect(bank.barrier.stalls.current(corrected)!.banks[1]!.clockOffsetMs).toBe(0);
+    expect(
+      bank.step({ type: 'sealed', next: EPOCH + 1, run: NOON }).barrier.stalls.current(later),
+    ).toBeNull();
   });
 
   it.each([
     [false, 0],
     [true, 1],
   ])(
-    'is reported although the barrier begins run after run, only if the start is held: %s',
+    'counts as not begun although the barrier begins run after run, only if the start is held: %s',
     (isStartHeld, count) => {
       const bank = new Driver();
       for (let second = 0; second < 60; second++) {
@@ -87,7 +89,7 @@ describe('a stall', () => {
         bank.at(NOON + 1000 * second).hear([go, go, null], { isStartHeld });
       }
       expect(bank.emitted('begin')).toHaveLength(2);
-      expect(bank.emitted('stalled')).toHaveLength(count);
+      expect(bank.emitted('stalled').filter(({ isUnderWay }) => !isUnderWay)).toHaveLength(count);
     },
   );
 });
@@ -104,7 +106,7 @@ it.each([
   [statusOf({ run: NOON, stage: 'ready' }), 'the banks are exchanging the messages that start an epoch'],
 ])('the text of a stall opens with its cause, case %#', (status, cause) => {
   const banks = [{ isPresent: true, status, clockOffsetMs: null }];
-  const text = describeStall({ epoch: EPOCH, waitedMs: 0, banks }, () => 'a');
+  const text = describeStall({ epoch: EPOCH, waitedMs: 0, isUnderWay: false, banks }, () => 'a');
   expect(text.split('. ')[0]).toBe(cause);
   expect(text).not.toMatch(/wish|stage/);
 });
@@ -112,7 +114,7 @@ it.each([
 it('the text of a stall blames neither a bank that is ahead, nor one of the banks that ask for different times', () => {
   const statuses = [statusOf({ wish: NOON }), statusOf({ wish: NOON + 1 }), statusOf({ epoch: EPOCH + 1 })];
   const banks = statuses.map((status) => ({ isPresent: true, status, clockOffsetMs: null }));
-  expect(describeStall({ epoch: EPOCH, waitedMs: 0, banks }, String).split('. ')[0]).toBe(
+  expect(describeStall({ epoch: EPOCH, waitedMs: 0, isUnderWay: false, banks }, String).split('. ')[0]).toBe(
     'the banks’ clocks or schedules give different start times',
   );
 });

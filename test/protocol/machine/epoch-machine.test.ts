@@ -1,15 +1,13 @@
-import { describe, expect, it, vi } from 'vitest';
-import { genesisChain } from '../../../src/consortium/manifest/chain.js';
+import { describe, expect, it } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
 import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
-import { EpochReporter } from '../../../src/node/reconciliation/epoch-reporter.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { Schedule } from '../../../src/protocol/barrier/time.js';
 import type { HostFacts, MachineInput, MachineStep } from '../../../src/protocol/machine/effects.js';
 import { EpochMachine } from '../../../src/protocol/machine/epoch-machine.js';
-import type { Input, Output } from '../../../src/protocol/wire/effects.js';
+import type { Input } from '../../../src/protocol/wire/effects.js';
 import { consortium, DELTA, sampleDataset } from '../fixtures/network.js';
 
 const { manifest, secrets, suite } = await consortium(4, 1, { parameters: { statistics: 'none' } });
@@ -119,50 +117,20 @@ describe('the machine of an epoch', () => {
     expect(sent()).toHaveLength(3);
   });
 
-  it('without a base reports the remedy and the stall, and tells the bank to go on serving', () => {
+  it('without a base reports the stall, and tells the bank to go on serving', () => {
     const inputs: Input[] = [];
-    const outputs: Output[] = [];
     const step = (input: Input) => {
       inputs.push(input);
-      return { persist: [], send: [], timers: [], output: outputs.splice(0) };
+      return { persist: [], send: [], timers: [], output: [] };
     };
     const machine = createMachine(0, undefined, {
       next: { epoch: 1 },
       base: null,
       step,
     } as never);
-    const alert = vi.fn();
-    const reporter = new EpochReporter(
-      { manifest, chain: genesisChain(manifest), earlierEpochs: [] } as never,
-      { config: { bank: 'bank-0', directory: 'state' }, log: { alert }, monitor: { output() {} } } as never,
-      machine,
-      machine.parts.barrier!.core,
-    );
-    const report = (input: MachineInput, elapsed = 0): void => {
-      for (const each of machine.step(input, { elapsed, wall: elapsed })) {
-        if (each.channel === 'epochs') for (const output of each.output) reporter.onOutput(output);
-        if (each.channel === 'start-barrier') for (const output of each.output) reporter.onStart(output);
-      }
-    };
-    const failToFetch = (lacking: number[]): void => {
-      outputs.push({ type: 'base-unavailable', base: memoryBases(manifest).empty.summary, lacking });
-      report({ type: 'catch-up' });
-    };
-    report({ type: 'decide' });
-    expect(reporter.ownProblem).toMatch(/^it is fetching/);
-    failToFetch([1, 2]);
-    expect(reporter.ownProblem).toMatch(/bring back bank-3 or/);
-    alert.mockClear();
-    failToFetch([1, 2, 3]);
-    report({ type: 'decide' }, 600_000);
-    expect(alert.mock.calls).toMatchObject([
-      [
-        'error',
-        'sealed table unavailable',
-        { reason: expect.stringMatching(/^no bank has the .* `concordat node recover`/) },
-      ],
-      ['warn', 'epoch not begun', { reason: expect.stringMatching(/^bank-0 cannot take part/) }],
-    ]);
+    machine.step({ type: 'decide' }, ZERO);
+    const steps = machine.step({ type: 'decide' }, { elapsed: 600_000, wall: 600_000 });
+    expect(steps[0]!.output).toMatchObject([{ type: 'stalled' }]);
     expect(inputs.at(-1)).toMatchObject({ type: 'stalled', epoch: 1 });
   });
 });

@@ -1,0 +1,224 @@
+/**
+ * Explains why a due epoch is not sealed, and why scheduled times are missed. The log, `/ready`, the metrics and
+ * `onError` all take a halt from {@link HaltDetector}.
+ *
+ * A peer's status is its own claim. A cause is therefore named only if more than f banks are hindered, so that Byzantine
+ * banks alone cannot make a node advise a recovery.
+ */
+
+import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
+import type { StallDetector } from '../../protocol/barrier/stall.js';
+import type { BarrierStage, BarrierStatus, Losses } from '../../protocol/barrier/status.js';
+import type { Instant } from '../../protocol/barrier/time.js';
+import type { EpochMachine } from '../../protocol/machine/epoch-machine.js';
+import type { BankError } from '../service/bank-error.js';
+import type { NodeConfig } from '../service/config.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
+import { topUpAdvice } from './oprf-status.js';
+
+type NameOf = (bank: number) => string;
+
+/** The time without a tick after which the delay is this node's own, because it has not watched the others. */
+const MAX_TICK_GAP_MS = 5000;
+
+/** The time for which an epoch may show no progress without a known cause. It exceeds the default of `oprfWaitMs`. */
+const PATIENCE_MS = 20 * 60_000;
+/** The number of runs that may end without agreement. A heavy epoch may lose one, and then gets twice the time. */
+const TOLERATED_RETRIES = 1;
+
+/** The facts of a halt, and the text that gives its cause and its remedy. */
+export type Halt = Omit<Extract<BankError, { code: 'EPOCH_HALTED' }>, 'code'> & { readonly reason: string };
+
+/** The remedy of each cause, and its words, which the names of the banks follow. */
+const CAUSES = {
+  'logs-lost': ['recover', 'too many banks have lost their logs, and may not sign'],
+  'split-results': ['recover', 'the executors signed different results, so none can get enough votes'],
+  'base-lost': ['recover', 'no bank supplies the sealed table'],
+  'shares-lost': ['recover', 'too many banks have lost their shares of the OPRF key'],
+  unreachable: ['start-banks', 'banks that it needs are not linked'],
+  stopped: ['consent', 'the banks have stopped for a new manifest, which lacks consents'],
+  'budget-spent': ['top-up', 'banks that it needs have used up their OPRF budgets'],
+  'records-unavailable': ['fix-records', 'banks that it needs cannot offer their records'],
+  'not-requested': ['request', 'banks that it needs have not asked for it'],
+  unknown: ['inspect', 'this node cannot tell why'],
+} as const;
+
+type Finding = [cause: keyof typeof CAUSES, banks: readonly number[]];
+
+const RECOVER = '`concordat node recover` (see docs/guides/runbook.md)';
+
+const REMEDIES = {
+  recover: `stop the nodes, and run ${RECOVER}`,
+  'start-banks': `start their nodes or repair their links; ${REPLACE_ADVICE} or, if the others cannot seal without it, with ${RECOVER}`,
+  consent: 'a stop is final, so all operators must consent to one successor, best the withdrawn one',
+  'top-up': `read BANK and TOKENS in the problems of each of these nodes, and ${topUpAdvice('BANK', 'TOKENS')}`,
+  'fix-records': 'correct the export, or whatever else the problems of each of these nodes name',
+  request: 'request the epoch at these banks too, or give all banks one schedule and synchronised clocks',
+  inspect: `compare the problems of all nodes; if those that have kept their logs are no quorum, run ${RECOVER}`,
+};
+
+/** Tells a halt of one epoch from a slow epoch, and finds its cause. */
+export class HaltDetector {
+  /** The number of runs that have ended without agreement. */
+  retries = 0;
+  /** The number of rounds of requests for the base that have failed since a bank was last not linked. */
+  failedRounds = 0;
+  /** The last sign of progress, and the time for which the epoch had then been due. */
+  progress = { sign: '', waitedMs: 0 };
+  /** The causes of which the program has been told. */
+  readonly reported = new Set<string>();
+
+  /** Returns the cause and the remedy of a halt, or null if the epoch may merely be slow. */
+  diagnose(stall: Stall, machine: EpochMachine, { epochs }: NodeConfig, nameOf: NameOf): Halt | null {
+    const { proofs, parameters } = machine.parts.manifest;
+    const workMs = (proofs?.provingTime ?? 0) + (parameters.reconcileFunction?.timeLimitMs ?? 0);
+    const limitMs = PATIENCE_MS + (epochs.oprfWaitMs ?? 0) + (epochs.gatherMs ?? 0) + workMs;
+    const isOverdue = stall.waitedMs - this.progress.waitedMs > limitMs || this.retries > TOLERATED_RETRIES;
+    const [cause, indices = []] = this.#findCause(stall, machine, isOverdue) ?? [];
+    if (!cause) return null;
+    const [remedy, words] = CAUSES[cause];
+    const banks = indices.map(nameOf).sort();
+    const named = banks.length > 0 ? ` (${banks.join(', ')})` : '';
+    const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${REMEDIES[remedy]}. Details: ${describeStall(stall, nameOf)}`;
+    return { epoch: stall.epoch, cause, banks, remedy, reason };
+  }
+
+  /** Returns a cause with its banks. Dead ends come first, because no other remedy would end them. */
+  #findCause({ epoch, banks }: Stall, { parts, state }: EpochMachine, isOverdue: boolean): Finding | null {
+    const { size, quorum, faults } = parts.manifest;
+    const claiming = (holds: (status: BarrierStatus) => unknown): number[] =>
+      banks.flatMap(({ isPresent, status }, bank) => (isPresent && status && holds(status) ? [bank] : []));
+    const inStage = (stage: BarrierStage) => claiming((each) => each.epoch <= epoch && each.stage === stage);
+    const without = (loss: keyof Losses) => claiming((each) => each.epoch >= epoch && each.losses?.[loss]);
+    const isBlocking = (...groups: number[][]): boolean => new Set(groups.flat()).size > size - quorum;
+    // An honest bank has the seal and serves it, so this bank is only behind.
+    if (claiming((each) => each.epoch > epoch && !each.losses?.log).length > faults)
+      return isOverdue ? ['unknown', []] : null;
+    if (isBlocking(without('log'))) return ['logs-lost', without('log')];
+
+    // A seal takes 2f + 1 of the 3f + 1 executors, and each signs only once.
+    const { outside = [], dissenters = [] } = parts.bank.resultVotes ?? {};
+    const differing = [...dissenters, ...without('result')];
+    const lostVotes = outside.filter((bank) => differing.includes(bank) || without('log').includes(bank));
+    if (lostVotes.length > faults) return [differing.length > 0 ? 'split-results' : 'logs-lost', lostVotes];
+
+    // A bank that has not answered may hold the base, unless it has been linked throughout a round of requests.
+    const withoutBase = state.base.name === 'unavailable' ? [parts.bank.index, ...state.base.lacking] : [];
+    if (withoutBase.length >= size - (this.failedRounds > 1 ? faults : 0)) return ['base-lost', withoutBase];
+
+    const absent = banks.flatMap(({ isPresent, status }, bank) => (isPresent && status ? [] : [bank]));
+    const spareServers = size - without('share').length - (2 * faults + 1);
+    const unserved = absent.length > spareServers ? inStage('evaluating') : [];
+    const spent = inStage('out-of-budget');
+    const unavailable = inStage('unavailable');
+    const idle = claiming((each) => each.epoch === epoch && each.wish === 0);
+    const isStopped = parts.barrier!.core.isStopped && !parts.barrier!.core.status.consent?.done;
+    const isBlocked = isBlocking(absent, without('log'), lostVotes, unserved, spent, unavailable, idle);
+    if (!isBlocked && !isStopped && !isOverdue) return null;
+    if (spareServers < 0 && unserved.length > 0) return ['shares-lost', without('share')];
+    if (isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
+      return ['unreachable', absent];
+    if (isStopped) return ['stopped', claiming(({ pending }) => !pending)];
+    if (spent.length > 0) return ['budget-spent', spent];
+    if (unavailable.length > 0) return ['records-unavailable', unavailable];
+    if (idle.length > 0) return ['not-requested', idle];
+    return [absent.length > 0 ? 'unreachable' : 'unknown', absent];
+  }
+}
+
+/** Says first what holds each bank up, and then which start each bank asks for. */
+export const describeStall = (stall: Stall, nameOf: NameOf): string =>
+  `${causesOf(stall, nameOf).join('; ')}. The banks now: ${describeBanks(stall, nameOf)}`;
+
+/**
+ * Explains missed scheduled times by measuring how long each cause lasts while the bank is behind its schedule. The
+ * state at one instant says little, because even a bank that delays every epoch passes through the ordinary stages.
+ */
+export class DelayAccount {
+  /** The milliseconds of each cause, since the last warning or since the bank was last on schedule. */
+  readonly #durations = new Map<string, number>();
+  #lastTick = { at: 0, causes: [] as string[] };
+  /** The count of missed times, and the durations at the last of them. The warning may come a minute later. */
+  #lastMiss = { count: 0, durations: new Map<string, number>() };
+
+  constructor(private readonly nameOf: NameOf) {}
+
+  /** Adds the time since the last call to the causes that held then. Call it after each tick of the barrier. */
+  observe(stalls: StallDetector, now: Instant): void {
+    const durations = this.#durations;
+    const { at, causes } = this.#lastTick;
+    const ms = now.elapsed - at;
+    const wasPaused = causes.length > 0 && ms > MAX_TICK_GAP_MS;
+    for (const cause of wasPaused ? ['this node is busy or suspended'] : causes)
+      durations.set(cause, (durations.get(cause) ?? 0) + ms);
+    if (stalls.missedTimes > this.#lastMiss.count)
+      this.#lastMiss = { count: stalls.missedTimes, durations: new Map(durations) };
+    const backlog = stalls.backlog(now);
+    this.#lastTick = { at: now.elapsed, causes: backlog ? causesOf(backlog, this.nameOf) : [] };
+    if (!backlog) durations.clear();
+  }
+
+  /** Returns the text of a warning, and begins a new account. Causes shorter than a tenth of the longest are left out. */
+  close(banks: readonly StalledBank[]): string {
+    const durations = [...this.#lastMiss.durations].sort(([, one], [, other]) => other - one);
+    const causes = durations
+      .filter(([, ms]) => 10 * ms >= durations[0]![1])
+      .map(([cause, ms]) => `${cause} (for ${Math.ceil(ms / 1000)} s)`);
+    this.#durations.clear();
+    return `${causes.join('; ')}. The banks now: ${describeBanks({ banks }, this.nameOf)}`;
+  }
+}
+
+/**
+ * Returns a clause for each bank that something keeps from starting the epoch, and one if the others do not meet. Such a
+ * bank also delays an epoch that is under way without it, because the leader waits for its commitment.
+ */
+function causesOf({ epoch, banks, isUnderWay }: Omit<Stall, 'waitedMs'>, nameOf: NameOf): string[] {
+  const causes = [];
+  const starts = new Set<number>();
+  for (const [index, bank] of banks.entries()) {
+    const obstacle = obstacleOf(bank, epoch);
+    if (obstacle) causes.push(`${nameOf(index)} ${obstacle}`);
+    else if (bank.status?.epoch === epoch) starts.add(bank.status.wish);
+  }
+  if (isUnderWay) return causes.length > 0 ? causes : ['an epoch is under way'];
+  if (starts.size > 1) causes.push('the banks’ clocks or schedules give different start times');
+  return causes.length > 0 ? causes : ['the banks are exchanging the messages that start an epoch'];
+}
+
+/** The stages that keep a bank from starting, each as the predicate of a sentence. */
+const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
+  unavailable: 'cannot take part, for example because its export is unusable or it is catching up',
+  withdrawn: 'has withdrawn its records and needs a later start',
+  'out-of-budget': 'has used up its OPRF budget',
+  evaluating: 'still waits for OPRF evaluations',
+};
+
+function obstacleOf({ isPresent, status }: StalledBank, epoch: number): string | undefined {
+  if (!isPresent) return 'is not linked';
+  if (!status) return 'has sent no status';
+  if (status.losses?.log) return 'has lost its log';
+  // A bank that is past the epoch holds nobody up.
+  if (status.epoch > epoch) return undefined;
+  if (status.epoch < epoch) return OBSTACLES[status.stage] ?? 'is in an earlier epoch';
+  if (status.decision === 'stop') return 'has stopped for a new manifest';
+  if (status.stage === 'waiting' && status.run > 0) return 'still reads its records';
+  return OBSTACLES[status.stage] ?? (status.wish === 0 ? 'has not asked for the epoch' : undefined);
+}
+
+/** Says which start each bank last asked for, whether it is ready, and how far its clock is from this bank's. */
+const describeBanks = ({ banks }: Pick<Stall, 'banks'>, nameOf: NameOf): string =>
+  banks.map((bank, index) => `${nameOf(index)} (${describeBank(bank)})`).join(', ');
+
+function describeBank({ isPresent, status, clockOffsetMs }: StalledBank): string {
+  const facts = isPresent ? [] : ['not linked'];
+  if (!status) return [...facts, 'no status'].join(', ');
+  facts.push(status.stage === 'ready' || status.stage === 'go' ? 'ready' : 'not ready');
+  // A Byzantine bank may name a run that no date can represent.
+  if (status.wish > 0) facts.push(`asks to start at ${new Date(status.wish).toJSON() ?? status.wish}`);
+  if (clockOffsetMs !== null) {
+    const seconds = Math.round(clockOffsetMs / 1000);
+    facts.push(`clock offset ${seconds > 0 ? '+' : ''}${seconds} s`);
+  }
+  return facts.join(', ');
+}

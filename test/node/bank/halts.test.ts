@@ -1,0 +1,308 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
+import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
+import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
+import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
+import { Bank } from '../../../src/protocol/bank.js';
+import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
+import { Epoch } from '../../../src/protocol/epoch.js';
+import { sleep } from '../../../src/system/time.js';
+import { setEntry } from '../../../src/testing/disk.js';
+import { ServedCluster } from './served-cluster.js';
+import { BANKS, BASES } from './table-cluster.js';
+
+const MINUTE = 60_000;
+const PRIVATE = { oprf: {} };
+const ADVICE: Record<string, string> = {
+  recover: 'stop the nodes, and run `concordat node recover`',
+  'start-banks': '`concordat node add-bank NAME --replaces OLD`',
+  consent: 'consent to one successor',
+  'top-up': 'the operator of every bank to run `concordat node top-up',
+  'fix-records': 'correct the export',
+  request: 'request the epoch',
+  inspect: 'compare the problems',
+};
+
+afterEach(() => vi.restoreAllMocks());
+
+async function afterFirstEpoch(...options: ConstructorParameters<typeof ServedCluster>) {
+  const cluster = new ServedCluster(...options);
+  await cluster.start();
+  await cluster.seal(0);
+  return cluster;
+}
+
+const errorsOf = (cluster: ServedCluster, bank: string, code = 'EPOCH_HALTED') =>
+  cluster.reports.flatMap((each) =>
+    each.bank === bank && isConcordatError(each.error, code) ? [each.error] : [],
+  );
+
+/** Expects one and the same diagnosis from `onError`, the log, `status()`, `/ready` and the metrics of these banks. */
+async function expectHalt(
+  cluster: ServedCluster,
+  banks: string,
+  expected: Pick<Halt, 'cause' | 'remedy'> & Partial<Halt>,
+) {
+  const facts = { epoch: 1, ...expected };
+  await cluster.until(banks, (bank) => errorsOf(cluster, bank).length > 0);
+  for (const bank of banks) {
+    const errors = errorsOf(cluster, bank);
+    expect(errors.map(({ detail }) => detail)).toMatchObject([facts]);
+    expect(cluster.lastLine(bank, 'epoch halted')).toMatchObject(facts);
+    const [text] = errors[0]!.message.match(/epoch \d+ is halted: .* Details: /)!;
+    expect(text).toContain(ADVICE[facts.remedy]);
+    expect(cluster.problems(bank)).toContain(text);
+    expect(await cluster.get(bank, '/ready')).toEqual({
+      status: 503,
+      body: expect.stringContaining(JSON.stringify(text).slice(1, -1)),
+    });
+    expect((await cluster.get(bank, '/metrics')).body).toContain(
+      `concordat_epoch_halted{cause="${facts.cause}"} 1`,
+    );
+  }
+}
+
+async function expectSealedAndReady(cluster: ServedCluster, banks = BANKS, epoch = 1) {
+  await cluster.until(banks, (bank) => cluster.about(bank, epoch));
+  for (const bank of banks) {
+    expect(cluster.problems(bank)).toBe('');
+    expect((await cluster.get(bank, '/ready')).status).toBe(200);
+    expect((await cluster.get(bank, '/metrics')).body).not.toContain('concordat_epoch_halted{');
+  }
+}
+
+/** Restarts these banks without one of their files. */
+async function lose(cluster: ServedCluster, banks: string, name: string) {
+  cluster.kill(banks);
+  for (const bank of banks)
+    setEntry(cluster.node(bank).computer.disk, cluster.node(bank).path(name), undefined);
+  await cluster.start(banks);
+}
+
+async function restore(cluster: ServedCluster, banks: string) {
+  for (const bank of banks) cluster.node(bank).replaceDisk(cluster.node(bank).backUp());
+  await cluster.start(banks);
+}
+
+/** Changes the inputs of the cores of these banks. */
+function alterInputs(
+  banks: string,
+  alter: (...input: Parameters<Bank['step']>) => Parameters<Bank['step']>[0],
+) {
+  const { step } = Bank.prototype;
+  return vi.spyOn(Bank.prototype, 'step').mockImplementation(function (this: Bank, input) {
+    return step.call(this, banks.includes(BANKS[this.index]!) ? alter(input) : input);
+  });
+}
+
+const miscompute = (banks: string) =>
+  alterInputs(banks, (input) =>
+    input.type === 'reconciled'
+      ? { ...input, outcome: Object.create(input.outcome, { root: { value: new Uint8Array(32) } }) }
+      : input,
+  );
+
+function dropMessages(type: string) {
+  const { handle } = Epoch.prototype;
+  return vi.spyOn(Epoch.prototype, 'handle').mockImplementation(function (this: Epoch, from, message) {
+    return message.type === type ? null : handle.call(this, from, message);
+  });
+}
+
+describe('every node advises a recovery', () => {
+  it('after split results, also when the banks have restarted and now compute alike', async () => {
+    const cluster = await afterFirstEpoch();
+    const fault = miscompute('cd');
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'split-results', remedy: 'recover' });
+    cluster.kill();
+    fault.mockRestore();
+    cluster.reports.length = 0;
+    await cluster.start();
+    await expectHalt(cluster, BANKS, { cause: 'split-results', remedy: 'recover', banks: ['c', 'd'] });
+  });
+
+  it.each(['together', 'in turn'])('after two banks were restored %s', async (order) => {
+    const cluster = await afterFirstEpoch();
+    await restore(cluster, order === 'together' ? 'cd' : 'c');
+    if (order === 'in turn') {
+      await cluster.until('c', (bank) => cluster.lastLine(bank, 'recovered'));
+      await restore(cluster, 'd');
+    }
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'logs-lost', remedy: 'recover', banks: ['c', 'd'] });
+  });
+
+  it('if no bank has the base', async () => {
+    const cluster = await afterFirstEpoch();
+    await lose(cluster, BANKS, BASES);
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'base-lost', remedy: 'recover' });
+  });
+
+  it('if too few OPRF shares are left', async () => {
+    const cluster = await afterFirstEpoch(PRIVATE);
+    await lose(cluster, 'cd', 'shares');
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'shares-lost', remedy: 'recover', banks: ['c', 'd'] });
+  });
+});
+
+describe('a halt ends with the remedy that the nodes advise', () => {
+  it('if two banks are down, and the program is told only once', async () => {
+    const cluster = await afterFirstEpoch();
+    cluster.kill('cd');
+    await cluster.request(1, 'ab');
+    await cluster.scheduler.advance(2 * MINUTE);
+    await expectHalt(cluster, 'ab', { cause: 'unreachable', remedy: 'start-banks', banks: ['c', 'd'] });
+    await cluster.start('cd');
+    await expectSealedAndReady(cluster);
+  });
+
+  it.each([
+    ['has the only base', {}, (cluster: ServedCluster) => lose(cluster, 'abc', BASES)],
+    ['has the third share', PRIVATE, (cluster: ServedCluster) => lose(cluster, 'c', 'shares')],
+    ['must stand in for a restored bank', {}, (cluster: ServedCluster) => restore(cluster, 'c')],
+    ['must outvote a false result', {}, () => miscompute('c')],
+  ])('if the bank that is down %s', async (_, options, damage) => {
+    const cluster = await afterFirstEpoch(options);
+    cluster.kill('d');
+    await damage(cluster);
+    await cluster.request(1, 'abc');
+    await expectHalt(cluster, 'abc', { cause: 'unreachable', remedy: 'start-banks', banks: ['d'] });
+    await cluster.start('d');
+    await cluster.until('a', (bank) => {
+      expect(cluster.problems(bank)).not.toContain(ADVICE.recover);
+      return cluster.about(bank, 1);
+    });
+    await expectSealedAndReady(cluster, 'ab');
+  });
+
+  it('if consents were withdrawn after the stop', async () => {
+    const cluster = await afterFirstEpoch();
+    const fault = alterInputs(BANKS, (input) => {
+      if (input.type === 'reconfigure')
+        throw new ConcordatError({ code: 'TEST' }, 'the bank cannot sign yet');
+      return input;
+    });
+    cluster.propose(BANKS, {});
+    await cluster.until(BANKS, (bank) => cluster.lastLine(bank, 'successor not taken'));
+    await lose(cluster, 'cd', 'successors/after-0.manifest.json');
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'stopped', remedy: 'consent', banks: ['c', 'd'] });
+    expect((await cluster.get('a', '/ready')).body).toMatch(/but not of c, d; .*--replaces OLD/);
+    expect((await cluster.get('a', '/metrics')).body).toContain('concordat_manifest_change_pending 1');
+    fault.mockRestore();
+    for (const bank of 'cd') cluster.node(bank).consentTo(cluster.generations[1]!);
+    await expectSealedAndReady(cluster);
+  });
+
+  it('if two budgets are spent', async () => {
+    const cluster = new ServedCluster({ oprf: { allowances: [1000, 1000, 1, 1] } });
+    await cluster.start();
+    await cluster.request(0);
+    await expectHalt(cluster, BANKS, {
+      epoch: 0,
+      cause: 'budget-spent',
+      remedy: 'top-up',
+      banks: ['c', 'd'],
+    });
+    for (const bank of 'cd') {
+      const tokens = Number(cluster.problems(bank).match(/top-up . (\d+)/)![1]);
+      for (const node of cluster.nodes.values())
+        node.computer.operate(() =>
+          orderTopUp(node.path('state'), { bank, tokens, reason: 'test', user: 'test' }),
+        );
+    }
+    await expectSealedAndReady(cluster, BANKS, 0);
+  });
+
+  it('if two exports are unreadable', async () => {
+    const cluster = await afterFirstEpoch();
+    await lose(cluster, 'cd', 'data.csv');
+    await cluster.request(1, 'ab');
+    await expectHalt(cluster, BANKS, {
+      cause: 'records-unavailable',
+      remedy: 'fix-records',
+      banks: ['c', 'd'],
+    });
+    await cluster.request(1, 'cd');
+    await expectSealedAndReady(cluster);
+  });
+
+  it('if only one bank has asked for the epoch, which alarms no idle bank', async () => {
+    const cluster = await afterFirstEpoch();
+    await cluster.request(1, 'a');
+    await expectHalt(cluster, 'a', { cause: 'not-requested', remedy: 'request', banks: ['b', 'c', 'd'] });
+    await expectSealedAndReady(cluster, 'bcd', 0);
+    await cluster.request(1, 'b');
+    await expectSealedAndReady(cluster);
+  });
+});
+
+describe('without a known cause', () => {
+  it.each([
+    ['vote', 1],
+    ['result', 21],
+  ])('an epoch whose %s messages are lost counts as halted after minute %i', async (type, minutes) => {
+    const cluster = await afterFirstEpoch();
+    const fault = dropMessages(type);
+    await cluster.request(1);
+    await cluster.scheduler.advance((minutes - 1) * MINUTE);
+    expect(cluster.errors).toEqual([]);
+    await cluster.scheduler.advance(MINUTE);
+    await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect', banks: [] });
+    fault.mockRestore();
+    await expectSealedAndReady(cluster);
+  });
+
+  it('slow reads are no halt, although a Byzantine bank claims every loss and signs a false result', async () => {
+    const cluster = await afterFirstEpoch();
+    const { read } = RecordReader.prototype;
+    vi.spyOn(RecordReader.prototype, 'read').mockImplementation(async function (
+      this: RecordReader,
+      ...request
+    ) {
+      await sleep(2 * MINUTE);
+      return read.apply(this, request);
+    });
+    const { step } = StartBarrier.prototype;
+    vi.spyOn(StartBarrier.prototype, 'step').mockImplementation(function (this: StartBarrier, input, now) {
+      const isByzantine = input.type === 'tick' && !input.linked.includes(3);
+      return step.call(
+        this,
+        isByzantine ? { ...input, losses: { log: true, result: true, share: true } } : input,
+        now,
+      );
+    });
+    miscompute('d');
+    await cluster.request(1);
+    await cluster.scheduler.advance(1.9 * MINUTE);
+    expect(cluster.lastLine('a', 'epoch not begun')?.reason).toContain(
+      'c still reads its records; d has lost its log',
+    );
+    await expectSealedAndReady(cluster, 'abc', 0);
+    await expectSealedAndReady(cluster, 'abc');
+    expect(cluster.events).not.toContain('epoch halted');
+  });
+});
+
+it('a spent budget reaches onError once, although the others seal without the bank', async () => {
+  const cluster = await afterFirstEpoch({ oprf: { allowances: [1000, 1000, 1000, 1] } });
+  await cluster.seal(1);
+  expect(errorsOf(cluster, 'd', 'OPRF_UNAVAILABLE').map(({ message }) => message)).toEqual([
+    expect.stringContaining(ADVICE['top-up']!),
+  ]);
+});
+
+it('a restored bank says how its abstention passes in seconds, and it does', async () => {
+  const cluster = await afterFirstEpoch();
+  await restore(cluster, 'd');
+  await cluster.until('d', (bank) => cluster.lastLine(bank, 'recovered'));
+  for (const text of [cluster.problems('d'), cluster.lastLine('d', 'recovered')!.reason])
+    expect(text).toMatch(/in seconds: .* three epochs.*POST \/epochs/);
+  const start = cluster.scheduler.now;
+  for (const epoch of [1, 2, 3]) await cluster.seal(epoch);
+  await expectSealedAndReady(cluster, BANKS, 3);
+  expect(cluster.scheduler.now - start).toBeLessThan(30_000);
+});

@@ -1,0 +1,45 @@
+/** Four simulated nodes that answer real HTTP requests on loopback, for tests of what their operators see. */
+
+import { AsyncResource } from 'node:async_hooks';
+import { Server } from 'node:http';
+import { onTestFinished, vi } from 'vitest';
+import type { LogFields } from '../../../src/node/service/logger.js';
+import { TableCluster } from './table-cluster.js';
+
+export class ServedCluster extends TableCluster {
+  /** The calls of `onError`. */
+  readonly reports: { bank: string; error: Error }[] = [];
+  readonly #lines = new Map<string, LogFields>();
+
+  constructor(options: ConstructorParameters<typeof TableCluster>[0] = {}) {
+    super({
+      ...options,
+      config: { http: { listen: '127.0.0.1:1', tokenFile: 'token' }, ...options.config },
+      onLog: (bank, _level, event, fields) => this.#lines.set(`${bank} ${event}`, fields),
+      onError: (bank, error) => this.reports.push({ bank, error }),
+    });
+    const servers: Server[] = [];
+    const { listen } = Server.prototype;
+    // Each server gets a free port, and handles its requests with the clock and the disk of its simulated process.
+    const listening = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
+      servers.push(this);
+      this.emit = AsyncResource.bind(this.emit);
+      return listen.call(this, { host: '127.0.0.1', port: 0 });
+    });
+    onTestFinished(() => {
+      listening.mockRestore();
+      for (const server of servers) server.close().closeAllConnections();
+    });
+  }
+
+  /** Returns the fields with which a bank last logged an event. */
+  lastLine(bank: string, event: string): LogFields | undefined {
+    return this.#lines.get(`${bank} ${event}`);
+  }
+
+  async get(bank: string, path: string): Promise<{ status: number; body: string }> {
+    const headers = { authorization: `Bearer ${this.node(bank).read('token')!.trim()}`, connection: 'close' };
+    const response = await fetch(`${this.lastLine(bank, 'page served')!.url}${path}`, { headers });
+    return { status: response.status, body: await response.text() };
+  }
+}
