@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { NEWEST_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
+import { NEWEST_PROTOCOL, RUNNING_PROTOCOLS } from '../../src/consortium/manifest/protocol-version.js';
 import { DOCUMENT_VERSIONS } from '../../src/crypto/encoding/versions.js';
 import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
 import { verifyMatchReceipt, verifyPairResult } from '../../src/matching/index.js';
@@ -167,7 +167,7 @@ describe('the page of formats', () => {
 
   it.each([
     ['`concordat-tree`', /utf8\('concordat-tree (\d+)/.exec(sources)![1]],
-    ['Messages of epochs', `protocol ${NEWEST_PROTOCOL}`],
+    ['Messages of epochs', RUNNING_PROTOCOLS],
     ['The link', `${LINK_VERSION}`],
     ['The state folder', `${STATE_VERSION}`],
     ['SQLite layout', `${Number(/^const VERSION = 0x..(..);$/m.exec(sources)![1])}`],

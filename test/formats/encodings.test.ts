@@ -1,11 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { OLDEST_RUNNING_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
 import { ROOT } from '../cli/built.js';
 import { encodingHashes } from './encodings.js';
 import { RELEASES } from './releases.js';
 
 describe('the bytes of every message and stored record', () => {
+  const isUnreleased =
+    /^## (.*)/m.exec(readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'))![1] === 'Unreleased';
   const hashes = encodingHashes();
   const recorded = RELEASES.map(({ folder }) =>
     readFileSync(join(folder, 'encodings.txt'), 'utf8').split('\n'),
@@ -15,8 +18,16 @@ describe('the bytes of every message and stored record', () => {
     const ofVersion = recorded
       .map((all) => all.filter((line) => line.startsWith(`${version} `)))
       .filter((each) => each.length > 0);
-    expect(ofVersion, 'a new version needs a new release: see "Release" in CONTRIBUTING.md').not.toEqual([]);
+    // A new version may change until it is released, and the check before a release refuses such a changelog.
+    if (!isUnreleased)
+      expect(ofVersion, 'a new version needs a new release: see "Release" in CONTRIBUTING.md').not.toEqual(
+        [],
+      );
     for (const each of ofVersion) expect(lines, 'a change needs a new version').toEqual(each);
+  });
+
+  it('are compared for the oldest protocol that runs, even between releases', () => {
+    expect(recorded.flat()).toContain(hashes.get(`protocol ${OLDEST_RUNNING_PROTOCOL}`)![0]);
   });
 });
 

@@ -129,8 +129,9 @@ export function encodingHashes(): Map<string, string[]> {
     return new Map(
       [...CODECS_BY_VERSION].map(([version, codecs]) => {
         const lines = Object.entries(codecs).flatMap(([name, codec]) => linesOf(name, codec));
-        for (const [name, encoder] of Object.entries(HAND_WRITTEN[version.split(' ')[0]!] ?? {}))
-          lines.push(`${name} ${hashOf(encoder())}`);
+        const [kind, number] = version.split(' ');
+        for (const [name, encoder] of Object.entries(HAND_WRITTEN[kind!] ?? {}))
+          lines.push(`${name} ${hashOf(encoder(Number(number)))}`);
         return [version, lines.map((line) => `${version} ${line}`)];
       }),
     );

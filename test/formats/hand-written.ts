@@ -42,29 +42,39 @@ function matchingColumns(): Uint8Array {
   return writer.finish();
 }
 
-/** The encoders, by the kind of version that governs them. */
-export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, () => unknown>>>> = {
-  link: {
-    frames: () =>
-      (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
-    'endorsed-digest': () =>
-      endorseLink(
-        { consortiumId: digestOf(0) } as Manifest,
-        { bank: 1, transport: 'tls', key: digestOf(1), expires: 300 },
-        (digest) => concatBytes(digest, digest),
-      ),
-  },
-  protocol: {
-    channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
-    'signed-digests': () =>
-      STATEMENT_TYPES.map((type, view) =>
-        statementDigest(digestOf(0), { type, epoch: 3, slot: { view, index: 1 }, body: digestOf(1) }),
-      ),
-    'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
-    'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
-    'epochs.abridged-table': abridgedTables,
-    'log.frames': () => [frameEngineMessage(Uint8Array.of(7)), frameLogMessage({ type: 'ping', asks: true })],
-    'matching.columns': matchingColumns,
-    'hash-domains': () => HASH_DOMAINS.toSorted().map((domain) => hash(domain, digestOf(0))),
-  },
-};
+/** The protocol version that added each hash domain that protocol 8 does not have. */
+const ADDED_DOMAINS: Readonly<Record<string, number>> = { recovery: 9 };
+
+/** The encoders, by the kind of version that governs them. Each takes that version's number. */
+export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (version: number) => unknown>>>> =
+  {
+    link: {
+      frames: () =>
+        (['message', 'hello', 'ack', 'next'] as const).map((kind) => frameHeader(kind, 2 ** 20 + 5)),
+      'endorsed-digest': () =>
+        endorseLink(
+          { consortiumId: digestOf(0) } as Manifest,
+          { bank: 1, transport: 'tls', key: digestOf(1), expires: 300 },
+          (digest) => concatBytes(digest, digest),
+        ),
+    },
+    protocol: {
+      channels: () => CHANNELS.map((channel) => [channel, encodeFrame(channel, Uint8Array.of(7))]),
+      'signed-digests': () =>
+        STATEMENT_TYPES.map((type, view) =>
+          statementDigest(digestOf(0), { type, epoch: 3, slot: { view, index: 1 }, body: digestOf(1) }),
+        ),
+      'epochs.symbols': () => new Sketch(SketchItems.fromRecords(SKETCH_KEY, RECORDS)).symbols(0, 64),
+      'epochs.base-row-id': () => SKETCH_KEY.baseRowId(300),
+      'epochs.abridged-table': abridgedTables,
+      'log.frames': () => [
+        frameEngineMessage(Uint8Array.of(7)),
+        frameLogMessage({ type: 'ping', asks: true }),
+      ],
+      'matching.columns': matchingColumns,
+      'hash-domains': (protocol) =>
+        HASH_DOMAINS.filter((domain) => (ADDED_DOMAINS[domain] ?? 8) <= protocol)
+          .sort()
+          .map((domain) => hash(domain, digestOf(0))),
+    },
+  };

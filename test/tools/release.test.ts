@@ -30,6 +30,7 @@ describe('the check before a release', () => {
   it.each([
     [{ tag: 'v2.0.0' }, 'The tag is v2.0.0'],
     [{ repository: 'fork/name' }, 'repository.url'],
+    [{ heading: 'Unreleased\n\n## 2.0.0-rc.1' }, 'CHANGELOG.md'],
     [{ heading: '2.0.0-rc.1 (not yet published)' }, 'CHANGELOG.md'],
   ])('refuses %j', (mistake, cause) => {
     const stderr = expect.stringContaining(cause);
