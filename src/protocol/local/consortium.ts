@@ -89,6 +89,8 @@ export interface ConsortiumOptions {
   readonly faults: number;
   /** The schema of all records. Leave it out if the consortium only replicates operations or takes decisions. */
   readonly schema?: Schema | undefined;
+  /** The protocol version; by default that of `before`, or the newest. */
+  readonly protocol?: number | undefined;
   /** The cryptographic backends. */
   readonly suite: Suite;
   /** The source of the genesis seed, the OPRF key and any keys that are not given. */
@@ -155,7 +157,7 @@ export function createConsortium(options: ConsortiumOptions): Consortium {
       suite,
     );
   const body: ManifestBody = {
-    protocol: before?.manifest.protocol ?? NEWEST_PROTOCOL,
+    protocol: options.protocol ?? before?.manifest.protocol ?? NEWEST_PROTOCOL,
     name: options.name,
     faults,
     schema,

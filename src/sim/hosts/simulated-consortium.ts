@@ -106,6 +106,7 @@ export class SimulatedConsortium {
         suite,
         random: this.#random.fork('consortium'),
         parameters: { delta: network.deltaMs, ...options.parameters },
+        protocol: options.protocol,
         keys: options.keys,
         keyCache: options.keyCache,
         oprf: options.oprf,
@@ -137,6 +138,7 @@ export class SimulatedConsortium {
       bases: { empty: memoryBases(manifest).empty, storeOf: (bank) => this.#nodes[bank]!.bases },
       clock: {
         deltaMs: network.deltaMs,
+        doublesTimeouts: manifest.viewBackoff === 'exponential',
         provingMs: manifest.proofs?.provingTime ?? 0,
         now: () => this.#world?.now ?? 0,
         slowestMs: () => this.#world?.slowestMs ?? 0,

@@ -48,6 +48,8 @@ export interface CheckerFacts {
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
+    /** Whether view timeouts double, as under protocol 8. By default they grow linearly. */
+    readonly doublesTimeouts?: boolean;
     /** The manifest's `provingTime`. A view with a draft may take this much longer, once. */
     readonly provingMs?: number;
     /** Returns the milliseconds since the run began. */

@@ -53,7 +53,7 @@ export class TimingChecker {
     if (since === undefined) return;
     this.#entered.delete(`${from}/${view}`);
     const deltas = this.#opened.has(`${from}/${view}`) ? 28 + this.#provingAllowance(view) : 3;
-    const bound = deltas * 2 ** Math.max(0, view - this.facts.faults);
+    const bound = deltas * this.#growth(view);
     this.#expect(from, `gave up on view ${view}`, bound, since);
   }
 
@@ -69,12 +69,17 @@ export class TimingChecker {
 
   /** Returns the bound on the time until agreement, in Δ. */
   #consensusBound(): number {
-    const { ids, honest, faults } = this.facts;
+    const { ids, honest } = this.facts;
     let bound = 0;
-    // Views 0 to f have the same length. Each later view is twice as long as the previous one.
     for (let view = 0; view <= ids.length - honest.length + this.lostViews(); view++)
-      bound += (30 + this.#provingAllowance(view)) * 2 ** Math.max(0, view - faults);
+      bound += (30 + this.#provingAllowance(view)) * this.#growth(view);
     return bound;
+  }
+
+  /** Returns the greatest factor by which a view's timeouts may exceed those of views 0 to f. */
+  #growth(view: number): number {
+    const steps = Math.max(0, view - this.facts.faults);
+    return this.facts.clock?.doublesTimeouts ? 2 ** steps : 1 + steps;
   }
 
   /** Returns the time that a view may spend on proofs, in Δ. */

@@ -227,7 +227,7 @@ export class BarrierSimulation {
   }
 
   /**
-   * Returns the time that the views of the open epoch may still take, whose timeouts have doubled during the faults. Each takes
+   * Returns the time that the views of the open epoch may still take, whose timeouts have grown during the faults. Each takes
    * at most 30 of its Δ. The current view may fail, then one that begins during a change of run, and f with Byzantine leaders.
    */
   #viewsBound(): number {

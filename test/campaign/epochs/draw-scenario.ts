@@ -1,4 +1,5 @@
 import { PROFILES, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
+import { OLDEST_RUNNING_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries, OPRF_STRATEGIES } from '../../../src/sim/adversaries/adversaries.js';
@@ -96,13 +97,19 @@ export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Sc
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number, banks?: number): Scenario {
-  const drawn = drawWithoutRuns(seed, banks);
+  const drawn = withProtocol(drawWithoutRuns(seed, banks));
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
   const random = new Random(seed).fork('runs');
   const hasRuns = random.chance(RUNS_SHARE) && !scenario.reconfiguration;
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
+}
+
+/** Makes a quarter of the scenarios use the older of the two protocols that this release runs. */
+function withProtocol(scenario: Scenario): Scenario {
+  const isOlder = new Random(scenario.seed).fork('protocol').chance(0.25);
+  return isOlder ? { ...scenario, protocol: OLDEST_RUNNING_PROTOCOL } : scenario;
 }
 
 /** Makes a quarter of the schemas trust one or two banks. A manifest must have them, so they are not among those that leave. */

@@ -61,7 +61,7 @@ export interface EpochVerdict {
 
 /**
  * The time, in Δ, that an epoch may take after the network has healed. It is long because view timeouts
- * double.
+ * grow.
  */
 const PATIENCE = 50_000;
 
@@ -225,6 +225,7 @@ export class EpochCampaign {
       },
       suite: this.#suite,
       seed: scenario.seed,
+      protocol: scenario.protocol,
       keys,
       ...(consortium && { consortium }),
       ...(chain && { chain }),
@@ -300,6 +301,7 @@ export class EpochCampaign {
       schema,
       suite: this.#suite,
       random: new Random(seed).fork('consortium'),
+      protocol: scenario.protocol,
       keys,
     });
     const [leader] = genesisChain(manifest).schedule as [number];
