@@ -23,6 +23,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/node/bank/halts.test.ts',
   'test/node/bank/lost-state.test.ts',
   'test/node/storage/lost-logs.test.ts',
+  'test/node/service/crash-loop.test.ts',
   'test/node/service/missed-times.test.ts',
   'test/node/feeds/similar-exports.test.ts',
   'test/model/resolution.test.ts',

@@ -203,7 +203,7 @@ export class Bank {
   constructor(private readonly options: BankCoreOptions) {
     expectBankOptions(options);
     const { manifest, index, secrets, suite } = options;
-    this.#sender = new MessageSender(manifest.size, index, this.#outbox);
+    this.#sender = new MessageSender(manifest.size, index, this.#outbox, manifest.protocol);
     this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);
     this.#rateLimiter = new ResponseRateLimiter(this.#outbox, manifest.parameters.delta);
     this.#wal = new WriteAheadLog({
@@ -468,6 +468,7 @@ export class Bank {
         get own() {
           return runs.active;
         },
+        backoffLevel: () => this.#epoch?.backoffLevel ?? 0,
         isWithdrawn: () =>
           this.#withdrawn.epoch === setting.chain.epoch && runs.active.run <= this.#withdrawn.run,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,

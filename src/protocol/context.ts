@@ -38,6 +38,8 @@ export interface EpochContext extends BankContext {
   readonly own: OwnData;
   /** Returns whether the host has withdrawn those records, so that no further view may use them. */
   readonly isWithdrawn: () => boolean;
+  /** Returns the backoff level of the current view. */
+  readonly backoffLevel: () => number;
   /**
    * The number of sketch symbols that this bank first sends or requests when it cannot estimate how much the
    * datasets differ. Banks need not agree on it.

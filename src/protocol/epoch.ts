@@ -191,6 +191,11 @@ export class Epoch implements ConsensusApplication {
     return this.#consensus.view;
   }
 
+  /** The backoff level of the current view. */
+  get backoffLevel(): number {
+    return this.#consensus.backoffLevel;
+  }
+
   /** Returns how many bytes from `bank` are buffered and not yet verified. */
   unverifiedBytes(bank: number): number {
     return this.#slices.bufferedBytes(bank) + this.#finalizer.bufferedBytes(bank);

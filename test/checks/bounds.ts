@@ -142,7 +142,7 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'View timers',
-    bound: '28Δ, doubled at most ten times.',
+    bound: '28Δ, which grows at most 1,024-fold.',
     code: { 'src/consortium/consensus/pacemaker.ts': ['deltaIn', 'viewLimit'] },
   },
   {

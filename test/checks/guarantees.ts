@@ -814,7 +814,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
   ],
   Termination: [
     {
-      rule: 'A view has a fixed time limit, which does not double before view f + 1.',
+      rule: 'A view has a fixed time limit, which does not grow before view f + 1.',
       attack: 'A leader proposes again just before each slot ends.',
       code: { 'src/consortium/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
       tests: {

@@ -117,10 +117,12 @@ const LINK: Codecs = {
 };
 
 /** The messages of every channel, the encodings that they carry as bytes, and those of signed documents. */
-const PROTOCOL: Codecs & Record<Channel, Codec<unknown>> = {
-  epochs: epochsCodec(BANKS),
+/** Returns the codecs of a protocol version. One that a version adds is listed only from that version on. */
+const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
+  epochs: epochsCodec(BANKS, protocol),
   oprf: oprfMessageCodec,
   'start-barrier': statusCodec,
+  ...(protocol >= 9 && { 'start-barrier.losses': longStatusCodec }),
   receipts: rootSignatureCodec,
   log: logMessageCodec,
   decisions: decisionsCodec,
@@ -180,7 +182,7 @@ const PROTOCOL: Codecs & Record<Channel, Codec<unknown>> = {
   'pair-result': openedCodec,
   'match-receipt': matchReceiptCodec,
   'match-proofs': pairCodec,
-};
+});
 
 const STATE: Codecs = {
   'file-header': fileHeaderCodec,
@@ -208,7 +210,7 @@ const STATE: Codecs = {
 /** The codecs of each version that this build writes, under a label such as `protocol 8`. */
 export const CODECS_BY_VERSION = new Map<string, Codecs>([
   [`link ${LINK_VERSION}`, LINK],
-  [`protocol ${OLDEST_RUNNING_PROTOCOL}`, PROTOCOL],
-  [`protocol ${NEWEST_PROTOCOL}`, { ...PROTOCOL, 'start-barrier.losses': longStatusCodec }],
+  [`protocol ${OLDEST_RUNNING_PROTOCOL}`, protocolCodecs(OLDEST_RUNNING_PROTOCOL)],
+  [`protocol ${NEWEST_PROTOCOL}`, protocolCodecs(NEWEST_PROTOCOL)],
   [`state ${STATE_VERSION}`, STATE],
 ]);

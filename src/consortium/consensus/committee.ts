@@ -25,7 +25,7 @@ export interface Committee extends Voters {
   readonly delta: number;
   /** The milliseconds that are allowed for making and verifying proofs; 0 if there are none. */
   readonly provingTime: number;
-  /** The growth of the timeouts after view f. */
+  /** The growth of the timeouts. Only under `linear` can the backoff level be below the view. */
   readonly viewBackoff: 'linear' | 'exponential';
   readonly votes: VoteRoute;
 }

@@ -62,6 +62,7 @@ import { VoteCollector, VoteRouter, type VoteTally } from './voting.js';
  */
 export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   #view = -1;
+  #backoffLevel = -1;
   #justification: TimeoutCertificate | null = null;
   #decision: QuorumCertificate | null = null;
   /** A prepare certificate of this view whose value the application does not hold yet. */
@@ -95,6 +96,11 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   /** The current view; −1 before the epoch starts. */
   get view(): number {
     return this.#view;
+  }
+
+  /** The level from which all waits of the current view are computed; −1 before the epoch starts. */
+  get backoffLevel(): number {
+    return this.#backoffLevel;
   }
 
   /** The commit certificate, once there is one. */
@@ -165,10 +171,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
    */
   startViewTimers(): void {
     const { committee, timers } = this.deps;
-    const view = this.#view;
-    if (!this.#isLeaderAlive) timers.timer(NEW_VIEW_TIMER, newViewTimeout(committee, view));
-    timers.timer(LIMIT_TIMER, viewLimit(committee, view));
-    timers.timer(PROGRESS_TIMER, firstProposalTimeout(committee, view));
+    const level = this.#backoffLevel;
+    if (!this.#isLeaderAlive) timers.timer(NEW_VIEW_TIMER, newViewTimeout(committee, level));
+    timers.timer(LIMIT_TIMER, viewLimit(committee, level));
+    timers.timer(PROGRESS_TIMER, firstProposalTimeout(committee, level));
   }
 
   /**
@@ -180,8 +186,8 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   extend(requiresProofs = false): void {
     const { committee, timers, safety } = this.deps;
     if (this.#decision || safety.abandoned >= this.#view) return;
-    if (requiresProofs) this.#provingTime = provingTimeIn(committee, this.#view);
-    timers.timer(PROGRESS_TIMER, slotTimeout(committee, this.#view) + this.#provingTime);
+    if (requiresProofs) this.#provingTime = provingTimeIn(committee, this.#backoffLevel);
+    timers.timer(PROGRESS_TIMER, slotTimeout(committee, this.#backoffLevel) + this.#provingTime);
   }
 
   /** Casts a prepare vote if the safety rules allow it, and returns whether it did. */
@@ -317,7 +323,12 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
       (view === 0) === (justification === null),
       'a view above 0 is entered with a timeout certificate',
     );
+    const { committee, self } = this.deps;
     this.#view = view;
+    this.#backoffLevel =
+      justification && committee.viewBackoff === 'linear'
+        ? this.#timeouts.backoffLevel(justification, self, this.#backoffLevel + 1)
+        : view;
     this.#justification = justification;
     this.#voting.retain((round) => this.counts(round));
     this.#waiting = null;
@@ -403,8 +414,11 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   #sendTimeout(view: number, signature: Uint8Array, justification: TimeoutCertificate | null): void {
-    const { sender, epoch, safety } = this.deps;
-    sender.timeout({ epoch, view, certificate: safety.reported, justification, signature });
+    const { committee, sender, epoch, safety } = this.deps;
+    const timeout = { epoch, view, certificate: safety.reported, justification, signature };
+    const uncountedViews = Math.max(view, this.#view) - this.#backoffLevel;
+    const isStated = committee.viewBackoff === 'linear' && uncountedViews > 0;
+    sender.timeout(isStated ? { ...timeout, uncountedViews } : timeout);
   }
 
   #scheduleResend(): void {

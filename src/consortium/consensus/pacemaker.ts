@@ -35,15 +35,13 @@ const MAX_GROWTH = 1024;
 export type Pace = Pick<Committee, 'faults' | 'delta' | 'viewBackoff'>;
 
 /**
- * Returns the Δ that applies in a view, in milliseconds. It is the committee's in views 0 to f, at least one
- * of which has an honest leader, and grows with each later view. All waits of a view are multiples of it,
- * so on a slow network some view eventually waits long enough.
- *
- * Views also fail because banks crash. With doubling, as in PBFT, the first view after such an outage is about as
- * long as the outage. With linear growth, as in Tendermint, its length grows only with the outage's square root.
+ * Returns the Δ that applies in a view, in milliseconds. It is the committee's at levels 0 to f, since one of f + 1
+ * views has an honest leader, and grows with each later level: linearly as in Tendermint, or by doubling as in PBFT.
+ * All waits of a view are multiples of it, so on a slow network some view eventually waits long enough.
+ * @param level the view's backoff level, which is at most its number: see {@link TimeoutCollector.backoffLevel}
  */
-export function deltaIn({ faults, delta, viewBackoff }: Pace, view: number): number {
-  const steps = Math.max(view - faults, 0);
+export function deltaIn({ faults, delta, viewBackoff }: Pace, level: number): number {
+  const steps = Math.max(level - faults, 0);
   return delta * Math.min(viewBackoff === 'linear' ? 1 + steps : 2 ** steps, MAX_GROWTH);
 }
 
@@ -51,28 +49,28 @@ export function deltaIn({ faults, delta, viewBackoff }: Pace, view: number): num
  * Returns the milliseconds that a view allows for making and verifying proofs. They grow from view to view
  * as Δ does.
  */
-export const provingTimeIn = ({ faults, provingTime, viewBackoff }: Committee, view: number): number =>
-  deltaIn({ faults, delta: provingTime, viewBackoff }, view);
+export const provingTimeIn = ({ faults, provingTime, viewBackoff }: Committee, level: number): number =>
+  deltaIn({ faults, delta: provingTime, viewBackoff }, level);
 
 /**
  * Returns the milliseconds that a bank waits for the new-view message: Δ for the leader to enter the view, Δ
  * for it to process its records, and Δ for the message.
  */
-export const newViewTimeout = (pace: Pace, view: number): number => 3 * deltaIn(pace, view);
+export const newViewTimeout = (pace: Pace, level: number): number => 3 * deltaIn(pace, level);
 
 /**
  * Returns the milliseconds that a bank waits for the first proposal of a view: Δ for all banks to enter it,
  * 2Δ for commitments, 6Δ for three more parts of sketches, and Δ for the proposal. A leader that must
  * repropose a value needs up to 10Δ to fetch its draft in place of the middle 8Δ, which makes 12Δ.
  */
-export const firstProposalTimeout = (pace: Pace, view: number): number => 12 * deltaIn(pace, view);
+export const firstProposalTimeout = (pace: Pace, level: number): number => 12 * deltaIn(pace, level);
 
 /**
  * Returns the milliseconds that a bank waits after a proposal for the next one or for the decision.
  * Attestations arrive within {@link attestationTimeout}, votes on the agreed slices within 6Δ of their
  * proposal, and certificates and commit votes take 3Δ more.
  */
-export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pace, view);
+export const slotTimeout = (pace: Pace, level: number): number => 10 * deltaIn(pace, level);
 
 /**
  * Returns the overall time limit of a view in milliseconds, which is what an honest leader needs in the worst
@@ -81,7 +79,7 @@ export const slotTimeout = (pace: Pace, view: number): number => 10 * deltaIn(pa
  * (6Δ), and they are proposed again, voted for and certified (3Δ). The commit votes are cast by then, and
  * still count in the next view.
  */
-export const viewLimit = (pace: Pace, view: number): number => 28 * deltaIn(pace, view);
+export const viewLimit = (pace: Pace, level: number): number => 28 * deltaIn(pace, level);
 
 /**
  * Returns the milliseconds after which a bank resends its timeout. It does not grow, because no work is
@@ -142,6 +140,27 @@ export class TimeoutCollector {
   get joinable(): number {
     const views = [...this.#latest.values()].map((timeout) => timeout.view).sort((a, b) => b - a);
     return views[this.committee.faults] ?? -1;
+  }
+
+  /**
+   * Returns the backoff level of the view that follows a certificate: the highest that a quorum has reached. A bank
+   * starts at level 0, and reaches the next level when it abandons a view. The rule is our own.
+   *
+   * Longer timeouts do not help views that fail because every quorum has a bank that keeps restarting, and would only
+   * delay the epoch after the repair. Such a bank holds the level down. Byzantine banks cannot, because the honest
+   * ones are a quorum.
+   * @param ownLevel the level that the bank `self` has reached
+   */
+  backoffLevel({ view, signers }: TimeoutCertificate, self: number, ownLevel: number): number {
+    const { size, quorum } = this.committee;
+    const levels = Array.from({ length: size }, (_, bank) => {
+      if (bank === self) return ownLevel;
+      const latest = this.#latest.get(bank);
+      // The certificate may overtake the timeouts of its signers.
+      const abandoned = Math.max(latest?.view ?? -1, signers.includes(bank) ? view : -1);
+      return Math.max(abandoned + 1 - (latest?.uncountedViews ?? 0), 0);
+    });
+    return Math.min(levels.sort((a, b) => b - a)[quorum - 1]!, view + 1);
   }
 
   /**

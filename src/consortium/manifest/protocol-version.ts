@@ -16,7 +16,7 @@ export const OLDEST_VERIFIED_PROTOCOL = 8;
 export interface ProtocolRules {
   /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
   readonly announcesLosses: boolean;
-  /** The growth of an epoch's view timeouts after view f. */
+  /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
   readonly viewBackoff: 'linear' | 'exponential';
 }
 

@@ -88,7 +88,7 @@ export class Attester {
     view: number,
   ) {
     this.#leader = leaderOf(context.chain, view);
-    this.#delta = deltaIn(context.manifest, view);
+    this.#delta = deltaIn(context.manifest, context.backoffLevel());
     this.inclusion = new InclusionTracker(context);
     this.deadlines = new ProofDeadlines(context, slices);
     // The leader sent the draft to everybody at once, so honest acknowledgements reach it as early as attestations do.

@@ -131,7 +131,7 @@ export class Proposer {
     const saltProof = prove(saltVrfInput(manifest, chain, view));
     this.#slot = { view, index: 0 };
     this.#newView = verifyViewProofs(context, view, proof, saltProof)!;
-    this.#delta = deltaIn(manifest, view);
+    this.#delta = deltaIn(manifest, context.backoffLevel());
     this.#collector = new SketchCollector(
       self,
       own.keyed(this.#newView.sketchKey),

@@ -54,7 +54,7 @@ export class ProofDeadlines {
     const { manifest, outbox } = this.context;
     const name = toHex(decoded.digest);
     this.#drafts.set(name, { decoded, forward, passed: 0 });
-    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(manifest, decoded.draft.header.slot.view));
+    outbox.timer(PROOF_TIMER + name, 2 * deltaIn(manifest, this.context.backoffLevel()));
   }
 
   /** Whether a draft requires proofs and this deadline of it has not passed. */
@@ -83,14 +83,13 @@ export class ProofDeadlines {
     const draft = this.#drafts.get(id.slice(PROOF_TIMER.length));
     if (!draft) return;
     const { manifest, outbox, sender } = this.context;
-    const { view } = draft.decoded.draft.header.slot;
-    const step = 2 * deltaIn(manifest, view);
+    const step = 2 * deltaIn(manifest, this.context.backoffLevel());
     if (draft.forward) {
       // The deadlines assume that every honest dealer has the draft 3Δ after this bank, whatever the leader has proposed since.
       for (const bank of this.slices.undelivered(draft.decoded))
         sender.send(bank, { type: 'forward', ...draft.forward, wantsAcknowledgement: false });
       draft.forward = null;
-      outbox.timer(id, step + provingTimeIn(manifest, view));
+      outbox.timer(id, step + provingTimeIn(manifest, this.context.backoffLevel()));
       return;
     }
     draft.passed++;
@@ -186,11 +185,11 @@ export class AcknowledgementSender {
   #begin(decoded: DecodedDraft, forward: ForwardedDraft, askers: Set<number> | null): void {
     const { manifest, outbox, sender } = this.context;
     if (decoded.dealers.length === 0) return;
-    const { index, view } = decoded.draft.header.slot;
+    const { index } = decoded.draft.header.slot;
     this.#pending.set(index, { decoded, askers, overdue: false });
     for (const bank of this.slices.undelivered(decoded))
       sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: false });
-    outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(manifest, view));
+    outbox.timer(ACKNOWLEDGE_TIMER + index, 2 * deltaIn(manifest, this.context.backoffLevel()));
     this.retry();
   }
 
@@ -269,7 +268,7 @@ export class AcknowledgementTracker {
     if (asked.length === 0) return [];
     this.#waits.set(name, wait);
     const { manifest, outbox } = this.context;
-    const delta = deltaIn(manifest, header.slot.view);
+    const delta = deltaIn(manifest, this.context.backoffLevel());
     outbox.timer(`${AWAIT_TIMER}${name}/${wait.asked.length}`, 4 * delta);
     wait.asked.push(asked);
     for (const bank of header.inputs) {

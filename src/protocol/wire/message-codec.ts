@@ -4,6 +4,7 @@ import {
   VOTE_PHASES,
 } from '../../consortium/consensus/certificate.js';
 import { baseSummaryCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
+import { NEWEST_PROTOCOL, protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { slotCodec } from '../../consortium/signing/slot.js';
 import { bitmapCodec } from '../../crypto/encoding/bitmap.js';
 import { compress } from '../../crypto/encoding/compression.js';
@@ -16,11 +17,13 @@ import {
   mapped,
   nullable,
   oneOf,
+  restricted,
   struct,
   u16,
   u32,
   union,
   varint,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import type { Slice } from '../../crypto/slices/slices.js';
 import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
@@ -103,12 +106,15 @@ export function messageTypeOf(encoded: Uint8Array): MessageType | 'unknown' {
 }
 
 /** Returns the strict codec of all messages in a consortium of `banks` banks. The first byte is the type. */
-export function messageCodec(banks: number): Codec<Message> {
-  return union<MessageTypes>(bodyCodecs(banks));
+export function messageCodec(banks: number, protocol: number = NEWEST_PROTOCOL): Codec<Message> {
+  return union<MessageTypes>(bodyCodecs(banks, protocol));
 }
 
 /** Returns the codec of each message type's body, in the order of the type bytes. */
-function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]> } {
+function bodyCodecs(
+  banks: number,
+  protocol = NEWEST_PROTOCOL,
+): { [T in MessageType]: Codec<MessageTypes[T]> } {
   const certificate = certificateCodec(banks);
   const draft = draftCodec(banks);
   const { slice, envelope } = sliceCodecs(banks);
@@ -172,6 +178,15 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
   const contents = contentsCodec(banks);
   const signedDealing = struct<SignedDispersal>({ dealer: u16, part: slicesHeaderPartCodec });
   const released = struct<{ dealer: number; slice: Slice }>({ dealer: u16, slice });
+  const timeout = struct<Omit<TimeoutMessage, 'uncountedViews'>>({
+    epoch: varint,
+    view: u32,
+    certificate: nullable(certificate),
+    proposal: nullable(notice),
+    justification: nullable(timeoutCertificateCodec(banks)),
+    signature: signature96,
+  });
+  const uncountedViews = restricted(varint, 'uncounted views', (count) => count > 0);
   return {
     'new-view': newView,
     commitment: struct<CommitmentMessage>({
@@ -216,14 +231,10 @@ function bodyCodecs(banks: number): { [T in MessageType]: Codec<MessageTypes[T]>
     'signed-statement': struct<SignedStatementMessage>({ bank: u16, signed: signedStatementCodec }),
     vote,
     certificate: struct<CertificateMessage>({ certificate }),
-    timeout: struct<TimeoutMessage>({
-      epoch: varint,
-      view: u32,
-      certificate: nullable(certificate),
-      proposal: nullable(notice),
-      justification: nullable(timeoutCertificateCodec(banks)),
-      signature: signature96,
-    }),
+    timeout:
+      protocolRules(protocol).viewBackoff === 'linear'
+        ? withOptionalMember<TimeoutMessage, 'uncountedViews'>('uncountedViews', uncountedViews, timeout)
+        : timeout,
     want: struct<WantMessage>({
       epoch: varint,
       value: nullable(fixed(32, 'value')),

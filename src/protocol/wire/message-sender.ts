@@ -17,8 +17,9 @@ export class MessageSender {
     private readonly banks: number,
     private readonly self: number,
     private readonly outbox: Outbox<unknown>,
+    protocol?: number,
   ) {
-    this.#codec = messageCodec(banks);
+    this.#codec = messageCodec(banks, protocol);
   }
 
   /** Sends a message to one bank, which may be this one. */

@@ -210,7 +210,7 @@ export async function runAttacks(): Promise<Attacks> {
     'all banks are without records for a long time'() {
       const net = withoutRecords().run(LONG);
       return [
-        ...violation(net.viewOf(first) > 1, 'termination: the timeouts double while no view can succeed'),
+        ...violation(net.viewOf(first) > 1, 'termination: the timeouts grow while no view can succeed'),
         ...net.move(2).expectSeal(2),
       ];
     },

@@ -63,6 +63,7 @@ function subject(held: Uint8Array[] = []) {
     observe: () => {},
     observeCertificate: () => {},
     accuse: () => {},
+    backoffLevel: () => 0,
     isWithdrawn: () => false,
     isProvenFaulty: () => false,
     sendEvidence: () => {},
