@@ -55,7 +55,9 @@ describe('a bank that starts', () => {
     const bank = before.restored().start();
     expect([bank.entered, bank.timers]).toEqual([[], RESEND_TIME]);
     expect(bank.fire(RESEND_TIMER)).toBe(true);
-    expect(bank.timeouts).toEqual([{ ...timeoutOf(3, view), justification: view ? ended(0) : null }]);
+    expect(bank.timeouts).toEqual([
+      { ...timeoutOf(3, view), uncountedViews: view + 1, justification: view ? ended(0) : null },
+    ]);
     expect(bank.timers).toEqual(RESEND_TIME);
   });
 
@@ -230,7 +232,7 @@ describe('timeouts', () => {
       [true, view, view + 1],
     ]);
     expect(bank.timeouts).toEqual([
-      timeoutOf(3, view),
+      { ...timeoutOf(3, view), uncountedViews: view || undefined },
       { ...timeoutOf(3, view), justification: ended(view) },
     ]);
   });
