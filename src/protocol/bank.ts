@@ -574,7 +574,7 @@ export class Bank {
 
   #onTimer(id: string): void {
     const prefix = `${this.#chain.epoch}/`;
-    if (id === RATE_LIMIT_TIMER) this.#rateLimiter.onTimer();
+    if (id === RATE_LIMIT_TIMER) this.#rateLimiter.onTimer(this.#baseServer.isEpochDue);
     else if (id === RELEASE_TIMER) this.#releaseLargeEpoch();
     else if (id === BASE_FETCH_TIMER) this.#baseFetcher.onTimer();
     else if (id === BASE_SERVE_TIMER) this.#baseServer.onTimer();

@@ -64,7 +64,8 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'Large replies',
-    bound: 'Two of each kind to each bank, then one after pauses that double from 4Δ to 4,096Δ.',
+    bound:
+      'Two of each kind to each bank, then one after pauses that double from 4Δ to 4,096Δ, or to 64Δ while an epoch is due.',
     code: { 'src/protocol/wire/response-rate-limiter.ts': ['ResponseRateLimiter'] },
   },
   {

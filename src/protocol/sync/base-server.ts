@@ -76,6 +76,11 @@ export class BaseServer {
     this.#isEpochDue ||= isDue;
   }
 
+  /** Whether {@link onEpoch} has reported the first unsealed epoch as due. */
+  get isEpochDue(): boolean {
+    return this.#isEpochDue;
+  }
+
   /** Renews the allowances. */
   onRenewalTimer(): void {
     this.#charged.clear();

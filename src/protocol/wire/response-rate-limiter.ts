@@ -9,6 +9,9 @@ export const DEFAULT_BURST = 2;
 /** The refill interval doubles at most this often: from 4Δ to 4,096Δ. */
 const MAX_DOUBLINGS = 10;
 
+/** The most timer ticks between refills while an epoch is due: 64Δ. */
+const MAX_TICKS_WHILE_DUE = 16;
+
 /** The cost of one response, and the bucket that it is charged to. */
 export interface ResponseCost {
   /** The bank that receives the response. */
@@ -37,9 +40,10 @@ interface Bucket {
  * Limits large responses to each peer within an epoch, against amplification attacks. It is a token bucket
  * with exponential backoff, driven by a timer of 4Δ because the core has no clock.
  *
- * A response that was lost is sent again at the latest when the network has been healthy for as long as it
- * was down. A Byzantine bank that requests the same thing for a whole day gets it about thirty times, where a
- * constant rate would allow thousands.
+ * While no epoch is due, a Byzantine bank that requests the same thing for a whole day gets it about thirty times,
+ * where a constant rate would allow thousands. An honest bank empties its buckets too, through lost responses or
+ * restarts, and the next seal may depend on it. The pauses are therefore short while an epoch is due, a state that
+ * f Byzantine banks cannot maintain.
  */
 export class ResponseRateLimiter {
   readonly #buckets = new Map<string, Bucket>();
@@ -63,10 +67,14 @@ export class ResponseRateLimiter {
     return true;
   }
 
-  /** Refills each bucket that is due. */
-  onTimer(): void {
+  /**
+   * Refills each bucket whose pause is over.
+   * @param isEpochDue whether the bank has begun its first unsealed epoch, or has waited in vain to begin it
+   */
+  onTimer(isEpochDue = false): void {
     this.#armed = false;
     for (const bucket of this.#buckets.values()) {
+      if (isEpochDue) bucket.ticksLeft = Math.min(bucket.ticksLeft, MAX_TICKS_WHILE_DUE);
       if (bucket.spent <= 0 || --bucket.ticksLeft > 0) continue;
       bucket.spent = Math.max(0, bucket.spent - bucket.refill);
       bucket.interval = Math.min(2 * bucket.interval, 2 ** MAX_DOUBLINGS);

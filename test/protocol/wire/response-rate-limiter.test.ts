@@ -9,7 +9,7 @@ import {
   ResponseRateLimiter,
 } from '../../../src/protocol/wire/response-rate-limiter.js';
 import { wantStatement } from '../../../src/protocol/wire/statements.js';
-import { consortium, DELTA, type Fixture, Net, others } from '../fixtures/network.js';
+import { consortium, DELTA, dealingConsortium, type Fixture, Net, others } from '../fixtures/network.js';
 
 let fixture: Fixture;
 beforeAll(async () => {
@@ -82,6 +82,28 @@ describe('answers that a network loses', () => {
   });
 });
 
+describe('a bank that the seal needs, and that crashes for an hour after the decision', () => {
+  it('is answered soon enough to seal within 120Δ of its repair', async () => {
+    const dealing = await dealingConsortium(4, 1);
+    const [crashing, absent] = others(dealing, leaderOf(new Net(dealing).banks[0]!.chain, 0)) as [
+      number,
+      number,
+    ];
+    const repairedAt = 4200 * DELTA;
+    const net = new Net(dealing, {
+      absent: [absent],
+      // The bank never lives to use the slices that it asks for.
+      delay: ({ to, message }, now) =>
+        to === crashing && message.type === 'release' && now < repairedAt ? null : 100,
+    }).start();
+    while (net.now < repairedAt) net.run(140 * DELTA).restart(crashing);
+    expect(net.sealed([crashing])).toBe(false);
+    net.run(repairedAt * 2, () => net.sealed(others(dealing, absent)));
+    expect((net.now - repairedAt) / DELTA).toBeLessThanOrEqual(120);
+    expect(net.sealed(others(dealing, absent))).toBe(true);
+  });
+});
+
 describe('a bank that does nothing but ask', () => {
   it('gets the seal twice, whatever it asks for it with, and once more in 4 Δ', () => {
     const net = new Net(fixture).start().run();
@@ -108,5 +130,8 @@ describe('a bank that does nothing but ask', () => {
     net.run(4 * DELTA);
     expect(beg()).toBe(1);
     expect(net.packets('seal').length - before).toBe(DEFAULT_BURST + 1);
+    // No epoch is due, so the pauses grow beyond 64Δ.
+    const answers = Array.from({ length: 8 }, () => net.run(70 * DELTA) && beg());
+    expect(answers).toContain(0);
   });
 });
