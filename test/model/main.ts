@@ -1,7 +1,7 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, resolution
+//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, recovery, resolution
 //   npm run model -- golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
@@ -22,6 +22,7 @@ import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
 import { CHAIN_WEAKENINGS, type Search, searchChain } from './pair-chain/search.js';
+import { SUCCESSORS, searchRecovery } from './recovery/search.js';
 import { sealEpoch } from './resolution/executor.js';
 import { searchResolution } from './resolution/search.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
@@ -204,6 +205,14 @@ const parts: Record<string, () => void | Promise<void>> = {
       report(`if ${name}`, () => {
         const { states, found } = searchChain(3, counterparty, rules);
         return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
+      });
+  },
+
+  recovery() {
+    for (const members of SUCCESSORS)
+      report(`a recovery: 3 epochs, a successor with the banks ${members}`, () => {
+        const { states, found } = searchRecovery(3, members);
+        return { counts: `${states} states`, failure: found };
       });
   },
 

@@ -17,15 +17,20 @@ export interface ProtocolRules {
   /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
   readonly announcesLosses: boolean;
   /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
+  /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
+  readonly hasRecovery: boolean;
+  /** The growth of an epoch's view timeouts after view f. */
   readonly viewBackoff: 'linear' | 'exponential';
 }
 
 const PROTOCOL_8: ProtocolRules = {
+  hasRecovery: false,
   viewBackoff: 'exponential',
   announcesLosses: false,
 };
 
 const PROTOCOL_9: ProtocolRules = {
+  hasRecovery: true,
   viewBackoff: 'linear',
   announcesLosses: true,
 };

@@ -95,6 +95,8 @@ export const HASH_DOMAINS = [
   'base-row',
   /** The gap after a leaf of a base, as one part: salt, key digest and next key digest. */
   'base-gap',
+  /** The link of a recovery: the predecessor's id, the first epoch, the successor's id, and the last seal with the void successors. */
+  'recovery',
   /** A proposed manifest, before its seed shares are opened. */
   'proposal',
   /**
