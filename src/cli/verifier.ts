@@ -22,6 +22,7 @@ export interface VerifyFlags extends JsonFlag {
   readonly complaint?: boolean;
   readonly partitions?: boolean;
   readonly receipt?: boolean;
+  readonly history?: boolean;
   readonly result?: string;
   readonly tree?: string;
   readonly schema?: string;
@@ -59,18 +60,17 @@ export interface JobVerifier {
   verify(input: VerifyInput, trusted: Manifest): Promise<Verified> | Verified | null;
 }
 
-/** Follows `--successors` up to an epoch, or to their end. Returns null without that option. */
+/** Follows `--successors` to their end, so that a fork is always found. Returns null without that option. */
 export function followSuccessors(
-  { flags, suite }: { readonly flags: Pick<VerifyFlags, 'successors'>; readonly suite: Suite },
+  { flags, suite, json }: { readonly flags: Pick<VerifyFlags, 'successors'>; readonly suite: Suite; readonly json?: unknown },
   genesis: Manifest,
-  epoch?: number,
 ): ConsortiumConfiguration | null {
   const folder = flags.successors;
   if (folder === undefined) return null;
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
   return asVerification(folder, () =>
-    latestConfiguration(genesisConfiguration(genesis), folder, suite, epoch),
+    latestConfiguration(genesisConfiguration(genesis), folder, suite, json),
   );
 }
 

@@ -312,6 +312,10 @@ const CHANGES: Area = {
       'Apply a reconfiguration after the seal of the epoch before it. Nodes choose that epoch themselves.',
     RECONFIGURATION_BASE_MISSING:
       'A node signs once it has fetched the table. If no bank has it, run `concordat node recover`.',
+    RECONFIGURATION_FORK:
+      'If one file was given twice, remove the copy. Otherwise trust neither branch: keys were stolen, or banks restored backups and signed again. Ask the members which manifest they run.',
+    RECONFIGURATION_RECOVERY_INVALID:
+      'If seals are missing from the history, get them from another bank. Otherwise the file is no valid recovery: get it again from a member.',
     RECONFIGURATION_DOWNGRADE: 'Make the successor again, with the protocol version in force or a newer one.',
     RECONFIGURATION_DRY_RUN:
       'Create a real consortium with `concordat node init`. A dry run cannot become one, or follow one.',

@@ -1,3 +1,4 @@
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -8,7 +9,6 @@ import { resultRoot } from '../../data/outcome/result-tree.js';
 import { readNode } from '../../node/jobs/read-node.js';
 import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { latestListFile, openResultFolder } from '../../node/reconciliation/stored-result.js';
-import { configurationAt } from '../../node/service/reconfiguration.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';

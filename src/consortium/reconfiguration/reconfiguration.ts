@@ -5,9 +5,11 @@
  * It is our own construction. A quorum of the old banks signs the successor and thereby stops signing under
  * the old manifest, and every bank of the successor signs that manifest. No consensus instance is needed,
  * because quorum intersection rules out two successors. `ConfigurationHistory` verifies a chain across
- * reconfigurations, and `key-rotation.ts` builds the successor for a change of keys.
+ * reconfigurations, `key-rotation.ts` builds the successor for a change of keys, and `recovery.ts` has the rules for a
+ * chain that can no longer seal.
  */
 
+import { countedConfirmers, type Recovery, recoveredManifestFault, recoveryDigest } from './recovery.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -36,6 +38,10 @@ export type ReconfigurationError =
   | { readonly code: 'RECONFIGURATION_SIGNATURE_INVALID'; readonly bank: number }
   /** Fewer banks than a quorum of the manifest in force signed it. */
   | { readonly code: 'RECONFIGURATION_TOO_FEW'; readonly signers: number; readonly quorum: number }
+  /** A recovery has a successor that no recovery may have, or names a seal that the history lacks. */
+  | { readonly code: 'RECONFIGURATION_RECOVERY_INVALID'; readonly reason: string }
+  /** Two valid reconfigurations, with these first epochs, replace the same manifest. Neither is preferred. */
+  | { readonly code: 'RECONFIGURATION_FORK'; readonly epochs: readonly number[] }
   /** The successor's first epoch is not the next epoch of the chain. */
   | { readonly code: 'RECONFIGURATION_WRONG_EPOCH'; readonly epoch: number; readonly expected: number };
 
@@ -70,6 +76,8 @@ export interface Reconfiguration {
   readonly successor: Manifest;
   /** The signatures of at least a quorum of the predecessor's banks. */
   readonly signatures: readonly ReconfigurationSignature[];
+  /** @internal The further terms of a recovery. They are left out of an ordinary reconfiguration. */
+  readonly recovery?: Recovery;
 }
 
 /**
@@ -90,6 +98,12 @@ export function reconfigurationStatement(
   // The type string is hashed into the signature, so it is part of the format.
   return { type: 'succession', epoch, slot: null, body: successor.consortiumId };
 }
+
+/** Returns the digest that the old banks sign. A recovery has its own hash domain, so neither kind passes for the other. */
+export const reconfigurationDigest = ({ predecessor, epoch, successor, recovery }: Reconfiguration): Uint8Array =>
+  recovery
+    ? recoveryDigest(predecessor, epoch, successor.consortiumId, recovery)
+    : statementDigest(predecessor, reconfigurationStatement(epoch, successor));
 
 /**
  * Builds a reconfiguration from the signatures of a quorum of the old banks, and verifies it.
@@ -145,11 +159,13 @@ export function checkReconfiguration(
   reconfiguration: Reconfiguration,
   suite: Suite,
 ): void {
-  const { predecessor, epoch, successor, signatures } = reconfiguration;
+  const { predecessor, successor, signatures, recovery } = reconfiguration;
   if (!equalBytes(predecessor, inForce.consortiumId))
     refuseReconfiguration({ code: 'RECONFIGURATION_OTHER_PREDECESSOR' }, `it succeeds ${toHex(predecessor)}`);
   expectCompatibleSuccessor(inForce, successor);
-  const digest = statementDigest(inForce.consortiumId, reconfigurationStatement(epoch, successor));
+  const reason = recovery && recoveredManifestFault(inForce, successor);
+  if (reason) refuseRecovery(reason);
+  const digest = reconfigurationDigest(reconfiguration);
   const signers = new Set<number>();
   for (const { bank, signature } of signatures) {
     const entry = inForce.banks[bank];
@@ -161,14 +177,15 @@ export function checkReconfiguration(
     signers.add(bank);
   }
   const { quorum } = inForce;
-  if (signers.size < quorum)
+  const count = recovery ? countedConfirmers(recovery, [...signers]).length : signers.size;
+  if (count < quorum)
     refuseReconfiguration(
-      { code: 'RECONFIGURATION_TOO_FEW', signers: signers.size, quorum },
-      `${signers.size} banks signed it, but ${quorum} are needed`,
+      { code: 'RECONFIGURATION_TOO_FEW', signers: count, quorum },
+      `${count} banks signed it${count < signers.size ? ' and have no successor that could still seal' : ''}, but ${quorum} are needed`,
     );
 }
 
-export const reconfigurationCodec = struct<Omit<Reconfiguration, 'successor'> & { successor: Uint8Array }>({
+export const reconfigurationCodec = struct<Omit<Reconfiguration, 'successor' | 'recovery'> & { successor: Uint8Array }>({
   predecessor: fixed(32, 'predecessor'),
   epoch: u53,
   successor: bytes(1 << 23, 'successor'),
@@ -197,4 +214,9 @@ export function decodeReconfiguration(encoded: Uint8Array, suite: Suite): Reconf
 /** Throws a {@link ReconfigurationError}. */
 export function refuseReconfiguration(detail: ReconfigurationError, message: string): never {
   throw new ConcordatError<ReconfigurationError>(detail, `reconfiguration refused: ${message}`);
+}
+
+/** Throws `RECONFIGURATION_RECOVERY_INVALID`. */
+export function refuseRecovery(reason: string): never {
+  refuseReconfiguration({ code: 'RECONFIGURATION_RECOVERY_INVALID', reason }, reason);
 }

@@ -1,5 +1,6 @@
 /** Reads a bank's results folder for the embedding program: whole epochs as objects, and receipts. */
 
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
@@ -32,7 +33,7 @@ import {
 } from '../reconciliation/stored-result.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
-import { type ConsortiumConfiguration, configurationAt } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration } from '../service/reconfiguration.js';
 import type { EpochResult, RowChange } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });

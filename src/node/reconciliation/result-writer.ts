@@ -1,3 +1,4 @@
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { runOf, scheduledTimeOf } from '../../consortium/signing/run.js';
@@ -40,7 +41,6 @@ import {
 import { type NodeConfig, storeFolder } from '../service/config.js';
 import {
   type ConsortiumConfiguration,
-  configurationAt,
   latestConfiguration,
 } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';

@@ -1,6 +1,6 @@
 import { isTable } from '../../data/schema/schema.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
-import { followReconfiguration } from '../../protocol/seal/reconfiguration-document.js';
+import { followReconfiguration, reconfigurationDocument } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 
@@ -15,9 +15,10 @@ export const TABLE_RULES: ConsortiumRules = {
     job: 'reconciliation',
     verify(previous, json, file, suite) {
       const next = asInput(file, () => followReconfiguration(previous, json, suite));
-      const { succession, seal } = json as { succession: string; seal: unknown };
       const { manifest } = previous;
-      return { ...next, members: { succession, seal: sealDocument(manifest, readSeal(seal, manifest)) } };
+      const { seal } = json as { seal: unknown };
+      const verified = next.link.recovery?.lastSeal === null ? null : sealDocument(manifest, readSeal(seal, manifest));
+      return { ...next, members: reconfigurationDocument(next.link, verified) };
     },
   },
 };

@@ -3,6 +3,7 @@
  * store and a version of its history of breaks, and likewise for the previous result, from which `changes.csv` starts.
  */
 
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { join, relative, resolve } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
@@ -23,7 +24,7 @@ import { LineHistory } from '../ledger/line-history.js';
 import { hex32, naturalNumber } from '../ledger/observations.js';
 import { bankError } from '../service/bank-error.js';
 import { storeFolder } from '../service/config.js';
-import { type ConsortiumConfiguration, configurationAt, tableEpochOf } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfiguration.js';
 import { expectCurrentState } from '../storage/state-version.js';
 import { basesPath } from '../storage/store.js';
 import { listItemsOf, OutcomeLines, reportedOutcomeOf, type StoredLines } from './outcome-lines.js';

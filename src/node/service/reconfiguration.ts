@@ -4,6 +4,7 @@
  * verifies and writes the files of that folder, and forwards a reconfiguration to banks that missed it.
  */
 
+import { claimsRecovery, extendHistory, RECOVERY_VERSION, reconfigurationDocument } from '../../protocol/seal/reconfiguration-document.js';
 import { join } from 'node:path';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
@@ -38,6 +39,8 @@ export interface ConsortiumConfiguration {
   /** The first epochs of all earlier configurations. */
   readonly earlierEpochs: readonly number[];
   readonly previous?: ConsortiumConfiguration;
+  /** The verified reconfiguration that led here, if the previous manifest had a table. */
+  readonly link?: Reconfiguration | undefined;
   /** Returns the rules by which this or any other manifest is replaced. */
   readonly successionOf: (manifest: Manifest) => Succession;
 }
@@ -57,7 +60,7 @@ export interface Succession {
     json: unknown,
     file: string,
     suite: Suite,
-  ): Pick<ConsortiumConfiguration, 'manifest' | 'chain'> & { readonly members: object };
+  ): Pick<ConsortiumConfiguration, 'manifest' | 'chain' | 'link'> & { readonly members: object };
 }
 
 /** Returns the file whose manifest is the operator's consent to replace the one of this configuration. */
@@ -65,6 +68,10 @@ export const consentFile = (
   folder: string,
   { chain }: { readonly chain: Pick<ChainState, 'epoch'> },
 ): string => join(folder, `after-${chain.epoch}.manifest.json`);
+
+/** Returns the file in which a node keeps a successor for which it may sign. A recovery needs it even after the consent is withdrawn. */
+export const offeredFile = (folder: string, consortiumId: Uint8Array): string =>
+  join(folder, 'offered', `${toHex(consortiumId)}.manifest.json`);
 
 /** Returns, in ascending order, the epochs E for which `folder` has a file `E.succession.json`. */
 export function reconfigurationEpochs(folder: string): number[] {
@@ -99,33 +106,67 @@ export const tableEpochOf = ({ manifest, chain, previous }: ConsortiumConfigurat
 export const proposedConfiguration = (
   previous: ConsortiumConfiguration,
   manifest: Manifest,
-): ConsortiumConfiguration => ({ ...previous, manifest, previous });
+): ConsortiumConfiguration => ({ ...previous, manifest, previous, link: undefined });
+
+/** Returns the configuration that the last recovery brought into force, if there was one. */
+export const lastRecovered = (latest: ConsortiumConfiguration): ConsortiumConfiguration | undefined =>
+  configurationsUpTo(latest).findLast(({ link }) => link?.recovery);
+
+/** Reads the reconfiguration files after an epoch, without verifying them. `retiredFor` is set for a {@link writeRetirement}. */
+export function reconfigurationsAfter(folder: string, after: number) {
+  return reconfigurationEpochs(folder)
+    .filter((epoch) => epoch > after)
+    .map((epoch) => {
+      const file = reconfigurationFile(folder, epoch);
+      const json = readJson(file) as { retiredFor?: unknown } | null;
+      return { epoch, file, json, retiredFor: typeof json?.retiredFor === 'string' ? json.retiredFor : null };
+    });
+}
 
 /**
- * Returns the configuration in force after all reconfigurations in `folder` up to epoch `at`. Each is
- * verified by a quorum's signatures and the last seal before it, so the files may come from anybody.
+ * Durably retires the manifest in force, for the recovery with this first epoch and code. The record takes the place of the
+ * recovery's file until that is signed, so that every release refuses to run on the folder, including those that know no recovery.
+ */
+export function writeRetirement(folder: string, epoch: number, code: string): void {
+  writeReconfiguration(folder, epoch, { version: RECOVERY_VERSION, retiredFor: code });
+}
+
+/**
+ * Checks that no recovery has retired a configuration. A node does so while it holds the lock of its store, which a
+ * confirmation needs too.
+ * @throws `INPUT_UNREADABLE`
+ */
+export function expectNotRetired({ chain }: ConsortiumConfiguration, folder: string): void {
+  for (const { file, json, retiredFor } of reconfigurationsAfter(folder, chain.epoch)) {
+    if (retiredFor)
+      inputError(
+        file,
+        `this bank has retired its manifest for a recovery that is not complete: keep this file, and run \`concordat node recover --confirm ${retiredFor}\` again`,
+      );
+    if (claimsRecovery(json)) inputError(file, 'a recovery has replaced the manifest: start the node again');
+  }
+}
+
+/**
+ * Returns the configuration in force after all reconfigurations in `folder`. Each is verified by a quorum's signatures and the
+ * last seal before it, so the files may come from anybody.
+ * @param shown the seal or receipt that is being verified, if any
  * @throws `INPUT_UNREADABLE`
  */
 export function latestConfiguration(
   known: ConsortiumConfiguration,
   folder: string,
   suite: Suite,
-  at = Number.POSITIVE_INFINITY,
+  shown?: unknown,
 ): ConsortiumConfiguration {
-  const later = reconfigurationEpochs(folder).filter((epoch) => epoch > known.chain.epoch && epoch <= at);
-  return later.reduce((consortium, epoch) => {
-    const file = reconfigurationFile(folder, epoch);
-    const next = nextConfiguration(consortium, readJson(file), file, suite);
-    if (next.chain.epoch !== epoch) inputError(file, `it is of epoch ${next.chain.epoch}`);
-    return next;
-  }, known);
-}
-
-/** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */
-export function configurationAt(latest: ConsortiumConfiguration, epoch: number): ConsortiumConfiguration {
-  let consortium = latest;
-  while (consortium.previous && consortium.chain.epoch > epoch) consortium = consortium.previous;
-  return consortium;
+  let latest = known;
+  for (const { epoch, file, json, retiredFor } of reconfigurationsAfter(folder, known.chain.epoch)) {
+    // The bank follows no other successor once it has retired a manifest.
+    if (retiredFor) break;
+    latest = extendHistory(latest, json, (previous) => nextConfiguration(previous, json, file, suite), shown);
+    if (latest.chain.epoch !== epoch) inputError(file, `it is of epoch ${latest.chain.epoch}`);
+  }
+  return latest;
 }
 
 /** Returns the path of the signed reconfiguration that takes effect in `epoch`. */
@@ -152,9 +193,9 @@ export function nextConfiguration(
   suite: Suite,
 ): ConsortiumConfiguration {
   const { successionOf } = previous;
-  const { manifest, chain } = successionOf(previous.manifest).verify(previous, json, file, suite);
+  const { manifest, chain, link } = successionOf(previous.manifest).verify(previous, json, file, suite);
   const earlierEpochs = [...previous.earlierEpochs, previous.chain.epoch];
-  return { manifest, chain, earlierEpochs, previous, successionOf };
+  return { manifest, chain, link, earlierEpochs, previous, successionOf };
 }
 
 /**
@@ -174,7 +215,7 @@ export async function storeAssembled(
   const [last] = (await node.history(epoch - 1)) ?? [];
   if (!last) return false;
   const seal = sealDocument(current, decode(sealedEpochCodec(current.size), last).seal);
-  writeReconfiguration(folder, epoch, { succession: toHex(encodeReconfiguration(reconfiguration)), seal });
+  writeReconfiguration(folder, epoch, reconfigurationDocument(reconfiguration, seal));
   return true;
 }
 
@@ -196,6 +237,7 @@ export function storeForwarded(
   } catch {
     inputError(source, 'it is not JSON');
   }
+  if (claimsRecovery(json)) inputError(source, 'it is a recovery, which only the operator installs');
   makeDirectory(folder);
   const { chain, members } = consortium
     .successionOf(consortium.manifest)

@@ -1,5 +1,6 @@
 /** The activities of a bank's workers. Temporal receives only the codes of errors, whose messages may quote a record. */
 
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
@@ -159,7 +160,7 @@ async function combineSeals(
   for (let partition = 0; partition < count; partition++) {
     const { manifest, successors, results } = readConfig(partitionConfig(folder, partition)).orThrow();
     const genesis = genesisConfiguration(readManifestFile(manifest, suite));
-    const inForce = latestConfiguration(genesis, successors, suite, epoch);
+    const inForce = configurationAt(latestConfiguration(genesis, successors, suite), epoch);
     const read = (name: string): unknown => readJson(join(epochFolder(results, epoch), name));
     parts.push({ manifest: manifestDocument(inForce.manifest), seal: read('seal.json') });
     if ((read('epoch.json') as { state?: unknown }).state !== 'complete') incomplete.push(partition);

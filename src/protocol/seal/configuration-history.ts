@@ -1,3 +1,4 @@
+import { firstSkippedEpoch, MAX_RECOVERY_GAP, type Recovery } from '../../consortium/reconfiguration/recovery.js';
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
@@ -5,9 +6,10 @@ import {
   checkReconfiguration,
   type Reconfiguration,
   refuseReconfiguration,
+  refuseRecovery,
 } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { uint64 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { extendChain, type SealedEpoch } from './sealed-epoch.js';
 
@@ -40,6 +42,9 @@ function successorChain(chain: ChainState, inForce: Manifest, successor: Manifes
 export class ConfigurationHistory {
   #manifest: Manifest;
   #chain: ChainState;
+  /** The parent of each recently sealed epoch. A recovery continues from one of them. */
+  readonly #parents = new Map<number, Uint8Array>();
+  #firstEpoch: number;
 
   /**
    * Starts a history at a trusted manifest.
@@ -52,6 +57,7 @@ export class ConfigurationHistory {
   ) {
     this.#manifest = genesis;
     this.#chain = chain;
+    this.#firstEpoch = chain.epoch;
   }
 
   /** The manifest in force in the next epoch. */
@@ -69,7 +75,10 @@ export class ConfigurationHistory {
    * @throws `SEALED_EPOCH_INVALID` if it is not the next one, or a `SEAL_…` code, leaving the history unchanged
    */
   addEpoch(epoch: SealedEpoch): void {
-    this.#chain = extendChain({ manifest: this.#manifest, suite: this.suite, chain: this.#chain }, epoch);
+    const chain = this.#chain;
+    this.#chain = extendChain({ manifest: this.#manifest, suite: this.suite, chain }, epoch);
+    this.#parents.set(chain.epoch, chain.parent);
+    this.#parents.delete(chain.epoch - MAX_RECOVERY_GAP);
   }
 
   /**
@@ -77,15 +86,28 @@ export class ConfigurationHistory {
    * @throws a `RECONFIGURATION_…` code, leaving the history unchanged
    */
   reconfigure(reconfiguration: Reconfiguration): void {
-    const { epoch } = reconfiguration;
+    const { epoch, successor, recovery } = reconfiguration;
     const expected = this.#chain.epoch;
-    if (epoch !== expected)
+    if (recovery ? epoch < expected : epoch !== expected)
       refuseReconfiguration(
         { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected },
         `it starts at epoch ${epoch}, but the next epoch is ${expected}`,
       );
     checkReconfiguration(this.#manifest, reconfiguration, this.suite);
-    this.#chain = successorChain(this.#chain, this.#manifest, reconfiguration.successor);
-    this.#manifest = reconfiguration.successor;
+    const parent = recovery ? this.#parentAfter(recovery, epoch) : this.#chain.parent;
+    this.#chain = successorChain({ ...this.#chain, epoch, parent }, this.#manifest, successor);
+    this.#manifest = successor;
+    this.#firstEpoch = epoch;
+  }
+
+  /** Returns the parent from which a recovery continues. The history may have later seals, which the confirmers had not seen. */
+  #parentAfter(recovery: Recovery, epoch: number): Uint8Array {
+    const { lastSeal } = recovery;
+    const skipped = firstSkippedEpoch(recovery, this.#firstEpoch);
+    const parent = skipped === this.#chain.epoch ? this.#chain.parent : this.#parents.get(skipped);
+    if (!parent || (lastSeal && !equalBytes(lastSeal.next, parent)))
+      refuseRecovery(`the history does not reach the seal of epoch ${skipped - 1}, which the recovery names`);
+    if (epoch <= skipped) refuseRecovery(`it does not skip epoch ${skipped}, whose seal may exist`);
+    return parent;
   }
 }

@@ -1,25 +1,69 @@
 // The JSON document of a signed reconfiguration, which a node stores as `EPOCH.succession.json`.
 
+import { isVoid, recoveryCodec } from '../../consortium/reconfiguration/recovery.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, genesisChain, parentOf } from '../../consortium/manifest/chain.js';
 import type { DocumentError } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import {
   decodeReconfiguration,
   RECONFIGURATION_FORMAT,
+  encodeReconfiguration,
+  type Reconfiguration,
+  reconfigurationCodec,
+  refuseReconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { fromHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { checkSeal } from './check-seal.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
 import { baseAfter } from './sealed-epoch.js';
 
+/** The `version` of a recovery's document. A release that knows no recovery refuses it. */
+export const RECOVERY_VERSION = 2;
+
 /** A manifest and the chain state of its first epoch. */
 interface Configuration {
   readonly manifest: Manifest;
   readonly chain: ChainState;
+  /** The verified reconfiguration that led to it. */
+  readonly link?: Reconfiguration | undefined;
+  readonly previous?: this;
+}
+
+/**
+ * Returns the document of a reconfiguration.
+ * @param seal the document of the last seal before it, or null for a recovery that names none
+ */
+export const reconfigurationDocument = (link: Reconfiguration, seal: unknown): object => ({
+  format: RECONFIGURATION_FORMAT,
+  version: link.recovery ? RECOVERY_VERSION : 1,
+  succession: toHex(encodeReconfiguration(link)),
+  ...(link.recovery && { recovery: toHex(encode(recoveryCodec, link.recovery)) }),
+  seal,
+});
+
+/**
+ * Decodes the result of {@link reconfigurationDocument}. Only the successor manifest is verified.
+ * @throws `DocumentError`, an encoding error, or the error of an invalid successor manifest
+ */
+export function readReconfiguration(document: unknown, suite: Suite): { link: Reconfiguration; seal: unknown } {
+  expectDocumentVersion(document);
+  const { format, version, succession, recovery, seal } = (document ?? {}) as Record<string, unknown>;
+  const isRecovery = version === RECOVERY_VERSION && typeof recovery === 'string';
+  if (format !== RECONFIGURATION_FORMAT || (version !== 1 && !isRecovery) || typeof succession !== 'string') {
+    const reason = 'it is not a reconfiguration file';
+    throw new ConcordatError<DocumentError>(
+      { code: 'DOCUMENT_MALFORMED', document: 'reconfiguration', reason },
+      reason,
+    );
+  }
+  const link = decodeReconfiguration(fromHex(succession, 'succession'), suite);
+  if (!isRecovery) return { link, seal };
+  return { link: { ...link, recovery: decode(recoveryCodec, fromHex(recovery, 'recovery')) }, seal };
 }
 
 /**
@@ -28,57 +72,100 @@ interface Configuration {
  * @param document parsed JSON of any shape
  * @throws `DocumentError`, `ReconfigurationError`, or the error of an invalid seal or successor manifest
  */
-export function followReconfiguration(
-  { manifest, chain }: Configuration,
-  document: unknown,
-  suite: Suite,
-): Configuration {
-  expectDocumentVersion(document);
-  const { format, version, succession, seal: last } = (document ?? {}) as Record<string, unknown>;
-  if (format !== RECONFIGURATION_FORMAT || version !== 1 || typeof succession !== 'string') {
-    const reason = 'it is not a reconfiguration file';
-    throw new ConcordatError<DocumentError>(
-      { code: 'DOCUMENT_MALFORMED', document: 'reconfiguration', reason },
-      reason,
-    );
-  }
-  const seal = readSeal(last, manifest);
+export function followReconfiguration(previous: Configuration, document: unknown, suite: Suite) {
+  const { link, seal } = readReconfiguration(document, suite);
+  const end = link.recovery?.lastSeal === null ? previous.chain : endOfChain(previous, seal, suite);
+  const history = new ConfigurationHistory(previous.manifest, suite, end);
+  history.reconfigure(link);
+  return { manifest: history.manifest, chain: history.chain, link };
+}
+
+/** Verifies a seal's document, and returns the epoch, the parent and the base after it. A successor inherits nothing else. */
+function endOfChain({ manifest, chain }: Configuration, document: unknown, suite: Suite): ChainState {
+  const seal = readSeal(document, manifest);
   checkSeal(manifest, seal, suite);
   const { epoch } = seal.header;
-  // A successor inherits only the epoch, the parent and the base, all of which the seal's signatures cover.
-  const end = {
+  return {
     ...chain,
     epoch: epoch + 1,
     parent: parentOf(epoch, seal.commit.value, seal.root),
     base: baseAfter(manifest, seal),
   };
-  const history = new ConfigurationHistory(manifest, suite, end);
-  history.reconfigure(decodeReconfiguration(fromHex(succession, 'succession'), suite));
-  return { manifest: history.manifest, chain: history.chain };
 }
 
 /**
- * Verifies reconfiguration documents, given in any order, and returns the manifest that was in force in an epoch.
- * @throws the errors of {@link followReconfiguration}
+ * Extends a history by the next reconfiguration document in the order of epochs. A second link from one manifest is a fork,
+ * unless it is a recovery that voids the first, and nothing was shown under the void successor. A recovery is never preferred
+ * otherwise, because stolen retired keys could then cancel history.
+ * @param follow verifies the document under the configuration that it replaces
+ * @param shown the seal or receipt that is being verified, if any
+ * @throws `RECONFIGURATION_FORK`, or the errors of `follow`
+ */
+export function extendHistory<C extends Configuration>(
+  latest: C,
+  document: unknown,
+  follow: (previous: C) => C,
+  shown?: unknown,
+): C {
+  const claimed = claimedLink(document)?.predecessor;
+  const isReplaced = ({ manifest }: Configuration) => !claimed || equalBytes(claimed, manifest.consortiumId);
+  let rival = latest;
+  while (rival.previous && !isReplaced(rival.previous)) rival = rival.previous;
+  if (isReplaced(latest) || !rival.previous) return follow(latest);
+  const next = follow(rival.previous);
+  const { recovery, signatures = [] } = next.link ?? {};
+  const confirmers = [...new Set(signatures.map(({ bank }) => bank))];
+  const { consortiumId } = (shown ?? {}) as { consortiumId?: unknown };
+  const isUsed = rival !== latest || consortiumId === toHex(rival.manifest.consortiumId);
+  const mayBeVoid = recovery && !rival.link?.recovery && !isUsed;
+  if (mayBeVoid && isVoid(rival.previous.manifest, rival.manifest, recovery, confirmers)) return next;
+  const epochs = [rival.chain.epoch, next.chain.epoch];
+  return refuseReconfiguration(
+    { code: 'RECONFIGURATION_FORK', epochs },
+    `the history forks, because one manifest is replaced both at epoch ${epochs.join(' and at epoch ')}`,
+  );
+}
+
+/**
+ * Verifies reconfiguration documents, given in any order, and returns the manifest that was in force in the epoch that a seal or
+ * receipt claims.
+ * @throws the errors of {@link followReconfiguration} and {@link extendHistory}
  */
 export function manifestInForce(
   trusted: Manifest,
   documents: readonly unknown[],
-  epoch: number,
+  shown: unknown,
   suite: Suite,
 ): Manifest {
-  // The claimed epochs only decide the order. A false one makes its document fail.
-  const ordered = [...documents].sort((a, b) => claimedLastEpoch(a) - claimedLastEpoch(b));
   let latest: Configuration = { manifest: trusted, chain: genesisChain(trusted) };
-  let inForce = trusted;
-  for (const document of ordered) {
-    latest = followReconfiguration(latest, document, suite);
-    if (latest.chain.epoch <= epoch) inForce = latest.manifest;
+  // The claimed epochs only decide the order. A false one makes its document fail.
+  for (const document of [...documents].sort((a, b) => rankOf(a) - rankOf(b))) {
+    const follow = (previous: Configuration) => ({ ...followReconfiguration(previous, document, suite), previous });
+    latest = extendHistory(latest, document, follow, shown);
   }
-  return inForce;
+  return configurationAt(latest, claimedEpoch(shown)).manifest;
 }
 
-function claimedLastEpoch(document: unknown): number {
-  const epoch = (document as { seal?: { epoch?: unknown } } | null)?.seal?.epoch;
+/** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */
+export const configurationAt = <C extends Configuration>(latest: C, epoch: number): C =>
+  latest.previous && latest.chain.epoch > epoch ? configurationAt(latest.previous, epoch) : latest;
+
+/** Returns the epoch that the JSON of a seal or a receipt claims, or 0. */
+export function claimedEpoch(document: unknown): number {
+  const { epoch } = (document ?? {}) as { epoch?: unknown };
   return typeof epoch === 'number' ? epoch : 0;
+}
+
+/** Returns whether parsed JSON claims to be the document of a recovery. */
+export const claimsRecovery = (document: unknown): boolean =>
+  (document as { version?: unknown } | null)?.version === RECOVERY_VERSION;
+
+/** Orders documents by their epochs, and a recovery after an ordinary link of the same epoch. */
+const rankOf = (document: unknown): number =>
+  2 * (claimedLink(document)?.epoch ?? 0) + Number(claimsRecovery(document));
+
+function claimedLink(document: unknown) {
+  const { succession } = (document ?? {}) as { succession?: unknown };
+  if (typeof succession !== 'string') return null;
+  return unlessRefused(() => decode(reconfigurationCodec, fromHex(succession)));
 }

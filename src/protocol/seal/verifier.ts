@@ -20,7 +20,8 @@ export interface VerifyOptions {
   /**
    * The parsed JSON of the files `EPOCH.succession.json` that followed the given manifest, in any order. Each is verified, so they
    * may come from anybody. The document must then be signed under the manifest that was in force in its epoch. A missing last
-   * reconfiguration cannot be detected, and leaves the keys that it retired in force.
+   * reconfiguration cannot be detected, and leaves the keys that it retired in force. Recoveries are followed too. Two
+   * reconfigurations of one manifest fail with `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
    */
   readonly reconfigurations?: readonly unknown[];
 }
@@ -56,7 +57,5 @@ export async function manifestsFor(
   const trusted = readManifest(manifest, suite);
   if (documents.length === 0) return { suite, inForce: trusted };
   const full = await loadFullVerifier();
-  const { epoch } = (document ?? {}) as { epoch?: unknown };
-  const inForce = full.manifestInForce(trusted, documents, typeof epoch === 'number' ? epoch : 0, full.suite);
-  return { suite, inForce };
+  return { suite, inForce: full.manifestInForce(trusted, documents, document, full.suite) };
 }

@@ -1,3 +1,4 @@
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { isTable } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
 import type { SideJob } from '../../node/service/consortium-rules.js';
@@ -8,7 +9,6 @@ import {
   isUsable,
 } from '../../node/service/inspection.js';
 import type { Job, JobContext } from '../../node/service/job.js';
-import { configurationAt } from '../../node/service/reconfiguration.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
 import { ReplicationJob } from './job.js';
 import {
