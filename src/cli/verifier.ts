@@ -62,7 +62,11 @@ export interface JobVerifier {
 
 /** Follows `--successors` to their end, so that a fork is always found. Returns null without that option. */
 export function followSuccessors(
-  { flags, suite, json }: { readonly flags: Pick<VerifyFlags, 'successors'>; readonly suite: Suite; readonly json?: unknown },
+  {
+    flags,
+    suite,
+    json,
+  }: { readonly flags: Pick<VerifyFlags, 'successors'>; readonly suite: Suite; readonly json?: unknown },
   genesis: Manifest,
 ): ConsortiumConfiguration | null {
   const folder = flags.successors;

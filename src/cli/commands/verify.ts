@@ -11,6 +11,7 @@ import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/se
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
+import { claimedEpoch, configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { REPLICATION_VERIFIER } from '../../replication/cli/verify.js';
 import { verifySealedTable } from '../../report/files/tree-file.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
@@ -19,7 +20,13 @@ import { asVerification } from '../../report/text/not-verified.js';
 import { counted } from '../../report/text/numbers.js';
 import { printable } from '../../report/text/printable.js';
 import { describeReceipt } from '../../report/text/receipt.js';
-import { partitionsJson, partitionsLines, sealJson, sealLines } from '../../report/text/seal.js';
+import {
+  partitionsJson,
+  partitionsLines,
+  sealJson,
+  sealLines,
+  successionFacts,
+} from '../../report/text/seal.js';
 import { type InputOutputError, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { printJson, printPage } from '../output.js';
@@ -33,6 +40,7 @@ import {
   type VerifyFlags,
   type VerifyInput,
 } from '../verifier.js';
+import { successionOf, verifyHistory } from '../verify-history.js';
 
 /** The other jobs. Those that an option selects come before those that the manifest selects. */
 const JOB_VERIFIERS: readonly JobVerifier[] = [REPLICATION_VERIFIER, MATCHING_VERIFIER];
@@ -69,6 +77,12 @@ export function define(command: Command): void {
   command
     .addOption(
       new Option(
+        '--history',
+        'the argument is a node’s results folder; verify that its seals form one chain from the genesis manifest on',
+      ).conflicts('receipt result schema partitions decision audit complaint oprfEvidence'.split(' ')),
+    )
+    .addOption(
+      new Option(
         '--complaint',
         'the file is a complaint against a dealer of the OPRF key; --manifest may also be the proposal or the dealer’s public-key file',
       ).conflicts('successors receipt result schema partitions decision audit'.split(' ')),
@@ -86,7 +100,7 @@ async function run(file: string, flags: VerifyFlags): Promise<void> {
   const progress = progressOn(process.stderr);
   try {
     const manifestJson = readJson(flags.manifest);
-    const json = readJson(file);
+    const json = flags.history ? null : readJson(file);
     expectConsistentFlags(file, json, flags);
     const suite = defaultSuite(await loadBls());
     progress.show('checking the seal');
@@ -124,18 +138,16 @@ async function verify(input: VerifyInput): Promise<Verified> {
   const { file, json, manifestJson, flags, suite } = input;
   if (flags.complaint) return verifyComplaintFile(input);
   const trusted = asVerification(flags.manifest, () => readManifest(manifestJson, suite));
+  if (flags.history) return verifyHistory(input, trusted);
   for (const job of JOB_VERIFIERS) {
     const verified = job.verify(input, trusted);
     if (verified) return verified;
   }
   // The epoch selects the manifest, whichever one the seal names, because retired keys must not seal later epochs.
-  const { epoch } = (json ?? {}) as { epoch?: unknown };
-  const configuration = followSuccessors(input, trusted, typeof epoch === 'number' ? epoch : 0);
+  const latest = followSuccessors(input, trusted);
+  const configuration = latest && configurationAt(latest, claimedEpoch(json));
   const manifest = configuration?.manifest ?? trusted;
-  const history = configuration && {
-    genesis: toHex(trusted.consortiumId),
-    reconfigurations: [...configuration.earlierEpochs, configuration.chain.epoch].slice(1),
-  };
+  const history = configuration && successionOf(configuration);
   expectSchema(manifest, flags);
 
   if (flags.oprfEvidence) {
@@ -147,7 +159,7 @@ async function verify(input: VerifyInput): Promise<Verified> {
     const receipt = asVerification(file, () => describeReceipt(manifest, json, suite));
     return {
       json: { ...receipt.json, ...history },
-      page: (paint) => headlinePage(receipt.verdict, receipt.facts, paint),
+      page: (paint) => headlinePage(receipt.verdict, [...receipt.facts, ...successionFacts(history)], paint),
     };
   }
   if (flags.partitions) {

@@ -9,7 +9,6 @@
  * chain that can no longer seal.
  */
 
-import { countedConfirmers, type Recovery, recoveredManifestFault, recoveryDigest } from './recovery.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, fixed, list, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -18,6 +17,7 @@ import { MAX_BANKS, Manifest } from '../manifest/manifest.js';
 import { downgradeFault } from '../manifest/protocol-version.js';
 import { type Statement, statementDigest } from '../signing/statement.js';
 import type { Suite } from '../signing/suite.js';
+import { countedConfirmers, type Recovery, recoveredManifestFault, recoveryDigest } from './recovery.js';
 
 /** The `format` of a reconfiguration's file. This string and the member name `succession` are part of the file format. */
 export const RECONFIGURATION_FORMAT = 'concordat-handover';
@@ -100,7 +100,12 @@ export function reconfigurationStatement(
 }
 
 /** Returns the digest that the old banks sign. A recovery has its own hash domain, so neither kind passes for the other. */
-export const reconfigurationDigest = ({ predecessor, epoch, successor, recovery }: Reconfiguration): Uint8Array =>
+export const reconfigurationDigest = ({
+  predecessor,
+  epoch,
+  successor,
+  recovery,
+}: Reconfiguration): Uint8Array =>
   recovery
     ? recoveryDigest(predecessor, epoch, successor.consortiumId, recovery)
     : statementDigest(predecessor, reconfigurationStatement(epoch, successor));
@@ -185,7 +190,9 @@ export function checkReconfiguration(
     );
 }
 
-export const reconfigurationCodec = struct<Omit<Reconfiguration, 'successor' | 'recovery'> & { successor: Uint8Array }>({
+export const reconfigurationCodec = struct<
+  Omit<Reconfiguration, 'successor' | 'recovery'> & { successor: Uint8Array }
+>({
   predecessor: fixed(32, 'predecessor'),
   epoch: u53,
   successor: bytes(1 << 23, 'successor'),

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { expectVersion } from '../../crypto/encoding/versions.js';
@@ -34,6 +34,12 @@ export function folderWithSeal(results: string, epoch: number): string {
 
 /** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
+
+/** Returns the epochs that have a folder, pruned or not, in ascending order. */
+export function sealedEpochs(results: string): number[] {
+  const folders = [sealsFolder(results), results].flatMap(epochFolders);
+  return [...new Set(folders.map((folder) => Number(basename(folder))))].sort((a, b) => a - b);
+}
 
 /** The first member of the shape of a file that is written without a version. A later version will name itself. */
 export const IMPLIED_VERSION = { version: v.optional(v.literal(1)) };

@@ -1,4 +1,3 @@
-import { firstSkippedEpoch, MAX_RECOVERY_GAP, type Recovery } from '../../consortium/reconfiguration/recovery.js';
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
@@ -8,6 +7,11 @@ import {
   refuseReconfiguration,
   refuseRecovery,
 } from '../../consortium/reconfiguration/reconfiguration.js';
+import {
+  firstSkippedEpoch,
+  MAX_RECOVERY_GAP,
+  type Recovery,
+} from '../../consortium/reconfiguration/recovery.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, uint64 } from '../../crypto/encoding/bytes.js';
 import { hash } from '../../crypto/hashes/hash.js';

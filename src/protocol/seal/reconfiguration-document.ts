@@ -1,20 +1,20 @@
 // The JSON document of a signed reconfiguration, which a node stores as `EPOCH.succession.json`.
 
-import { isVoid, recoveryCodec } from '../../consortium/reconfiguration/recovery.js';
-import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { type ChainState, genesisChain, parentOf } from '../../consortium/manifest/chain.js';
 import type { DocumentError } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import {
   decodeReconfiguration,
-  RECONFIGURATION_FORMAT,
   encodeReconfiguration,
+  RECONFIGURATION_FORMAT,
   type Reconfiguration,
   reconfigurationCodec,
   refuseReconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
+import { isVoid, recoveryCodec } from '../../consortium/reconfiguration/recovery.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { checkSeal } from './check-seal.js';
@@ -50,7 +50,10 @@ export const reconfigurationDocument = (link: Reconfiguration, seal: unknown): o
  * Decodes the result of {@link reconfigurationDocument}. Only the successor manifest is verified.
  * @throws `DocumentError`, an encoding error, or the error of an invalid successor manifest
  */
-export function readReconfiguration(document: unknown, suite: Suite): { link: Reconfiguration; seal: unknown } {
+export function readReconfiguration(
+  document: unknown,
+  suite: Suite,
+): { link: Reconfiguration; seal: unknown } {
   expectDocumentVersion(document);
   const { format, version, succession, recovery, seal } = (document ?? {}) as Record<string, unknown>;
   const isRecovery = version === RECOVERY_VERSION && typeof recovery === 'string';
@@ -140,7 +143,10 @@ export function manifestInForce(
   let latest: Configuration = { manifest: trusted, chain: genesisChain(trusted) };
   // The claimed epochs only decide the order. A false one makes its document fail.
   for (const document of [...documents].sort((a, b) => rankOf(a) - rankOf(b))) {
-    const follow = (previous: Configuration) => ({ ...followReconfiguration(previous, document, suite), previous });
+    const follow = (previous: Configuration) => ({
+      ...followReconfiguration(previous, document, suite),
+      previous,
+    });
     latest = extendHistory(latest, document, follow, shown);
   }
   return configurationAt(latest, claimedEpoch(shown)).manifest;

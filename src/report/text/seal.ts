@@ -85,15 +85,34 @@ export function sealJson(manifest: Manifest, seal: VerifiedSeal): object {
   };
 }
 
-/**
- * Formats a verified seal for the terminal.
- * @param history the id of the genesis manifest and the first epoch of each successor; null if the chain of
- * manifests was not followed
- */
+/** The manifests that led to a document's own. */
+export interface ManifestSuccession {
+  /** The id of the genesis manifest, in hexadecimal. */
+  readonly genesis: string;
+  /** The first epoch of each successor. */
+  readonly reconfigurations: readonly number[];
+  /** Those of these epochs at which the consortium recovered. It is left out if there is none. */
+  readonly recoveries?: readonly number[];
+}
+
+/** Describes the manifests that led to a document's own, or nothing if they were not followed. */
+export function successionFacts(history: ManifestSuccession | null): Fact[] {
+  if (!history) return [];
+  const { genesis, reconfigurations, recoveries = [] } = history;
+  const steps = reconfigurations.map(
+    (epoch) => `${recoveries.includes(epoch) ? 'recovered at' : 'in'} epoch ${epoch}`,
+  );
+  return [
+    ['Genesis', genesis],
+    ['Succeeded', steps.join(', ') || 'not up to this epoch'],
+  ];
+}
+
+/** Formats a verified seal for the terminal. */
 export function sealLines(
   manifest: Manifest,
   seal: VerifiedSeal,
-  history: { genesis: string; reconfigurations: number[] } | null,
+  history: ManifestSuccession | null,
   paint: Paint,
 ): string[] {
   const evidence = seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`);
@@ -121,15 +140,7 @@ export function sealLines(
       'Partition',
       `index ${partition.index} of ${partition.count}: the seal says nothing about keys in other partitions`,
     ]);
-  if (history)
-    facts.push(
-      ['Genesis', history.genesis],
-      [
-        'Succeeded',
-        history.reconfigurations.map((epoch) => `in epoch ${epoch}`).join(', ') || 'not up to this epoch',
-      ],
-    );
-  return verdictLines(seal, facts, paint);
+  return verdictLines(seal, [...facts, ...successionFacts(history)], paint);
 }
 
 function verdictLines(

@@ -1,0 +1,67 @@
+/** `concordat verify --history`: verifies that the seals in a results folder form one chain, across all changes of manifest. */
+
+import { join } from 'node:path';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import { genesisConfiguration } from '../node/jobs/registry.js';
+import { folderWithSeal, sealedEpochs } from '../node/ledger/files.js';
+import { type ConsortiumConfiguration, configurationsUpTo } from '../node/service/reconfiguration.js';
+import { ConfigurationHistory } from '../protocol/seal/configuration-history.js';
+import { readSeal } from '../protocol/seal/documents.js';
+import { DRY_RUN_FACT, type Fact, headlinePage } from '../report/text/facts.js';
+import { asVerification } from '../report/text/not-verified.js';
+import { counted } from '../report/text/numbers.js';
+import { type ManifestSuccession, successionFacts } from '../report/text/seal.js';
+import { inputError, usageError } from '../system/errors.js';
+import { readJson } from '../system/input.js';
+import { followSuccessors, type Verified, type VerifyInput } from './verifier.js';
+
+/** Returns the manifests that led to a configuration. */
+export function successionOf(configuration: ConsortiumConfiguration): ManifestSuccession {
+  const [genesis, ...later] = configurationsUpTo(configuration);
+  const recoveries = later.filter(({ link }) => link?.recovery).map(({ chain }) => chain.epoch);
+  return {
+    genesis: toHex(genesis!.manifest.consortiumId),
+    reconfigurations: later.map(({ chain }) => chain.epoch),
+    ...(recoveries.length > 0 && { recoveries }),
+  };
+}
+
+/**
+ * Verifies every seal in the folder. The seals of each manifest must reach the one that its successor's link names.
+ * @throws `NOT_VERIFIED`, or `INPUT_UNREADABLE` if the folder lacks a seal before its last one
+ */
+export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
+  const { file: results, suite } = input;
+  if (genesis.schema.matching) usageError('--history verifies epochs, and matching has none');
+  const latest = followSuccessors(input, genesis) ?? genesisConfiguration(genesis);
+  const epochs = sealedEpochs(results);
+  if (epochs.length === 0) inputError(results, 'it is not a results folder with a sealed epoch');
+  const configurations = configurationsUpTo(latest);
+  for (const [i, { manifest, chain }] of configurations.entries()) {
+    const { link, chain: end } = configurations[i + 1] ?? {};
+    const history = new ConfigurationHistory(manifest, suite, chain);
+    for (const epoch of epochs.filter((each) => each >= chain.epoch && each < (end?.epoch ?? Infinity))) {
+      if (epoch > history.chain.epoch)
+        inputError(
+          results,
+          `it lacks the seal of epoch ${history.chain.epoch}: get it from another bank, or give the --successors that skip it`,
+        );
+      const file = join(folderWithSeal(results, epoch), 'seal.json');
+      const json = readJson(file);
+      asVerification(file, () => history.addEpoch({ seal: readSeal(json, manifest) }));
+    }
+    if (link) asVerification(results, () => history.reconfigure(link));
+  }
+  const { dryRun } = genesis;
+  const succession = successionOf(latest);
+  const facts: Fact[] = [
+    ...(dryRun ? [DRY_RUN_FACT] : []),
+    ['Chain', `${counted(epochs.length, 'seal')}, up to epoch ${epochs.at(-1)}`],
+    ...successionFacts(succession),
+  ];
+  return {
+    json: { valid: true, dryRun, seals: epochs.length, lastEpoch: epochs.at(-1), ...succession },
+    page: (paint) => headlinePage('✔ the history is valid', facts, paint),
+  };
+}
