@@ -1,6 +1,5 @@
 /** Reads a bank's results folder for the embedding program: whole epochs as objects, and receipts. */
 
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
@@ -16,6 +15,7 @@ import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
@@ -33,7 +33,7 @@ import {
 } from '../reconciliation/stored-result.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
-import { type ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, isSkipped } from '../service/reconfiguration.js';
 import type { EpochResult, RowChange } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });
@@ -77,11 +77,15 @@ export class ResultStore {
 
   /**
    * Returns the result of an epoch or, for null, the oldest result. Returns null if it has not been written yet.
+   * Epochs that a recovery has skipped are passed over.
    * @throws `RESULT_PRUNED`, `SCHEMA_MISMATCH`, `INPUT_UNREADABLE`
    */
   next(wanted: number | null): EpochResult | null {
     const epoch = wanted ?? this.#epochs()[0];
-    if (epoch === undefined || !this.#has(epoch)) return null;
+    if (epoch === undefined) return null;
+    if (isSkipped(this.latest(), epoch) && !existsSync(epochFolder(this.#folder, epoch)))
+      return this.next(epoch + 1);
+    if (!this.#has(epoch)) return null;
     const { manifest, seal, state } = this.#readSeal(epoch);
     const folder = epochFolder(this.#folder, epoch);
     // The rows are checked against the seal's root, which shows nothing unless the banks signed that root.
@@ -167,10 +171,12 @@ export class ResultStore {
 
   /**
    * Returns whether an epoch's folder exists.
-   * @throws `RESULT_PRUNED` if it never will, because a later one does
+   * @throws `RESULT_PRUNED` if it never will, because a later one does; `RESULT_UNAVAILABLE` if a recovery has skipped it
    */
   #has(epoch: number): boolean {
     if (existsSync(epochFolder(this.#folder, epoch))) return true;
+    if (isSkipped(this.latest(), epoch))
+      throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `a recovery has skipped epoch ${epoch}`);
     const next = this.#epochs().find((each) => each > epoch);
     if (next === undefined) return false;
     throw bankError(

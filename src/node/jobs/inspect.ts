@@ -16,7 +16,7 @@ import { expectDirectory, expectFile } from '../../system/output.js';
 import { facility } from '../../system/platform.js';
 import { expectProver } from '../epochs/proof-runner.js';
 import { readToken } from '../operator/access.js';
-import { hasJoinedEpoch } from '../reconciliation/connected-bank.js';
+import { earlierWithLog, hasJoinedEpoch } from '../reconciliation/connected-bank.js';
 import { expectFunction } from '../reconciliation/function-runner.js';
 import { readProgress } from '../reconciliation/result-writer.js';
 import {
@@ -39,6 +39,8 @@ import { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
   consentFile,
+  continuedConfiguration,
+  expectNotRetired,
   latestConfiguration,
   proposedConfiguration,
   readManifestFile,
@@ -74,6 +76,9 @@ export async function inspectNode(
       ? await checked.check('successors', () => latestConfiguration(first, successors, suite))
       : first;
   const consortium = latest && options.isStarting ? startingConfiguration(latest, checked) : latest;
+  // A node that is told of a loss records it first, and stops only when it has opened its store.
+  if (consortium && successors && !(options.isStarting && options.log === 'lost'))
+    await checked.check('successors', () => expectNotRetired(consortium, successors));
   if (consortium) checkProtocol(checked, consortium);
   checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
@@ -139,7 +144,8 @@ function startingConfiguration(
   { valid }: CheckedConfig,
 ): ConsortiumConfiguration {
   const { bank, replication } = valid;
-  const { manifest, previous } = latest;
+  const { manifest } = latest;
+  const previous = continuedConfiguration(latest);
   if (!bank || !previous || !replication?.machine || !manifest.hasTable) return latest;
   const isRemoved = manifest.indexOf(bank) < 0 && previous.manifest.indexOf(bank) >= 0;
   return isRemoved ? previous : latest;
@@ -208,7 +214,12 @@ async function checkLog(
       'directory',
       `${directory} has no log of the manifest in force, under which this bank has run: start once with --log lost`,
     );
-  else if (!log && !consortium.earlierEpochs.some((first) => hasLog(directory, first)))
+  else if (!log && consortium.link?.recovery)
+    checked.report(
+      'directory',
+      `${directory} has no log of the recovered manifest: finish \`concordat node recover --confirm\`; or, if that log is lost, start once with --log lost`,
+    );
+  else if (!log && !earlierWithLog(directory, consortium))
     checked.report(
       'directory',
       `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,

@@ -89,6 +89,5 @@ export function expectCanSucceed(before: Schema, after: Schema): void {
 export const genesisConfiguration = (manifest: Manifest): ConsortiumConfiguration => ({
   manifest,
   chain: genesisChain(manifest),
-  earlierEpochs: [],
   successionOf: ({ schema }) => kindOf(schema).succession,
 });

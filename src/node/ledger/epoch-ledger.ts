@@ -4,7 +4,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
-import type { Seal } from '../../protocol/seal/seal.js';
+import type { Seal, VerifiedSeal } from '../../protocol/seal/seal.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { epochFolder, epochFolders, folderWithSeal, readJsonAs, sealsFolder } from './files.js';
 import { Ledger } from './ledger.js';
@@ -68,13 +68,17 @@ export class EpochLedger extends Ledger<Manifest> {
 
   protected verifySeals() {
     const { suite } = this.options;
-    let next: string | undefined;
+    let last: VerifiedSeal | undefined;
     for (const [epoch, { manifest, seal }] of this.#epochs) {
       const checked = checkSeal(manifest, seal, suite);
-      if (this.#epochs.has(epoch - 1) && checked.parent !== next)
+      const follows = last?.epoch === epoch - 1 && !this.options.isSkipped?.(last.epoch);
+      if (follows && checked.parent !== last?.next)
         ledgerError(`epoch ${epoch} does not follow the one before`);
-      next = checked.next;
+      last = checked;
     }
-    return { seals: this.#epochs.size, expected: this.epoch + 1 };
+    let expected = 0;
+    for (let epoch = 0; epoch <= this.epoch; epoch++)
+      if (this.#epochs.has(epoch) || !this.options.isSkipped?.(epoch)) expected++;
+    return { seals: this.#epochs.size, expected };
   }
 }

@@ -20,7 +20,12 @@ import { hasLog, storeFolder } from '../service/config.js';
 import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
-import { openForwarding, tableEpochOf } from '../service/reconfiguration.js';
+import {
+  continuedConfiguration,
+  expectNotRetired,
+  openForwarding,
+  tableEpochOf,
+} from '../service/reconfiguration.js';
 import { RunStore } from '../storage/run-store.js';
 import { BankStore, basesPath, type LogState, type StoreOptions } from '../storage/store.js';
 import { progressIn, type ResultWriter } from './result-writer.js';
@@ -101,6 +106,7 @@ export async function openConnectedBank(
       succession: (from) => collector.onDeparted(from),
     },
     recover: async (opened) => {
+      expectNotRetired(consortium, config.successors);
       await recoverStore(opened, store, dependencies, setup.suite);
       await session.recover(opened);
     },
@@ -108,7 +114,7 @@ export async function openConnectedBank(
   }).finally(() => oprf?.share?.fill(0));
   const damaged = setAsidePath(basesPath(basesDirectory), 1);
   if (existsSync(damaged)) dependencies.log.write('warn', 'damaged bases set aside', { file: damaged });
-  const { previous } = consortium;
+  const previous = continuedConfiguration(consortium);
   let forwarding: PeerTransport | undefined;
   try {
     if (previous && previous.manifest.indexOf(bank) >= 0)
@@ -160,6 +166,15 @@ export function hasJoinedEpoch(directory: string, { manifest, chain }: Consortiu
   });
 }
 
+/** Returns the latest earlier configuration whose write-ahead log the bank has, looking back as far as the last recovery. */
+export function earlierWithLog(
+  directory: string,
+  consortium: ConsortiumConfiguration,
+): ConsortiumConfiguration | undefined {
+  const before = continuedConfiguration(consortium);
+  return before && !hasLog(directory, before.chain.epoch) ? earlierWithLog(directory, before) : before;
+}
+
 /**
  * Determines the expected state of a configuration's write-ahead log, if the operator did not state it. A
  * successor's log may start empty only if the predecessor's log records everything that the bank has signed.
@@ -170,8 +185,7 @@ export async function logStateOf(
   { directory, bank }: NodeConfig,
   consortium: ConsortiumConfiguration,
 ): Promise<LogState> {
-  let before = consortium.previous;
-  while (before && !hasLog(directory, before.chain.epoch)) before = before.previous;
+  const before = earlierWithLog(directory, consortium);
   if (!before || hasLog(directory, consortium.chain.epoch) || hasJoinedEpoch(directory, consortium))
     return 'existing';
   const { manifest, chain } = before;

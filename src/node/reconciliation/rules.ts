@@ -1,6 +1,9 @@
 import { isTable } from '../../data/schema/schema.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
-import { followReconfiguration, reconfigurationDocument } from '../../protocol/seal/reconfiguration-document.js';
+import {
+  followReconfiguration,
+  reconfigurationDocument,
+} from '../../protocol/seal/reconfiguration-document.js';
 import { asInput } from '../../system/errors.js';
 import type { ConsortiumRules } from '../service/consortium-rules.js';
 
@@ -17,7 +20,8 @@ export const TABLE_RULES: ConsortiumRules = {
       const next = asInput(file, () => followReconfiguration(previous, json, suite));
       const { manifest } = previous;
       const { seal } = json as { seal: unknown };
-      const verified = next.link.recovery?.lastSeal === null ? null : sealDocument(manifest, readSeal(seal, manifest));
+      const verified =
+        next.link.recovery?.lastSeal === null ? null : sealDocument(manifest, readSeal(seal, manifest));
       return { ...next, members: reconfigurationDocument(next.link, verified) };
     },
   },

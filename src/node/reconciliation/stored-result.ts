@@ -3,7 +3,6 @@
  * store and a version of its history of breaks, and likewise for the previous result, from which `changes.csv` starts.
  */
 
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { join, relative, resolve } from 'node:path';
 import * as v from 'valibot';
 import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
@@ -13,6 +12,7 @@ import type { Outcome } from '../../data/outcome/outcome.js';
 import { type EarlierResult, isComparable, type Result, resultListCodec } from '../../data/outcome/result.js';
 import { SketchKey } from '../../data/sketch/sketch-key.js';
 import { openBaseStore, type StoredBases } from '../../host/storage/base-store.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import type { ReportedOutcome } from '../../report/model/outcome-details.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';

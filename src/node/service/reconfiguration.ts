@@ -4,7 +4,6 @@
  * verifies and writes the files of that folder, and forwards a reconfiguration to banks that missed it.
  */
 
-import { claimsRecovery, extendHistory, RECOVERY_VERSION, reconfigurationDocument } from '../../protocol/seal/reconfiguration-document.js';
 import { join } from 'node:path';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
@@ -12,10 +11,10 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import {
   assembleReconfiguration,
-  encodeReconfiguration,
   RECONFIGURATION_FORMAT,
   type Reconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
+import { firstSkippedEpoch } from '../../consortium/reconfiguration/recovery.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
@@ -24,6 +23,12 @@ import { encodeFrame } from '../../host/transport/channels.js';
 import type { LinkEvent, Membership, PeerTransport } from '../../host/transport/types.js';
 import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
+import {
+  claimsRecovery,
+  extendHistory,
+  RECOVERY_VERSION,
+  reconfigurationDocument,
+} from '../../protocol/seal/reconfiguration-document.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError } from '../../system/errors.js';
@@ -36,8 +41,6 @@ import type { Node } from '../epochs/node.js';
 export interface ConsortiumConfiguration {
   readonly manifest: Manifest;
   readonly chain: ChainState;
-  /** The first epochs of all earlier configurations. */
-  readonly earlierEpochs: readonly number[];
   readonly previous?: ConsortiumConfiguration;
   /** The verified reconfiguration that led here, if the previous manifest had a table. */
   readonly link?: Reconfiguration | undefined;
@@ -71,7 +74,7 @@ export const consentFile = (
 
 /** Returns the file in which a node keeps a successor for which it may sign. A recovery needs it even after the consent is withdrawn. */
 export const offeredFile = (folder: string, consortiumId: Uint8Array): string =>
-  join(folder, 'offered', `${toHex(consortiumId)}.manifest.json`);
+  join(folder, `offered-${toHex(consortiumId)}.json`);
 
 /** Returns, in ascending order, the epochs E for which `folder` has a file `E.succession.json`. */
 export function reconfigurationEpochs(folder: string): number[] {
@@ -108,9 +111,23 @@ export const proposedConfiguration = (
   manifest: Manifest,
 ): ConsortiumConfiguration => ({ ...previous, manifest, previous, link: undefined });
 
-/** Returns the configuration that the last recovery brought into force, if there was one. */
-export const lastRecovered = (latest: ConsortiumConfiguration): ConsortiumConfiguration | undefined =>
-  configurationsUpTo(latest).findLast(({ link }) => link?.recovery);
+/**
+ * Returns the configuration from which a node carries its logs over, if there is one. After a recovery it has none: nothing is
+ * signed or forwarded under the retired manifest, and the new logs inherit nothing.
+ */
+export const continuedConfiguration = ({ previous, link }: ConsortiumConfiguration) =>
+  link?.recovery ? undefined : previous;
+
+/** Returns the first epoch after the last recovery, or 0 if there was none. */
+export const recoveredAt = (latest: ConsortiumConfiguration): number =>
+  configurationsUpTo(latest).findLast(({ link }) => link?.recovery)?.chain.epoch ?? 0;
+
+/** Returns whether a recovery has skipped an epoch. Such an epoch has no seal, or one on which the chain does not build. */
+export function isSkipped({ chain, link, previous }: ConsortiumConfiguration, epoch: number): boolean {
+  if (!previous || epoch >= chain.epoch) return false;
+  if (link?.recovery && epoch >= firstSkippedEpoch(link.recovery, previous.chain.epoch)) return true;
+  return isSkipped(previous, epoch);
+}
 
 /** Reads the reconfiguration files after an epoch, without verifying them. `retiredFor` is set for a {@link writeRetirement}. */
 export function reconfigurationsAfter(folder: string, after: number) {
@@ -137,13 +154,14 @@ export function writeRetirement(folder: string, epoch: number, code: string): vo
  * @throws `INPUT_UNREADABLE`
  */
 export function expectNotRetired({ chain }: ConsortiumConfiguration, folder: string): void {
-  for (const { file, json, retiredFor } of reconfigurationsAfter(folder, chain.epoch)) {
+  for (const { epoch, file, json, retiredFor } of reconfigurationsAfter(folder, 0)) {
     if (retiredFor)
       inputError(
         file,
         `this bank has retired its manifest for a recovery that is not complete: keep this file, and run \`concordat node recover --confirm ${retiredFor}\` again`,
       );
-    if (claimsRecovery(json)) inputError(file, 'a recovery has replaced the manifest: start the node again');
+    if (epoch > chain.epoch && claimsRecovery(json))
+      inputError(file, 'a recovery has replaced the manifest: start the node again');
   }
 }
 
@@ -161,8 +179,7 @@ export function latestConfiguration(
 ): ConsortiumConfiguration {
   let latest = known;
   for (const { epoch, file, json, retiredFor } of reconfigurationsAfter(folder, known.chain.epoch)) {
-    // The bank follows no other successor once it has retired a manifest.
-    if (retiredFor) break;
+    if (retiredFor) continue;
     latest = extendHistory(latest, json, (previous) => nextConfiguration(previous, json, file, suite), shown);
     if (latest.chain.epoch !== epoch) inputError(file, `it is of epoch ${latest.chain.epoch}`);
   }
@@ -194,8 +211,7 @@ export function nextConfiguration(
 ): ConsortiumConfiguration {
   const { successionOf } = previous;
   const { manifest, chain, link } = successionOf(previous.manifest).verify(previous, json, file, suite);
-  const earlierEpochs = [...previous.earlierEpochs, previous.chain.epoch];
-  return { manifest, chain, link, earlierEpochs, previous, successionOf };
+  return { manifest, chain, link, previous, successionOf };
 }
 
 /**

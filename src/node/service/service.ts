@@ -6,16 +6,18 @@
  * work and write its results, retries what has failed, and carries out reconfigurations.
  */
 
-import { matchesJson } from '../../consortium/manifest/documents.js';
+import { manifestDocument, matchesJson } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
+import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
 import { statSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
+import { replaceFile } from '../../system/output.js';
 import { monotonicTime, sleep, startTimer, wallTime } from '../../system/time.js';
 import { expectProver } from '../epochs/proof-runner.js';
 import { Monitor, type NodeStatus } from '../operator/monitor.js';
@@ -31,7 +33,9 @@ import { errorFields, type NodeLog } from './logger.js';
 import {
   type ConsortiumConfiguration,
   consentFile,
+  expectNotRetired,
   latestConfiguration,
+  offeredFile,
   proposedConfiguration,
   readManifestFile,
 } from './reconfiguration.js';
@@ -366,6 +370,10 @@ export class NodeService {
       consortium.successionOf(each).expectPossible?.(consortium.manifest.schema, manifest.schema);
     for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
     await this.#prepare(proposedConfiguration(consortium, manifest));
+    replaceFile(
+      offeredFile(this.#config.successors, manifest.consortiumId),
+      jsonText(manifestDocument(manifest)),
+    );
     return manifest;
   }
 
@@ -389,6 +397,7 @@ export class NodeService {
   async #switchConfiguration(): Promise<void> {
     const known = this.#next?.consortium ?? this.#consortium;
     const consortium = latestConfiguration(known, this.#config.successors, this.setup.suite);
+    if (consortium !== known) expectNotRetired(known, this.#config.successors);
     // The new manifest is in force even if this bank lacks its OPRF key share.
     if (consortium !== known) this.#next = { consortium, config: await this.#prepare(consortium, () => {}) };
     if (!this.#next) return;

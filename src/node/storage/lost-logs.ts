@@ -13,10 +13,11 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { jsonText } from '../../report/text/formats.js';
 import { existsSync, rmSync } from '../../system/files.js';
 import { replaceFile, SECRET_FILE } from '../../system/output.js';
-import { readChecksummed, withChecksum } from '../ledger/files.js';
+import { pathsIn, readChecksummed, withChecksum } from '../ledger/files.js';
 import { storeFolderNames, withStoresLocked } from './state-version.js';
 
 const LOST_FILE = 'lost.json';
@@ -46,6 +47,10 @@ export function readLostLogs(directory: string): LogName[] {
 export const lostLogsUpTo = (directory: string, firstEpoch: number): LogName[] =>
   readLostLogs(directory).filter((log) => typeof log === 'number' && log <= firstEpoch);
 
+/** Returns the folder of a new store until its recovery is complete. An abandoned attempt thus takes no epoch's name. */
+export const emptyStoreFolder = (directory: string, epoch: number, successor: Uint8Array): string =>
+  join(directory, `recovery-${epoch}-${toHex(successor)}`);
+
 /**
  * Lists all logs as lost, from the manifest with this first epoch on. A restored folder may have the store of a later
  * manifest than the node knows of yet.
@@ -53,6 +58,8 @@ export const lostLogsUpTo = (directory: string, firstEpoch: number): LogName[] =
  */
 export function recordLoss(directory: string, firstEpoch: number): Promise<void> {
   return withStoresLocked(directory, () => {
+    // The bank may have run under the successor since an empty store was backed up. The next write makes this durable.
+    for (const store of pathsIn(directory, /^recovery-/)) rmSync(store, { recursive: true });
     const stores = storeFolderNames(directory).map((name) => Number(name.slice('from-'.length)));
     writeLostLogs(directory, [firstEpoch, ...stores.filter((epoch) => epoch > firstEpoch), ...JOB_LOGS]);
   });

@@ -63,13 +63,13 @@ export const storeFolderNames = (directory: string): string[] =>
  * Does work on a state folder while no node can open its stores.
  * @throws `LOG_LOCKED` if a node runs on it
  */
-export async function withStoresLocked(directory: string, work: () => void | Promise<void>): Promise<void> {
+export async function withStoresLocked<T>(directory: string, work: () => T | Promise<T>): Promise<T> {
   const locks: FileLock[] = [];
   try {
     // The first lock excludes another caller, even from a folder that has no store yet.
     for (const name of ['.', ...storeFolderNames(directory)])
       locks.push(await FileLock.acquire(nodeFileSystem, join(directory, name, 'lock')));
-    await work();
+    return await work();
   } finally {
     for (const lock of locks) await lock.release();
   }

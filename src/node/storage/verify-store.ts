@@ -117,7 +117,7 @@ export async function verifyStore(options: StoreOptions, suite: Suite): Promise<
 }
 
 /** Wraps a file system so that it ignores writes. Opening a log would otherwise truncate a torn end. */
-function readOnly(fs: FileSystem): FileSystem {
+export function readOnly(fs: FileSystem): FileSystem {
   const nothing = async (): Promise<void> => {};
   return {
     makeDirectory: nothing,

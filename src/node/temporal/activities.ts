@@ -1,6 +1,5 @@
 /** The activities of a bank's workers. Temporal receives only the codes of errors, whose messages may quote a record. */
 
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
@@ -13,6 +12,7 @@ import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { sealOverSeals } from '../../protocol/seal/verify-documents.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput } from '../../system/errors.js';

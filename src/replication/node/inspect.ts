@@ -1,4 +1,3 @@
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { isTable } from '../../data/schema/schema.js';
 import { loadSqlite } from '../../host/storage/sqlite.js';
 import type { SideJob } from '../../node/service/consortium-rules.js';
@@ -9,14 +8,17 @@ import {
   isUsable,
 } from '../../node/service/inspection.js';
 import type { Job, JobContext } from '../../node/service/job.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
 import { ReplicationJob } from './job.js';
+import { logFirstEpoch } from './log-reconfiguration.js';
 import {
   expectReplicaIntact,
   hasReplica,
   loadMachine,
   markReplicaNew,
-  replicaFile,
+  type ReplicaFiles,
+  replicaFiles,
 } from './node-replication.js';
 
 /** The state machine of a log that orders only the banks' consents to a new manifest. */
@@ -44,23 +46,28 @@ async function inspectReplication({
   const { replication } = checked.valid;
   const file = replication?.machine;
   // Without a table, the manifest changes through the log, so a consortium that only takes decisions runs one too.
-  const first = replication && consortium && configurationAt(consortium, replication.firstEpoch ?? 0);
+  const first =
+    replication && consortium && configurationAt(consortium, logFirstEpoch(consortium, { replication }));
   const needsLog = first && !isTable(first.manifest.schema);
   if (!file && !needsLog) return (context) => new ReplicationJob(context, undefined);
   await checked.check('replication', loadSqlite);
-  await checkReplica(checked, options);
+  const { directory } = checked.valid;
+  if (directory && consortium) await checkReplica(checked, replicaFiles(directory, consortium), options);
   const machine = file ? await checked.check('replication.machine', () => loadMachine(file)) : NO_OPERATIONS;
   return (context) => new ReplicationJob(context, machine);
 }
 
 /** Checks that the replica's store is there, unless the operator has stated why it is not. */
-async function checkReplica(checked: CheckedConfig, { log, thorough }: InspectOptions): Promise<void> {
-  const { directory } = checked.valid;
-  if (directory && !log && !hasReplica(directory) && isUsable(checked, 'directory'))
+async function checkReplica(
+  checked: CheckedConfig,
+  files: ReplicaFiles,
+  { log, thorough }: InspectOptions,
+): Promise<void> {
+  if (!log && !hasReplica(files) && isUsable(checked, 'directory'))
     checked.report(
       'directory',
-      `${replicaFile(directory)} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
+      `${files.store} is missing or empty: start once with --log new if this bank has never run the replicated log, else with --log lost`,
     );
   // A node that starts finds this when it opens the store.
-  if (directory && thorough) await checked.check('directory', () => expectReplicaIntact(directory));
+  if (thorough) await checked.check('directory', () => expectReplicaIntact(files.store));
 }

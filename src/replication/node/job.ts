@@ -9,8 +9,8 @@ import type { ConsortiumConfiguration } from '../../node/service/reconfiguration
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import type { StateMachine } from '../core/operations/state-machine.js';
-import { expectLogCanFollow, expectNewManifest } from './log-reconfiguration.js';
-import { NodeReplication, replicaFile } from './node-replication.js';
+import { expectLogCanFollow, expectNewManifest, logFirstEpoch } from './log-reconfiguration.js';
+import { NodeReplication, replicaFiles } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
 import { measureReplica } from './replica-metrics.js';
 import { type ReplicationAccess, replicationRoutes } from './replication-api.js';
@@ -66,11 +66,11 @@ export class ReplicationJob implements Job {
    * Its log may then not be closed yet, and may need this bank.
    */
   unfinishedConfiguration(): ConsortiumConfiguration | null {
-    const { directory, replication } = this.context.setup.config;
-    const { previous, chain } = this.context.setup.consortium;
-    if (!this.machine || !previous || previous.chain.epoch < (replication?.firstEpoch ?? 0)) return null;
-    const hasNotSwitched = isBeforeSwitch(directory, previous.chain.epoch, chain.epoch);
-    return hasNotSwitched && existsSync(replicaFile(directory)) ? previous : null;
+    const { config, consortium } = this.context.setup;
+    const { previous, chain } = consortium;
+    if (!this.machine || !previous || previous.chain.epoch < logFirstEpoch(consortium, config)) return null;
+    const hasNotSwitched = isBeforeSwitch(config.directory, previous.chain.epoch, chain.epoch);
+    return hasNotSwitched && existsSync(replicaFiles(config.directory, consortium).store) ? previous : null;
   }
 
   async open({ service, transport, ...options }: OpenJobOptions): Promise<void> {

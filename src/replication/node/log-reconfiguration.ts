@@ -16,6 +16,7 @@ import { describePendingChange } from '../../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
+  recoveredAt,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
@@ -28,9 +29,15 @@ import { logReconfiguration } from './rules.js';
 /** The parts of a node's setup that its log needs. */
 type LogSetup = Pick<NodeSetup, 'config' | 'suite' | 'keyring'>;
 
+/** Returns the epoch from which the present log has run. Every recovery begins a new one. */
+export const logFirstEpoch = (
+  consortium: ConsortiumConfiguration,
+  { replication }: Pick<NodeConfig, 'replication'>,
+): number => Math.max(replication?.firstEpoch ?? 0, recoveredAt(consortium));
+
 /** Returns the manifests under which the log ran before this configuration, oldest first. */
 function predecessorsOf(consortium: ConsortiumConfiguration, config: NodeConfig): Manifest[] {
-  const firstEpoch = config.replication?.firstEpoch ?? 0;
+  const firstEpoch = logFirstEpoch(consortium, config);
   const earlier = configurationsUpTo(consortium).slice(0, -1);
   return earlier.filter(({ chain }) => chain.epoch >= firstEpoch).map(({ manifest }) => manifest);
 }

@@ -5,15 +5,21 @@
  * The replica keeps `replica.sqlite` in the state folder, and the decisions keep the folder `decisions`.
  */
 
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import type { LogError } from '../../host/storage/log-error.js';
 import { diskFailureOf } from '../../host/storage/sqlite.js';
 import type { SharedTransport } from '../../host/transport/channels.js';
+import { storeFolder } from '../../node/service/config.js';
 import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
-import { configurationsUpTo, reconfigurationEpochs } from '../../node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  configurationsUpTo,
+  reconfigurationEpochs,
+  recoveredAt,
+} from '../../node/service/reconfiguration.js';
 import { clearLostLogs, readLostLogs } from '../../node/storage/lost-logs.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
@@ -28,11 +34,26 @@ import { ReplicaHost } from './replica-host.js';
 import type { ReplicationAccess } from './replication-api.js';
 import { SqliteStore } from './sqlite/sqlite-store.js';
 
-const REPLACE_STORE =
-  'move the files replica.sqlite* out of the state folder, and start once with --log lost';
+const replaceAdvice = (store: string): string =>
+  `move the files ${basename(store)}* out of the state folder, and start once with --log lost`;
 
-/** Returns the path of the replica's store in a state folder. */
-export const replicaFile = (directory: string): string => join(directory, 'replica.sqlite');
+/** The paths of a replica's store, and of the files of which either records that it has never run. */
+export interface ReplicaFiles {
+  readonly store: string;
+  readonly markers: readonly string[];
+}
+
+/**
+ * Returns the files of the present log in a state folder. A recovery leaves the old log's store as it is, and marks the new
+ * one in the bank's new store, because the marker of `node init` would also call the decisions' log new.
+ */
+export function replicaFiles(directory: string, consortium: ConsortiumConfiguration): ReplicaFiles {
+  const first = recoveredAt(consortium);
+  return {
+    store: join(directory, first > 0 ? `replica-from-${first}.sqlite` : 'replica.sqlite'),
+    markers: [directory, storeFolder(directory, first)].map(newReplicaMarker),
+  };
+}
 
 /** Returns the path of the file by which `node init` records that the bank's replica has never run. */
 const newReplicaMarker = (directory: string): string => join(directory, 'replica.new');
@@ -46,17 +67,16 @@ export function markReplicaNew(directory: string): void {
  * Returns whether the state folder has a replica's store, or the record that none has run yet. A file that was
  * truncated to nothing is no store, although SQLite would open it as a new database.
  */
-export function hasReplica(directory: string): boolean {
-  const size = statSync(replicaFile(directory), { throwIfNoEntry: false })?.size ?? 0;
-  return size > 0 || existsSync(newReplicaMarker(directory));
+export function hasReplica({ store, markers }: ReplicaFiles): boolean {
+  const size = statSync(store, { throwIfNoEntry: false })?.size ?? 0;
+  return size > 0 || markers.some((marker) => existsSync(marker));
 }
 
 /**
  * Checks the replica's whole store. A store with a `-wal` file is not judged, because it may be in use.
  * @throws `SqliteError`
  */
-export async function expectReplicaIntact(directory: string): Promise<void> {
-  const file = replicaFile(directory);
+export async function expectReplicaIntact(file: string): Promise<void> {
   const size = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   if (size > 0 && !existsSync(`${file}-wal`)) (await SqliteStore.open(file)).close();
 }
@@ -105,17 +125,17 @@ export class NodeReplication implements ReplicationAccess {
    */
   static async open(options: ReplicationOptions): Promise<NodeReplication> {
     const replication = new NodeReplication(options);
+    const { store, markers } = replication.#files;
     try {
       await replication.#openDecisions();
       if (options.machine) await replication.#openReplica(options.machine);
-      rmSync(newReplicaMarker(options.dependencies.config.directory), { force: true });
+      for (const marker of markers) rmSync(marker, { force: true });
       return replication;
     } catch (error) {
       await replication.close();
-      const { directory } = options.dependencies.config;
       if (isConcordatError(error, 'STORE_CORRUPT'))
-        inputError(replicaFile(directory), `it is damaged: ${REPLACE_STORE}`, {}, { cause: error });
-      throw diskError(error, directory) ?? error;
+        inputError(store, `it is damaged: ${replaceAdvice(store)}`, {}, { cause: error });
+      throw diskError(error, store) ?? error;
     }
   }
 
@@ -135,6 +155,10 @@ export class NodeReplication implements ReplicationAccess {
       this.#store?.close();
       this.#store = null;
     }
+  }
+
+  get #files(): ReplicaFiles {
+    return replicaFiles(this.options.setup.config.directory, this.options.consortium);
   }
 
   /** The options that both hosts take to sign for this bank. */
@@ -170,8 +194,7 @@ export class NodeReplication implements ReplicationAccess {
   #replicaLogState(): 'new' | 'lost' | undefined {
     const { setup, consortium, isStatedNew } = this.options;
     const { directory } = setup.config;
-    const isNew =
-      !existsSync(replicaFile(directory)) && (isStatedNew || existsSync(newReplicaMarker(directory)));
+    const isNew = !existsSync(this.#files.store) && (isStatedNew || hasReplica(this.#files));
     // The state holds the batches that a readmitted bank signed before its removal, and its new store lacks them.
     if (isNew && wasReadmitted(consortium, setup.config)) return 'lost';
     if (!readLostLogs(directory).includes('replica')) return isNew ? 'new' : undefined;
@@ -183,7 +206,7 @@ export class NodeReplication implements ReplicationAccess {
     const { setup, consortium, secrets, dependencies, transports, links } = this.options;
     const { directory } = dependencies.config;
     const log = this.#replicaLogState();
-    this.#store = await SqliteStore.open(replicaFile(directory));
+    this.#store = await SqliteStore.open(this.#files.store);
     this.replica = await ReplicaHost.open({
       ...nodeReplicaSetup(setup, consortium, secrets),
       machine,
@@ -223,15 +246,15 @@ export class NodeReplication implements ReplicationAccess {
    * store. Any other cause needs the operator, and the epochs and decisions go on meanwhile.
    */
   #onReplicaFailure(failure: unknown): void {
-    const { log, fail, config } = this.options.dependencies;
-    const transient = diskError(failure, config.directory);
+    const { log, fail } = this.options.dependencies;
+    const transient = diskError(failure, this.#files.store);
     if (transient) {
       fail(transient);
       return;
     }
     this.reconfiguration = null;
     const { code, reason } = errorFields(failure);
-    const explained = `${reason}. At this node: ${adviceFor(code)}`;
+    const explained = `${reason}. At this node: ${adviceFor(code, this.#files.store)}`;
     this.failure = `the replicated log has stopped: ${explained}`;
     log.alert('error', 'log stopped', { code, reason: explained });
   }
@@ -269,11 +292,10 @@ export class NodeReplication implements ReplicationAccess {
 }
 
 /** Converts SQLite's error for a full or failing disk into one that the node waits out. Returns null for any other. */
-function diskError(error: unknown, directory: string): ConcordatError<LogError> | null {
+function diskError(error: unknown, path: string): ConcordatError<LogError> | null {
   const cause = diskFailureOf(error);
   if (!cause) return null;
   const { message } = error as Error;
-  const path = replicaFile(directory);
   const detail = { code: 'LOG_FAILED', path, operation: 'write', cause } as const;
   return new ConcordatError<LogError>(detail, `${path}: the disk is full or has failed (${message})`, {
     cause: error,
@@ -281,11 +303,11 @@ function diskError(error: unknown, directory: string): ConcordatError<LogError> 
 }
 
 /** Returns what the operator should do about a replica that stopped with this code. */
-function adviceFor(code: string): string {
+function adviceFor(code: string, store: string): string {
   if (code === 'ENTRY_UNKNOWN_SCHEMA')
     return 'install the state machine that the other banks run, and restart';
   if (code === 'STATE_DIVERGED')
-    return `make the state machine deterministic and equal at all banks; then stop, ${REPLACE_STORE}`;
+    return `make the state machine deterministic and equal at all banks; then stop, ${replaceAdvice(store)}`;
   if (code === 'REPLICA_ROLLED_BACK') return 'restart once with --log lost';
-  return `stop, ${REPLACE_STORE}`;
+  return `stop, ${replaceAdvice(store)}`;
 }
