@@ -1,7 +1,7 @@
 /** The subcommands of `concordat node` that set a node up and change a consortium's members or terms. */
 
 import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
@@ -35,8 +35,10 @@ import {
   storeFolder,
   strictSection,
 } from '../node/service/config.js';
+import type { Settings } from '../node/service/consortium-rules.js';
 import { readRecords } from '../node/service/data-source.js';
 import type { NodeSetup } from '../node/service/job.js';
+import { REPLACE_ADVICE } from '../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
@@ -50,21 +52,14 @@ import { withComplaintFile } from '../node/setup/complaint.js';
 import { writeConsent } from '../node/setup/consent.js';
 import { awaitFile, OTHER_SETUP, POLL_MS, runSetupExchange } from '../node/setup/exchange.js';
 import {
+  additionFolder,
   admissionFile,
-  invitationDocument,
   invitationFile,
+  invite,
   readInvitation,
 } from '../node/setup/invitation.js';
-import {
-  changedTerms,
-  changeName,
-  fingerprintOf,
-  type MembershipChange,
-  successorTerms,
-  type TermsChange,
-  tableTermsOf,
-  termsName,
-} from '../node/setup/membership.js';
+import type { ManifestChange } from '../node/setup/membership.js';
+import { fingerprintOf, successorTerms, tableTermsOf, termsName } from '../node/setup/membership.js';
 import {
   exchangePartitions,
   expectPortRanges,
@@ -72,13 +67,16 @@ import {
   partitionConfig,
   partitionsFile,
 } from '../node/setup/partitions.js';
+import { attemptFiles, recoveryName } from '../node/setup/recovery.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { expectNodeRuns, openStateFolder } from '../node/storage/state-version.js';
 import { BankStore } from '../node/storage/store.js';
+import { configurationAt } from '../protocol/seal/reconfiguration-document.js';
 import { consortiumLines, describeInheritance, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { jsonText } from '../report/text/formats.js';
 import { databaseUrl, isUrl } from '../sources/locate.js';
+import { readSchema } from '../sources/schema-file.js';
 import { inputError, usageError } from '../system/errors.js';
 import { expectPermissions, readJson } from '../system/input.js';
 import {
@@ -117,9 +115,9 @@ ${PASSWORD_HELP}`;
 
 const JOIN_HELP = `
 Prints the fingerprint of this bank's new keys. Send it to every member over a
-channel that authenticates you. Each member passes it to \`node add-bank\`. This
-command ends when the members' nodes have admitted this bank. You can stop it
-and run it again.
+channel that authenticates you. Each member passes it to \`node add-bank\` or
+\`node recover\`. This command ends when the members have admitted this bank.
+You can stop it and run it again.
 ${PASSWORD_HELP}`;
 
 const CHANGE_HELP = `
@@ -129,12 +127,14 @@ the node, and ends when the node has switched to it. You can stop it and run it
 again. Whatever the command does not name stays as it is, in place of any default.
 ${PASSWORD_HELP}`;
 
+/** Adds the options of every command that exchanges files with other banks. */
+export const exchanging = (command: Command): Command =>
+  command
+    .option('--exchange <folder>', 'the folder through which the banks exchange public files', 'exchange')
+    .option('--json', 'print the result as JSON');
+
 /** Adds `init`, `join`, `add-bank`, `remove-bank` and `change` to `concordat node`. */
 export function defineSetupCommands(node: Command): void {
-  const exchanging = (command: Command): Command =>
-    command
-      .option('--exchange <folder>', 'the folder through which the banks exchange public files', 'exchange')
-      .option('--json', 'print the result as JSON');
   const creating = (name: string): Command =>
     exchanging(
       addAllowanceOptions(node.command(name), 'those of --data')
@@ -193,22 +193,29 @@ export function defineSetupCommands(node: Command): void {
       'the fingerprint of its keys, received by another channel than the files',
     )
     .option('--role <name...>', 'roles from the manifest to give to that bank')
-    .action((bank: string, flags: ChangeFlags & { role?: string[] }) =>
-      changeManifest({ type: 'add', bank, roles: flags.role ?? [] }, flags),
+    .option('--replaces <bank>', 'also remove this bank, which need not take part')
+    .option(
+      '--schema <schema.json>',
+      'the new schema, if the present one names the replaced bank as an authority',
+    )
+    .action((bank: string, { fingerprint, address, replaces, ...flags }: AddFlags) =>
+      changeManifest({
+        ...flags,
+        add: [bank],
+        fingerprint: [fingerprint],
+        address: address === undefined ? [] : [address],
+        remove: replaces === undefined ? [] : [replaces],
+      }),
     );
   changing('remove-bank')
     .argument('<bank>', 'the name of that bank')
     .description('Remove a bank, which need not take part.')
     .option('--schema <schema.json>', 'the new schema, if the present one names that bank as an authority')
-    .action((bank: string, flags: ChangeFlags & { schema?: string }) =>
-      changeManifest({ type: 'remove', bank, schema: flags.schema }, flags),
-    );
+    .action((bank: string, flags: ChangeFlags) => changeManifest({ ...flags, remove: [bank] }));
   const change = changing('change')
     .description('Change the schema or other terms, with the same members.')
     .option('--schema <schema.json>', 'the new schema')
-    .action((flags: ChangeFlags & TermsChange['settings']) =>
-      changeManifest({ type: 'terms', settings: flags, spell: asOption }, flags),
-    );
+    .action(changeManifest);
   for (const { option } of Object.values(SETTINGS)) change.addOption(option());
 }
 
@@ -326,21 +333,23 @@ interface JoinFlags extends InitFlags {
   readonly machine?: string;
 }
 
+/** The settings that an invitation may have. It need not come from a member, so it names no file. */
+const invitedSettings = v.omit(v.strictObject(settingMembers), ['roles', 'ceremony']);
+
 /** Makes the successor manifest together with the members, waits until it is in force, and creates the node's folder. */
 async function joinConsortium(flags: JoinFlags): Promise<void> {
   const bank = expectName(flags.bank, '--bank');
   const machine = flags.machine && resolve(flags.machine);
   for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
-  const exchange = join(flags.exchange, changeName({ type: 'add', bank }));
-  const folder = new NewNodeFolder(flags, exchange);
+  const folder = new NewNodeFolder(flags, additionFolder(flags.exchange, bank));
   const suite = defaultSuite(await loadBls());
   const secrets = await folder.openKeys(suite);
   try {
     const fingerprint = fingerprintOf(bank, publicKeys(suite.bls, secrets));
     warn(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
-    const file = invitationFile(exchange);
+    const file = invitationFile(folder.exchange.exchange);
     const invitation = await awaitFile(file, () => readInvitation(file, suite), warn);
-    const { inForce, roles, peers, transport, epochs, services } = invitation;
+    const { inForce, change, peers, transport, epochs, services } = invitation;
     const isInvited = transport !== 'tls' || Object.hasOwn(peers, bank);
     if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
     // The invitation never names code to run, because it need not come from a member.
@@ -352,15 +361,22 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
       );
     if (flags.data && !kindOf(inForce.manifest.schema).takesRecords)
       usageError('--data: the consortium runs no epochs');
-    const { ids, ...terms } = successorTerms(inForce.manifest, { type: 'add', bank, roles }, fingerprint);
+    const { settings, recoverFrom } = change;
+    if (!v.is(invitedSettings, settings)) inputError(file, 'its settings are invalid');
+    const add = { ...change.add, [bank]: fingerprint };
+    const { ids, ...terms } = successorTerms(inForce.manifest, { ...change, add, settings, spell: asOption });
     showPrivacyNotice({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
-    const { oprf, schema } = inForce.manifest;
+    const { oprf } = inForce.manifest;
     // Members refuse an outsized allowance, and a change of members cannot name one. A later manifest can raise it.
     const allowance = oprf
-      ? Math.min(await ownAllowance(flags, schema), usualLimit(oprf.allowances))
+      ? Math.min(await ownAllowance(flags, terms.agreed.schema), usualLimit(oprf.allowances))
       : undefined;
+    const among = recoverFrom
+      ? folder.recoveryExchange(recoverFrom)
+      : { ...folder.exchange, remedy: `${REPLACE_ADVICE}, and then run this command again` };
+    const { exchange } = among;
     const manifest = await withComplaintFile(exchange, () =>
-      runSetupExchange(terms, { ...folder.exchange, ids, allowance }, secrets, suite),
+      runSetupExchange(terms, { ...among, ids, allowance }, secrets, suite),
     );
 
     const admission = admissionFile(exchange);
@@ -436,6 +452,18 @@ class NewNodeFolder {
     this.exchange = { bank, files, shares: sharesBeside(files.keystore), exchange, onStatus: warn, progress };
     this.#config = partitions ? partitionsFile(out) : config;
     this.#limit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
+  }
+
+  /** Returns this bank's side of the exchange in a recovery, which can be attempted again with the same keys. */
+  recoveryExchange(epoch: number): NewNodeFolder['exchange'] {
+    const { bank } = this.flags;
+    const exchange = join(this.flags.exchange, recoveryName(epoch));
+    const published = bankFiles(join(exchange, `${bank}.keystore.json`)).keys;
+    return {
+      ...this.exchange,
+      exchange,
+      files: attemptFiles(join(this.path, recoveryName(epoch)), bank, published),
+    };
   }
 
   /** Generates the bank's keystore, or opens that of an interrupted run. The caller must erase the secrets. */
@@ -572,78 +600,131 @@ function expectNoLostLog(config: string): void {
     );
 }
 
-interface ChangeFlags extends JsonFlag {
+/** The options that describe a change of manifest. The lists `add`, `fingerprint` and `address` have the same order. */
+export interface ChangeFlags extends JsonFlag, Settings {
   readonly config: string;
   readonly exchange: string;
   readonly lostShare?: boolean;
+  readonly add?: readonly string[];
+  readonly fingerprint?: readonly string[];
+  readonly address?: readonly string[];
+  readonly role?: readonly string[];
+  readonly remove?: readonly string[];
+  readonly schema?: string;
+}
+
+interface AddFlags extends Omit<ChangeFlags, 'fingerprint' | 'address'> {
+  readonly fingerprint: string;
   readonly address?: string;
-  readonly fingerprint?: string;
+  readonly replaces?: string;
+}
+
+/** Returns a digest that a person has typed, without spaces and in lower case. */
+export function typedDigest(text: string, option: string, command: string): string {
+  const digest = text.replaceAll(/\s/g, '').toLowerCase();
+  if (!/^[\da-f]{64}$/.test(digest))
+    usageError(`${option} must be the 64 hexadecimal digits that \`concordat node ${command}\` prints`);
+  return digest;
+}
+
+/** Returns the change that the options describe. */
+export function changeOf(flags: ChangeFlags): ManifestChange {
+  const { add = [], fingerprint = [], remove = [], role = [], schema } = flags;
+  for (const bank of [...add, ...remove]) expectName(bank, 'the bank');
+  if (fingerprint.length !== new Set(add).size)
+    usageError('give one --fingerprint for each bank that is added');
+  if (add.length > 0 && (flags.roles ?? flags.ceremony))
+    usageError('--add excludes --roles and --ceremony: change them afterwards, with `concordat node change`');
+  if (add.length === 0 && role.length > 0) usageError('--role requires --add');
+  return {
+    add: Object.fromEntries(
+      add.map((bank, i) => [bank, typedDigest(fingerprint[i] ?? '', '--fingerprint', 'join')]),
+    ),
+    remove,
+    roles: role,
+    schema: schema === undefined ? undefined : readSchema(schema),
+    settings: Object.fromEntries(Object.entries(flags).filter(([name]) => name in SETTINGS)),
+    spell: asOption,
+  };
 }
 
 /** Makes the successor manifest together with the other banks, hands it to the node, and waits until it is in force. */
-async function changeManifest(change: MembershipChange | TermsChange, flags: ChangeFlags): Promise<void> {
-  if (change.type !== 'terms') expectName(change.bank, 'the bank');
-  else if (!['schema', ...Object.keys(SETTINGS)].some((name) => name in change.settings))
+async function changeManifest(flags: ChangeFlags): Promise<void> {
+  const change = changeOf(flags);
+  const [added] = Object.keys(change.add);
+  const [removed] = change.remove;
+  if (!added && !removed && !change.schema && Object.keys(change.settings).length === 0)
     usageError('name what is to change, such as --schema or --delta');
-  const fingerprint = flags.fingerprint?.replaceAll(/\s/g, '').toLowerCase();
-  if (fingerprint !== undefined && !/^[\da-f]{64}$/.test(fingerprint))
-    usageError('--fingerprint must be the 64 hexadecimal digits that `concordat node join` prints');
-  if (flags.address !== undefined && !parseHostPort(flags.address)) usageError('--address must be host:port');
   const { setup, problems } = await inspectNode(flags.config, { embedded: true }, keystoreTerminal);
   if (!setup) usageError(problems.map(formatProblem).join('; '));
   const { config, consortium } = setup;
-  const name = change.type === 'terms' ? termsName(consortium.manifest, change) : changeName(change);
+  const name = folderName(consortium.manifest, change);
   const exchange = join(flags.exchange, name);
-  const isChanged = ({ manifest }: ConsortiumConfiguration): boolean =>
-    change.type === 'terms'
-      ? name === termsName(manifest, { ...change, settings: {} })
-      : manifest.indexOf(change.bank) >= 0 === (change.type === 'add');
   let inForce = consortium;
   try {
     // A repeated command finds that the last reconfiguration has made the change, and only reports it.
-    if (!isChanged(consortium)) {
-      const manifest = await signSuccessor(setup, change, { ...flags, exchange }, fingerprint);
+    if (!isMade(consortium, change)) {
+      const manifest = await signSuccessor(setup, change, flags, name);
       setup.keyring.erase();
       inForce = await awaitSwitch(setup, manifest);
-    } else if (change.type !== 'terms' && (!consortium.previous || isChanged(consortium.previous)))
-      usageError(`${change.bank} is ${change.type === 'add' ? 'already' : 'not'} a member`);
+    }
   } finally {
     setup.keyring.erase();
   }
   let advice = 'these terms are in force; check your export with `concordat node check`';
-  if (change.type === 'remove')
-    advice = `the nodes refuse ${change.bank} from now on; you may remove it from "peers" in ${flags.config}`;
-  if (change.type === 'add') {
+  if (removed)
+    advice = `the nodes refuse ${removed} from now on; you may remove it from "peers" in ${flags.config}`;
+  if (added) {
     createFolder(exchange);
     const reconfiguration = readJson(reconfigurationFile(config.successors, inForce.chain.epoch));
     writeFile(admissionFile(exchange), jsonText(reconfiguration));
-    advice = `send ${admissionFile(exchange)} to ${change.bank}, which then starts its node`;
+    advice = `send ${admissionFile(exchange)} to ${added}, which then starts its node${removed ? `; ${advice}` : ''}`;
   }
   printConsortium(flags, inForce, { bank: config.bank, config: flags.config }, advice);
 }
 
-/** Checks a change, invites an added bank, and runs the three rounds. Returns the successor manifest. */
-async function signSuccessor(
-  { config, consortium, keyring, suite }: NodeSetup,
-  change: MembershipChange | TermsChange,
-  flags: ChangeFlags,
-  fingerprint: string | undefined,
-): Promise<Manifest> {
-  const { bank, keys } = config;
-  const { exchange, address, lostShare } = flags;
-  if (change.type !== 'terms' && change.bank === bank)
-    usageError(`${bank} is this bank: the banks that stay run this command`);
-  if (change.type !== 'terms' && config.epochs.follow.includes(change.bank))
-    usageError(`first remove ${change.bank} from "epochs.follow" in ${flags.config}`);
-  if (change.type === 'add' && (config.transport !== 'tls') !== (address === undefined))
-    usageError(
-      address ? `--address has no effect with the transport ${config.transport}` : '--address is required',
+/** Returns the name of the folder for a change's files, such as `add-north`. */
+function folderName(inForce: Manifest, change: ManifestChange): string {
+  const [added] = Object.keys(change.add);
+  if (added) return additionFolder('.', added);
+  return change.remove.length > 0 ? `remove-${change.remove[0]}` : termsName(inForce, change);
+}
+
+/** Returns whether the terms of a change are in force, or the last reconfiguration has made its change of members. */
+function isMade({ manifest, previous }: ConsortiumConfiguration, change: ManifestChange): boolean {
+  const added = Object.keys(change.add);
+  if (added.length + change.remove.length === 0)
+    return (
+      termsName(manifest, change) === termsName(manifest, { ...change, schema: undefined, settings: {} })
     );
-  const { ids, ...terms } =
-    change.type === 'terms'
-      ? changedTerms(consortium.manifest, change)
-      : successorTerms(consortium.manifest, change, fingerprint);
-  expectNodeRuns(config.directory, terms.agreed.protocol);
+  const before = previous?.manifest ?? manifest;
+  const isOnlyIn = (one: Manifest, other: Manifest) => (bank: string) =>
+    one.indexOf(bank) >= 0 && other.indexOf(bank) < 0;
+  return added.every(isOnlyIn(manifest, before)) && change.remove.every(isOnlyIn(before, manifest));
+}
+
+/** Checks that this bank's node could run after a change, and tells the operator what it means. Returns the added banks' addresses. */
+export async function reviewChange(
+  { config, consortium: { manifest } }: Pick<NodeSetup, 'config' | 'consortium'>,
+  change: ManifestChange,
+  { add = [], address = [], config: file }: ChangeFlags,
+): Promise<Record<string, string>> {
+  for (const bank of change.remove) {
+    if (bank === config.bank) usageError(`${bank} is this bank: the banks that stay run this command`);
+    if (config.epochs.follow.includes(bank))
+      usageError(`first remove ${bank} from "epochs.follow" in ${file}`);
+  }
+  const { ids, ...terms } = successorTerms(manifest, change);
+  if (config.transport !== 'tls' && address.length > 0)
+    usageError(`--address has no effect with the transport ${config.transport}`);
+  if (config.transport === 'tls' && address.length !== add.length)
+    usageError('--address is required, once for each bank that is added');
+  const addresses = Object.fromEntries(address.map((each, i) => [add[i]!, each]));
+  for (const [bank, each] of Object.entries(addresses)) {
+    if (!parseHostPort(each)) usageError('--address must be host:port');
+    const other = ids.find((id) => id !== bank && (addresses[id] ?? config.peers[id]) === each);
+    if (other) usageError(`--address is that of ${other}`);
+  }
   // Without a module, a program may pass the function to `openBank`, which this command cannot check.
   if (existsSync(config.reconcileFunction))
     await expectFunction(terms.agreed, undefined, config.reconcileFunction);
@@ -651,51 +732,56 @@ async function signSuccessor(
     warn(
       `${config.reconcileFunction} is not there: the node needs it, unless your program passes the function`,
     );
-  if (change.type === 'terms') showPrivacyNotice({ ...terms.agreed, banks: consortium.manifest.banks });
-  const inheritance = describeInheritance(
-    consortium.manifest.body,
-    tableTermsOf(consortium.manifest, ids, terms),
-  );
-  if (inheritance) warn(`the sealed table ${inheritance}`);
+  if (change.schema || Object.keys(change.settings).length > 0)
+    showPrivacyNotice({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
+  const inheritance = describeInheritance(manifest.body, tableTermsOf(manifest, ids, terms));
+  if (inheritance && !change.recoverFrom) warn(`the sealed table ${inheritance}`);
+  return addresses;
+}
+
+/** Checks a change, invites an added bank, and runs the three rounds in the folder `name`. Returns the successor manifest. */
+async function signSuccessor(
+  setup: NodeSetup,
+  change: ManifestChange,
+  flags: ChangeFlags,
+  name: string,
+): Promise<Manifest> {
+  const { config, consortium, keyring, suite } = setup;
+  const { bank, keys } = config;
+  const addresses = await reviewChange(setup, change, flags);
+  const { ids, ...terms } = successorTerms(consortium.manifest, change);
+  expectNodeRuns(config.directory, terms.agreed.protocol);
+  const exchange = join(flags.exchange, name);
   // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
-  const own = join(config.successors, `${basename(exchange)}-after-${consortium.chain.epoch}`);
+  const own = join(config.successors, `${name}-after-${consortium.chain.epoch}`);
   for (const folder of [own, exchange]) createFolder(folder);
   deferSignals(interrupted);
-  if (change.type === 'add') {
-    const peers = { ...config.peers };
-    if (address) {
-      const other = consortium.manifest.banks.find(({ id }) => peers[id] === address);
-      if (other) usageError(`--address is that of ${other.id}`);
-      addPeer(flags.config, change.bank, address);
-      peers[change.bank] = address;
-    }
-    writeFile(
-      invitationFile(exchange),
-      jsonText(invitationDocument({ ...config, peers }, consortium, change.roles)),
-    );
-    warn(`send ${invitationFile(exchange)} to ${change.bank}, unless another member has`);
-  }
+  addPeers(flags.config, addresses);
+  invite({ ...setup, exchange: flags.exchange, onStatus: warn }, change, addresses);
   const among = {
     bank,
     ids,
     exchange,
-    lostShare,
+    lostShare: flags.lostShare,
     files: bankFiles(join(own, `${bank}.keystore.json`)),
     shares: sharesBeside(keys.keystore),
     onStatus: warn,
     progress: progressOn(process.stderr),
+    remedy: REPLACE_ADVICE,
   };
   const secrets = await keyring.secretsOf(consortium);
   return withComplaintFile(exchange, () => runSetupExchange(terms, among, secrets, suite));
 }
 
-/** Adds a bank's address to `node.json`, and keeps the file's layout and permissions. */
-function addPeer(file: string, bank: string, address: string): void {
-  const text = readFileSync(file, 'utf8');
-  const { mode } = statSync(file);
-  const formattingOptions = { insertSpaces: true, tabSize: 2 };
-  replaceFile(file, applyEdits(text, modify(text, ['peers', bank], address, { formattingOptions })));
-  chmodSync(file, mode);
+/** Adds banks' addresses to `node.json`, and keeps the file's layout and permissions. */
+export function addPeers(file: string, addresses: Readonly<Record<string, string>>): void {
+  for (const [bank, address] of Object.entries(addresses)) {
+    const text = readFileSync(file, 'utf8');
+    const { mode } = statSync(file);
+    const formattingOptions = { insertSpaces: true, tabSize: 2 };
+    replaceFile(file, applyEdits(text, modify(text, ['peers', bank], address, { formattingOptions })));
+    chmodSync(file, mode);
+  }
 }
 
 /**
@@ -715,7 +801,7 @@ async function awaitSwitch(
   for (; ; await sleep(POLL_MS)) {
     const first = reconfigurationEpochs(successors).find((epoch) => epoch > consortium.chain.epoch);
     if (first !== undefined) {
-      const inForce = latestConfiguration(consortium, successors, suite, first);
+      const inForce = configurationAt(latestConfiguration(consortium, successors, suite), first);
       if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
       usageError(
         'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
@@ -725,7 +811,8 @@ async function awaitSwitch(
   }
 }
 
-const interrupted = (signal: string): string =>
+/** Returns the message for a setup that a signal has stopped. */
+export const interrupted = (signal: string): string =>
   `concordat: stopped by ${signal}; the setup is not finished: keep all files, and run the same command again\n`;
 
 function createFolder(folder: string): void {
@@ -733,7 +820,8 @@ function createFolder(folder: string): void {
   makeDirectory(folder);
 }
 
-function printConsortium(
+/** Prints the configuration in force, and what the operator does next. */
+export function printConsortium(
   flags: JsonFlag,
   inForce: ConsortiumConfiguration,
   { bank, config }: { bank: string; config: string },

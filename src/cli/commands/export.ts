@@ -1,4 +1,3 @@
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
@@ -11,6 +10,7 @@ import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { latestListFile, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { SIGNERS_FILE, signersPathOf, wholeTableFiles } from '../../report/files/tree-file.js';
 import { outcomeFiles } from '../../report/outcome-files.js';

@@ -17,6 +17,7 @@ import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import { openLogger } from '../node-logger.js';
+import { defineRecover } from '../node-recover.js';
 import { defineSetupCommands } from '../node-setup.js';
 import { wholeNumber } from '../options.js';
 import { type JsonFlag, printJson, printLines, warn } from '../output.js';
@@ -71,6 +72,7 @@ export function define(command: Command): void {
     .option('--json', 'print the result as JSON')
     .action(topUp);
   defineSetupCommands(command);
+  defineRecover(command);
 }
 
 async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: string }): Promise<void> {

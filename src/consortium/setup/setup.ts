@@ -342,11 +342,24 @@ export function signManifest(
     setupError({ code: 'SETUP_SHARE_MISMATCH', bank: own.id }, `the share of ${own.id} is not its own`);
   if (body.oprf && !(share && isShareOf(body.oprf, body.banks.indexOf(entry), share)))
     dkgError({ code: 'OPRF_KEY_NOT_OWN', bank: own.id }, `${own.id} has no share of this OPRF key`);
+  return signBody(body, own.id, secrets, suite);
+}
+
+/**
+ * Signs a body that the bank has already checked.
+ * @throws `SETUP_BANK_UNKNOWN`, `SETUP_KEYS_CHANGED`
+ */
+export function signBody(
+  body: ManifestBody,
+  id: string,
+  secrets: BankSecrets,
+  suite: Suite,
+): ManifestSignature {
   const consortiumId = manifestDigest(body);
   const signature = secrets.sign(consortiumId, suite.identity);
-  if (!suite.identity.verify(entry.identity, consortiumId, signature))
-    setupError({ code: 'SETUP_KEYS_CHANGED', bank: own.id }, `the keystore is not that of ${own.id}`);
-  return { id: own.id, consortiumId, signature };
+  if (!suite.identity.verify(entryOf(body, id).identity, consortiumId, signature))
+    setupError({ code: 'SETUP_KEYS_CHANGED', bank: id }, `the keystore is not that of ${id}`);
+  return { id, consortiumId, signature };
 }
 
 /**

@@ -5,12 +5,13 @@
 import { join } from 'node:path';
 import { type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { type Manifest, type ManifestBody, manifestDigest } from '../../consortium/manifest/manifest.js';
 import { allowanceNotice } from '../../consortium/manifest/profile.js';
 import { dkgOf, keySharingOf } from '../../consortium/setup/manifest-proposal.js';
 import {
   assembleManifest,
   buildManifestBody,
+  type ManifestSignature,
   proposeManifest,
   revealShare,
   type SetupKeys,
@@ -40,11 +41,14 @@ import { banksOfOtherProfile, type ProposedTerms, proofTerms } from './terms.js'
 /** The interval at which a folder is checked for the files of other banks. */
 export const POLL_MS = 200;
 
+/** The number of polls in one round after which the operator is told how to go on without a bank. */
+const POLLS_BEFORE_REMEDY = 25;
+
 /** The reason that is reported for an existing file of a different setup. */
 export const OTHER_SETUP = 'it belongs to another setup; all banks must start again in empty folders';
 
 /** One bank's view of the exchange. */
-interface Exchange {
+export interface Exchange {
   readonly bank: string;
   /** The names of all banks. */
   readonly ids: readonly string[];
@@ -60,6 +64,10 @@ interface Exchange {
   /** Receives a line whenever the files to send or to wait for change. */
   readonly onStatus: (line: string) => void;
   readonly progress: CeremonyProgress;
+  /** The way to go on if a bank never answers. It is reported with the banks that are awaited. */
+  readonly remedy?: string | undefined;
+  /** Is called with the manifest's id before the bank first signs it. */
+  readonly beforeSigning?: (consortiumId: Uint8Array) => void;
 }
 
 /** The terms of the manifest to make: the content of consortium.json, or those of the manifest in force. */
@@ -124,7 +132,18 @@ export async function runSetupExchange(
   const body = buildManifestBody(proposal, reveals);
   const sharing = keySharingOf(proposal, reveals);
   const share = sharing ? shares.receive(body, sharing, predecessor) : undefined;
-  const signed = signatureDocument(signManifest(body, opened, secrets, suite, share));
+  return exchangeSignatures(body, among, () => signManifest(body, opened, secrets, suite, share), suite);
+}
+
+/** Runs the last round, in which the banks sign a manifest's body, and returns the manifest. */
+export async function exchangeSignatures(
+  body: ManifestBody,
+  among: Exchange,
+  sign: () => ManifestSignature,
+  suite: Suite,
+): Promise<Manifest> {
+  if (!existsSync(among.files.signature)) among.beforeSigning?.(manifestDigest(body));
+  const signed = signatureDocument(sign());
   return assembleManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
 }
 
@@ -153,26 +172,37 @@ export async function awaitFile<T>(
  * Publishes a document and waits for those of all banks. The copy next to the bank's keystore is written
  * first and never replaced, so that the bank cannot reveal its share for a second proposal.
  */
-async function round<K extends 'keys' | 'reveal' | 'signature', T extends { readonly id: string }>(
-  { bank, ids, files, exchange, onStatus }: Exchange,
+function round<K extends 'keys' | 'reveal' | 'signature', T extends { readonly id: string }>(
+  among: Exchange,
   kind: K,
   document: object,
   take: (document: Extract<SetupDocument, { kind: K }>, file: string) => T,
 ): Promise<T[]> {
-  const fileOf = (id: string): string => bankFiles(join(exchange, `${id}.keystore.json`))[kind];
-  for (const path of [files[kind], fileOf(bank)]) writeOnce(path, document, OTHER_SETUP);
+  const fileOf = (id: string): string => bankFiles(join(among.exchange, `${id}.keystore.json`))[kind];
+  for (const path of [among.files[kind], fileOf(among.bank)]) writeOnce(path, document, OTHER_SETUP);
+  return awaitBanks(among, fileOf, (file, id) => {
+    const read = take(readSetupFile(file, [kind]), file);
+    return read.id === id ? read : inputError(file, `it belongs to ${read.id}`);
+  });
+}
+
+/** Waits until `read` accepts the file of every bank, and returns its results in the order of the banks. */
+export async function awaitBanks<T>(
+  { bank, ids, onStatus, remedy }: Pick<Exchange, 'bank' | 'ids' | 'onStatus' | 'remedy'>,
+  fileOf: (id: string) => string,
+  read: (file: string, id: string) => T,
+): Promise<T[]> {
   const taken = new Map<string, T>();
+  let polls = 0;
   for (let reported = ''; ; await sleep(POLL_MS)) {
     const missing: string[] = [];
     for (const id of ids.filter((each) => !taken.has(each))) {
       try {
-        const read = take(readSetupFile(fileOf(id), [kind]), fileOf(id));
-        if (read.id !== id) inputError(fileOf(id), `it belongs to ${read.id}`);
-        taken.set(id, read);
+        taken.set(id, read(fileOf(id), id));
       } catch (error) {
         // The file may be only half copied, so it is read again at the next poll.
         if (!isConcordatError(error)) throw error;
-        missing.push(existsSync(fileOf(id)) ? failureLine(error) : fileOf(id));
+        missing.push(`${id} (${existsSync(fileOf(id)) ? failureLine(error) : fileOf(id)})`);
       }
     }
     const send = `send ${fileOf(bank)} to all`;
@@ -181,6 +211,7 @@ async function round<K extends 'keys' | 'reveal' | 'signature', T extends { read
     const isNews = missing.length > 0 ? line !== reported : reported === '' && ids.length > 1;
     if (isNews) onStatus(line);
     if (missing.length === 0) return ids.map((id) => taken.get(id)!);
+    if (remedy && ++polls === POLLS_BEFORE_REMEDY) onStatus(remedy);
     reported = line;
   }
 }

@@ -6,10 +6,16 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { hexOf, hexUpTo, integerIn } from '../../consortium/manifest/document-shapes.js';
 import { manifestDocument, readManifest } from '../../consortium/manifest/documents.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { asInput } from '../../system/errors.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { decode, encode } from '../../crypto/encoding/encoding.js';
+import { schemaCodec } from '../../data/schema/schema.js';
+import { jsonText } from '../../report/text/formats.js';
+import { asInput, asOutput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
 import { genesisConfiguration } from '../jobs/registry.js';
 import {
   address,
@@ -20,12 +26,14 @@ import {
   replicationSchema,
   strictSection,
 } from '../service/config.js';
+import type { NodeSetup } from '../service/job.js';
 import {
   type ConsortiumConfiguration,
   configurationsUpTo,
   nextConfiguration,
   reconfigurationFile,
 } from '../service/reconfiguration.js';
+import type { ManifestChange } from './membership.js';
 
 const FORMAT = 'concordat-invitation';
 
@@ -41,9 +49,22 @@ const invitationSchema = strictSection({
   transport: configSchema.entries.transport,
   epochs: strictSection({ cron: epochsSchema.entries.cron, timezone: epochsSchema.entries.timezone }),
   logFirstEpoch: replicationSchema.entries.firstEpoch,
+  /** The rest of the change, unless it only adds the invited bank. */
+  change: v.optional(
+    strictSection({
+      add: v.record(v.string(), hexOf(32)),
+      remove: v.array(v.string()),
+      schema: v.optional(hexUpTo(1 << 22)),
+      settings: v.unknown(),
+      recoverFrom: v.optional(integerIn(1)),
+    }),
+  ),
   genesis: v.unknown(),
   reconfigurations: v.array(v.unknown(), 'must be a list'),
 });
+
+/** Returns the folder for the files with which a bank is added. */
+export const additionFolder = (exchange: string, bank: string): string => join(exchange, `add-${bank}`);
 
 /** Returns the path of the invitation in the exchange folder of a change. */
 export const invitationFile = (exchange: string): string => join(exchange, 'invitation.json');
@@ -51,12 +72,34 @@ export const invitationFile = (exchange: string): string => join(exchange, 'invi
 /** Returns the path at which members publish the signed reconfiguration for the joining bank. */
 export const admissionFile = (exchange: string): string => join(exchange, 'reconfiguration.json');
 
-/** Returns the invitation that a member writes for a bank that gets these roles. */
-export function invitationDocument(
+/**
+ * Writes an invitation for each bank that a change adds.
+ * @param addresses the addresses of those banks
+ * @throws `OUTPUT_FAILED`
+ */
+export function invite(
+  member: Pick<NodeSetup, 'config' | 'consortium'> & {
+    readonly exchange: string;
+    onStatus(line: string): void;
+  },
+  change: ManifestChange,
+  addresses: Readonly<Record<string, string>>,
+): void {
+  const config = { ...member.config, peers: { ...member.config.peers, ...addresses } };
+  for (const bank of Object.keys(change.add)) {
+    const folder = additionFolder(member.exchange, bank);
+    asOutput(folder, () => makeDirectory(folder));
+    replaceFile(invitationFile(folder), jsonText(invitationDocument(config, member.consortium, change)));
+    member.onStatus(`send ${invitationFile(folder)} to ${bank}, unless another member has`);
+  }
+}
+
+function invitationDocument(
   config: NodeConfig,
   inForce: ConsortiumConfiguration,
-  roles: readonly string[],
+  { add, remove, roles, schema, settings, recoverFrom }: ManifestChange,
 ): object {
+  const change = { add, remove, schema: schema && toHex(encode(schemaCodec, schema)), settings, recoverFrom };
   const [genesis, ...later] = configurationsUpTo(inForce);
   const configured = { decisions: config.replication, log: config.replication?.machine };
   return {
@@ -68,18 +111,30 @@ export function invitationDocument(
     transport: config.transport,
     epochs: { cron: config.epochs.cron, timezone: config.epochs.timezone },
     logFirstEpoch: config.replication?.firstEpoch,
+    change: remove.length > 0 || schema || recoverFrom ? change : undefined,
     genesis: manifestDocument(genesis!.manifest),
     reconfigurations: later.map(({ chain }) => readJson(reconfigurationFile(config.successors, chain.epoch))),
   };
 }
 
 /**
- * Reads an invitation, and verifies the chain of manifests in it.
+ * Reads an invitation, and verifies the chain of manifests in it. The caller must validate the settings of its change.
  * @throws `INPUT_UNREADABLE`, `USAGE_INVALID`
  */
 export function readInvitation(file: string, suite: Suite) {
   const invitation = new CheckedFile(file, invitationSchema).orThrow();
   let inForce = genesisConfiguration(asInput(file, () => readManifest(invitation.genesis, suite)));
   for (const json of invitation.reconfigurations) inForce = nextConfiguration(inForce, json, file, suite);
-  return { ...invitation, inForce };
+  const { schema, ...rest } = invitation.change ?? {
+    add: {},
+    remove: [],
+    settings: {},
+    recoverFrom: undefined,
+  };
+  const change = {
+    ...rest,
+    roles: invitation.roles,
+    schema: schema && asInput(file, () => decode(schemaCodec, schema)),
+  };
+  return { ...invitation, inForce, change };
 }

@@ -1,13 +1,13 @@
 /**
- * Adding a bank to a consortium, removing one, and changing its terms. The banks of the successor manifest run the
+ * Adding banks to a consortium, removing some, and changing its terms. The banks of the successor manifest run the
  * three rounds of the setup again. Each derives the terms from its own copy of the manifest in force, so that only
  * what its operator asked for can change on the way.
  */
 
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { NEWEST_PROTOCOL, protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
-import { expectTerms } from '../../consortium/manifest/terms.js';
 import type { TableTerms } from '../../consortium/reconfiguration/inheritance.js';
 import type { SetupKeys } from '../../consortium/setup/setup.js';
 import { equalBytes, joinBytes, toHex, utf8 } from '../../crypto/encoding/bytes.js';
@@ -15,111 +15,119 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { sha256 } from '../../crypto/hashes/sha256.js';
 import type { BankPublicKeys } from '../../crypto/keys/keys.js';
 import { trustedBanks } from '../../data/schema/field.js';
+import { isTable, type Schema } from '../../data/schema/schema.js';
 import { usageError } from '../../system/errors.js';
-import { expectCanSucceed } from '../jobs/registry.js';
 import type { Settings, Spelling } from '../service/consortium-rules.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
 import type { AgreedSettings } from './exchange.js';
-import { proposedTerms, readTableSchema } from './terms.js';
+import { proposedTerms } from './terms.js';
 
-/** A change of a consortium's members. A bank that is added gets the named roles of the manifest. */
-export type MembershipChange =
-  | { readonly type: 'add'; readonly bank: string; readonly roles: readonly string[] }
-  | {
-      readonly type: 'remove';
-      readonly bank: string;
-      /**
-       * The file of a new schema, which is needed to remove an authority. A change of terms beforehand would need
-       * the signature of the bank that is to be removed.
-       */
-      readonly schema?: string | undefined;
-    };
-
-/** A change of the schema, given as a file, or of other settings. The members stay. */
-export interface TermsChange {
-  readonly type: 'terms';
-  readonly settings: Settings & { readonly schema?: string };
+/** A change of a consortium's members and terms. Whatever it does not name stays as it is. */
+export interface ManifestChange {
+  /** The fingerprint that the keys of each added bank must have, by its name. */
+  readonly add: Readonly<Record<string, string>>;
+  readonly remove: readonly string[];
+  /** The roles of the manifest that the added banks get. */
+  readonly roles: readonly string[];
+  /** The new schema. Removing an authority needs one, because a change of terms beforehand would need that bank's signature. */
+  readonly schema?: Schema | undefined;
+  readonly settings: Settings;
   readonly spell: Spelling;
+  /** The successor's first epoch, if the change is a recovery. */
+  readonly recoverFrom?: number | undefined;
 }
-
-/** Returns the name of the folder for a change's files, such as `add-north`. */
-export const changeName = ({ type, bank }: Pick<MembershipChange, 'type' | 'bank'>): string =>
-  `${type}-${bank}`;
 
 /** Returns the digest of a bank's name and long-term public keys in hexadecimal, for people to compare. */
 export const fingerprintOf = (id: string, { bls, identity, vrf, x25519 }: BankPublicKeys): string =>
   toHex(hash('bank-keys', utf8(id), bls, identity, vrf, x25519));
 
 /**
- * Returns the banks and the terms of the successor. It keeps the parameters, the OPRF limits, the roles, the proof
- * keys and, unless the change names another, the schema. If the consortium tolerated as many Byzantine banks as
- * possible, it still does.
- * @param fingerprint the fingerprint that the keys of an added bank must have
- * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, or the errors of `expectTerms`
+ * Returns the banks and the terms of the successor. If the consortium tolerated as many Byzantine banks as possible, it still
+ * does. A recovery starts empty, with a new OPRF key, and under a protocol version that has recoveries.
+ * @throws as `proposedTerms`
  */
 export function successorTerms(
   inForce: Manifest,
-  change: MembershipChange,
-  fingerprint?: string,
+  change: ManifestChange,
 ): { readonly ids: readonly string[] } & AgreedSettings {
-  const { protocol, name, parameters, proofs, oprf } = inForce.body;
-  const file = change.type === 'remove' ? change.schema : undefined;
-  const schema = file === undefined ? inForce.schema : readTableSchema(file);
-  expectCanSucceed(inForce.schema, schema);
-  if (change.type === 'remove' && schema.fields.flatMap(trustedBanks).includes(change.bank))
-    usageError(`${change.bank} is an authority in the schema: give --schema with one that does not name it`);
-  const before = inForce.banks.map(({ id }) => id);
-  const ids = change.type === 'add' ? [...before, change.bank] : before.filter((id) => id !== change.bank);
+  const { schema = inForce.schema, settings, spell } = change;
+  const isRecovery = change.recoverFrom !== undefined;
+  const ids = successorBanks(inForce, change);
   const most = maxFaults(ids.length);
-  const faults = inForce.faults === maxFaults(inForce.size) ? most : Math.min(inForce.faults, most);
-  const terms = { protocol, name, faults, schema, parameters, profile: inForce.profile };
-  expectTerms(terms, ids);
-  const roles = successorRoles(inForce, change, ids);
+  const defaults = {
+    faults: inForce.faults === maxFaults(inForce.size) ? most : Math.min(inForce.faults, most),
+    protocol: isRecovery && !protocolRules(inForce.protocol).hasRecovery ? NEWEST_PROTOCOL : inForce.protocol,
+  };
+  const banks = ids.map((id) => ({ id }));
+  const terms = proposedTerms({ ...defaults, ...settings }, { schema, banks, predecessor: inForce, spell });
+  if (isRecovery && !(protocolRules(terms.protocol).hasRecovery && isTable(schema)))
+    usageError(`a recovery needs a schema with a key, and protocol ${defaults.protocol} or later`);
+  const roles = settings.roles === undefined && successorRoles(inForce, change, ids);
+  const { proofs } = terms;
   const contributors = proofs?.contributors.map((phase) => phase.filter((id) => ids.includes(id)));
   return {
     ids,
     inForce,
-    settings: {},
+    settings,
     agreed: {
       ...terms,
-      ...(oprf && { oprf: {} }),
       ...(roles && { roles }),
       ...(proofs && { proofs: { ...proofs, contributors: contributors! } }),
+      ...(isRecovery && { emptyStart: true }),
     },
-    keysProblem: (keys) => keysProblem(inForce, keys, fingerprint),
+    // Under a new schema every row is evaluated again anyway, and a new key starts with a full budget to pay for that.
+    newKey: isRecovery || !equalBytes(schema.digest, inForce.schema.digest),
+    keysProblem: (keys) => keysProblem(inForce, keys, change.add[keys.id]),
   };
 }
 
-/**
- * Returns the banks and the terms of a successor that keeps whatever the change does not name.
- * @throws as `proposedTerms`
- */
-export function changedTerms(inForce: Manifest, { settings, spell }: TermsChange) {
-  const { banks } = inForce;
-  const ids = banks.map(({ id }) => id);
-  const schema = settings.schema === undefined ? inForce.schema : readTableSchema(settings.schema);
-  const agreed = proposedTerms(settings, { schema, banks, predecessor: inForce, spell });
-  // Under a new schema every row is evaluated again anyway, and a new key starts with a full budget to pay for that.
-  const newKey = !equalBytes(schema.digest, inForce.schema.digest);
-  return {
-    ids,
-    inForce,
-    settings,
-    agreed,
-    newKey,
-    keysProblem: (keys: SetupKeys) => keysProblem(inForce, keys),
-  };
+/** Checks the banks that a change names, and returns the names of the successor's. */
+function successorBanks(
+  inForce: Manifest,
+  { add, remove, schema = inForce.schema, recoverFrom }: ManifestChange,
+): string[] {
+  const added = Object.keys(add).sort();
+  for (const bank of added) if (inForce.indexOf(bank) >= 0) usageError(`${bank} is already a member`);
+  for (const bank of remove) {
+    if (inForce.indexOf(bank) < 0) usageError(`${bank} is not a member`);
+    if (schema.fields.flatMap(trustedBanks).includes(bank))
+      usageError(`${bank} is an authority in the schema: give --schema with one that does not name it`);
+  }
+  const staying = inForce.banks.map(({ id }) => id).filter((id) => !remove.includes(id));
+  if (recoverFrom !== undefined && staying.length < inForce.quorum)
+    usageError(
+      `a recovery needs ${inForce.quorum} of the ${inForce.size} old banks, and only ${staying.length} would stay`,
+    );
+  if (inForce.oprf && maxFaults(staying.length + added.length) === 0)
+    usageError(
+      `the private profile needs four banks: ${recoverFrom === undefined ? REPLACE_ADVICE : 'admit a new one with --add'}`,
+    );
+  return [...staying, ...added];
 }
+
+/** Returns the bytes of a successor's terms apart from its schema, which banks compare before they exchange keys. */
+function termsBytes({ agreed: { schema: _, ...agreed }, settings }: AgreedSettings): Uint8Array {
+  const { ceremony, provingTime, provenRows } = settings;
+  return utf8(JSON.stringify([agreed, ceremony !== undefined, provingTime, provenRows]));
+}
+
+const shortDigest = (...parts: Uint8Array[]): string => toHex(sha256(joinBytes(parts))).slice(0, 12);
 
 /**
  * Returns the name of the folder for a change of terms. It has a digest of the resulting terms, so banks that ask for
  * different ones never meet, and a mistyped command leaves nothing to clean up.
  */
-export function termsName(inForce: Manifest, change: TermsChange): string {
-  const { schema, ...agreed } = changedTerms(inForce, change).agreed;
-  const { ceremony, provingTime, provenRows } = change.settings;
-  const rest = utf8(JSON.stringify([agreed, ceremony !== undefined, provingTime, provenRows]));
-  return `terms-${toHex(sha256(joinBytes([inForce.consortiumId, schema.digest, rest]))).slice(0, 12)}`;
+export function termsName(inForce: Manifest, change: ManifestChange): string {
+  const terms = successorTerms(inForce, change);
+  return `terms-${shortDigest(inForce.consortiumId, terms.agreed.schema.digest, termsBytes(terms))}`;
 }
+
+/** Returns a digest by which banks notice that they gave different options. It is the same for all partitions of a table. */
+export const changeDigest = (
+  terms: AgreedSettings,
+  ids: readonly string[],
+  { schema }: ManifestChange,
+): string => shortDigest(termsBytes(terms), utf8(JSON.stringify(ids)), schema?.digest ?? new Uint8Array());
 
 /** Returns the terms that decide whether a successor keeps the table, before any keys have been exchanged. */
 export function tableTermsOf(
@@ -136,15 +144,15 @@ export function tableTermsOf(
 }
 
 /** Returns the roles of the manifest in force, with the banks given by their positions in `ids`. */
-function successorRoles({ banks, body }: Manifest, change: MembershipChange, ids: readonly string[]) {
+function successorRoles({ banks, body }: Manifest, change: ManifestChange, ids: readonly string[]) {
   const names = (body.roles ?? []).map(({ name }) => name);
-  const granted = change.type === 'add' ? change.roles : [];
+  const granted = change.roles;
   const known = names.length > 0 ? `there are ${names.join(', ')}` : 'it has no roles';
   for (const name of granted)
     if (!names.includes(name)) usageError(`--role: the manifest has no role ${name}; ${known}`);
   return body.roles?.map((role) => {
     const holders = role.banks.map((index) => banks[index]!.id);
-    if (granted.includes(role.name)) holders.push(change.bank);
+    if (granted.includes(role.name)) holders.push(...Object.keys(change.add).sort());
     return { ...role, banks: holders.map((id) => ids.indexOf(id)).filter((index) => index >= 0) };
   });
 }

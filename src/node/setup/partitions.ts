@@ -18,7 +18,7 @@ import { readJson } from '../../system/input.js';
 import { epochFolder } from '../ledger/files.js';
 import { parseHostPort } from '../service/config.js';
 import { writeOnce } from './bank-files.js';
-import { awaitFile, OTHER_SETUP } from './exchange.js';
+import { awaitBanks, OTHER_SETUP } from './exchange.js';
 
 const summaryShape = v.strictObject({ bank: v.string(), count: integerIn(1), consortiumId: v.string() });
 
@@ -82,10 +82,8 @@ export async function exchangePartitions(
 ): Promise<Manifest[]> {
   const fileOf = (id: string): string => join(exchange, `${id}.partitions.json`);
   writeOnce(fileOf(bank), signPartitions(first, secrets), OTHER_SETUP);
-  onStatus(`send ${fileOf(bank)} to all`);
   const digests = partitionBodies(first).map((body) => toHex(manifestDigest(body)));
-  const readSignatures = (id: string): unknown[] => {
-    const file = fileOf(id);
+  const readSignatures = (file: string, id: string): unknown[] => {
     const list = readJson(file);
     const isOf = (json: unknown, partition: number): boolean => {
       const document = asInput(file, () => readSetupDocument(json));
@@ -96,8 +94,9 @@ export async function exchangePartitions(
       inputError(file, `it is not the list of ${id}'s signatures on these ${digests.length} partitions`);
     return list;
   };
-  const signatures: unknown[] = [];
-  for (const { id } of first.banks)
-    signatures.push(...(await awaitFile(fileOf(id), () => readSignatures(id), onStatus)));
-  return assemblePartitions(first, signatures);
+  const ids = first.banks.map(({ id }) => id);
+  return assemblePartitions(
+    first,
+    (await awaitBanks({ bank, ids, onStatus }, fileOf, readSignatures)).flat(),
+  );
 }

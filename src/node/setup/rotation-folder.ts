@@ -20,6 +20,7 @@ import { readJson } from '../../system/input.js';
 import { makeDirectory, SECRET_FILE, writeNewFiles } from '../../system/output.js';
 import { fileOfBank, readShare } from '../oprf/share-file.js';
 import { successorKeystore } from '../service/config.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
 import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import { readSetupFile, writeOnce } from './bank-files.js';
 import { writeConsent } from './consent.js';
@@ -190,7 +191,8 @@ export class RotationFolder {
     const { folder } = this.paths;
     const ids = this.rotation.banks.map(({ id }) => id);
     const missing = ids.filter((id) => !existsSync(fileOfBank(folder, id, kind)));
-    if (missing.length > 0) inputError(folder, `no ${kind} yet from ${missing.join(', ')}`);
+    if (missing.length > 0)
+      inputError(folder, `no ${kind} yet from ${missing.join(', ')}; ${REPLACE_ADVICE}`);
     return ids.map((id) => fileOfBank(folder, id, kind));
   }
 }

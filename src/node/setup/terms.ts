@@ -47,7 +47,7 @@ export const readTableSchema = (file: string | undefined): Schema =>
 
 /**
  * Applies the defaults to the settings, and checks all that can be checked without the banks' keys. The defaults of a
- * successor are the terms of its predecessor, whose banks it must have.
+ * successor are the terms of its predecessor. The roles and proof terms that it inherits refer to the predecessor's banks.
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, or the errors of `expectTerms`
  */
 export function proposedTerms(settings: Settings, context: NewConsortium): ProposedTerms {
@@ -55,7 +55,7 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
   const before = predecessor?.body;
   const { faults = before?.faults ?? maxFaults(banks.length), name = before?.name ?? schema.name } = settings;
   if (predecessor) expectCanSucceed(predecessor.schema, schema);
-  kindOf(schema).expectSettings?.(settings, context);
+  kindOf(schema).expectSettings?.({ ...settings, name: settings.name ?? before?.name }, context);
   const profile =
     settings.profile ?? predecessor?.profile ?? kindOf(schema).defaultProfile ?? DEFAULT_PROFILE;
   if (profile === 'shared' && predecessor?.profile === 'private')

@@ -1,15 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { asOption } from '../../../src/cli/settings.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { NO_TABLE } from '../../../src/data/schema/schema.js';
 import type { Settings } from '../../../src/node/service/consortium-rules.js';
 import {
-  changedTerms,
   fingerprintOf,
+  type ManifestChange,
   successorTerms,
   termsName,
 } from '../../../src/node/setup/membership.js';
-import { Folder } from '../../cli/folder.js';
 import { KEYS, MANIFEST, newKeys } from '../service/world.js';
 
 /** Returns the test manifest with other members in its body. The terms depend on nothing that is signed. */
@@ -20,30 +21,40 @@ function manifestWith(changes: Partial<Manifest['body']>): Manifest {
     body,
     consortiumId: MANIFEST.consortiumId,
     size: body.banks.length,
+    quorum: quorum(body.banks.length, body.faults),
+    indexOf: (bank: string) => body.banks.findIndex(({ id }) => id === bank),
     profile: body.oprf ? 'private' : 'shared',
   } as unknown as Manifest;
 }
 
 const banksNamed = (ids: string) => [...ids].map((id) => ({ ...MANIFEST.banks[0]!, id }));
-const add = (bank: string, ...roles: string[]) => ({ type: 'add', bank, roles }) as const;
+const changeOf = (change: Partial<ManifestChange>): ManifestChange => ({
+  add: {},
+  remove: [],
+  roles: [],
+  settings: {},
+  spell: asOption,
+  ...change,
+});
+const add = (bank: string, ...roles: string[]) => changeOf({ add: { [bank]: '' }, roles });
 
 describe('the terms after a change of members', () => {
   it.each([
     { ids: 'abcdef', faults: 1, change: add('g'), expected: 2 },
     { ids: 'abcdefghi', faults: 1, change: add('j'), expected: 1 },
-    { ids: 'abcdefg', faults: 2, change: { type: 'remove', bank: 'g' } as const, expected: 1 },
+    { ids: 'abcdefg', faults: 2, change: changeOf({ remove: ['g'] }), expected: 1 },
   ])('have f = $expected if $ids had f = $faults', ({ ids, faults, change, expected }) => {
     const inForce = manifestWith({ banks: banksNamed(ids), faults });
     expect(successorTerms(inForce, change).agreed.faults).toBe(expected);
   });
 
   it('keep the protocol version in force, whichever is the newest', () => {
-    const inForce = manifestWith({ protocol: 7, banks: banksNamed('abcde') });
-    for (const change of [add('f'), { type: 'remove', bank: 'e' } as const])
-      expect(successorTerms(inForce, change).agreed.protocol).toBe(7);
+    const older = manifestWith({ protocol: 8, banks: banksNamed('abcde') });
+    for (const change of [add('f'), changeOf({ remove: ['e'] })])
+      expect(successorTerms(older, change).agreed.protocol).toBe(8);
+    const inForce = manifestWith({ protocol: 7 });
     // This release cannot make a manifest of that version, but it must not choose another unasked.
-    const change = (settings: Settings) =>
-      changedTerms(inForce, { type: 'terms', settings, spell: asOption });
+    const change = (settings: Settings) => successorTerms(inForce, changeOf({ settings }));
     expect(() => change({ delta: 5 })).toThrow('not protocol 7');
     expect(change({ protocol: 8 }).agreed.protocol).toBe(8);
   });
@@ -59,12 +70,12 @@ describe('the terms after a change of members', () => {
     const inForce = manifestWith({ roles: [role] });
     const holders = ({ ids, agreed }: ReturnType<typeof successorTerms>) =>
       agreed.roles![0]!.banks.map((bank) => ids[bank]);
-    expect(holders(successorTerms(inForce, { type: 'remove', bank: 'a' }))).toEqual(['c']);
+    expect(holders(successorTerms(inForce, changeOf({ remove: ['a'] })))).toEqual(['c']);
     expect(holders(successorTerms(inForce, add('e')))).toEqual(['a', 'c']);
     expect(holders(successorTerms(inForce, add('e', 'payer')))).toEqual(['a', 'c', 'e']);
   });
 
-  it('lose an authority only together with a schema that does not name it', ({ onTestFinished }) => {
+  it('lose an authority only together with a schema that does not name it', () => {
     const definition = (...authority: string[]) => ({
       name: 'names',
       version: 1,
@@ -72,13 +83,9 @@ describe('the terms after a change of members', () => {
       key: ['id'],
       fields: { id: { type: 'string' }, name: { type: 'string', resolve: { authority } } },
     });
-    const folder = new Folder();
-    onTestFinished(() => folder.remove());
     const inForce = manifestWith({ schema: parseSchema(definition('a', 'b')) });
-    const remove = (bank: string, next?: object) => {
-      if (next) folder.write('next.json', next);
-      return successorTerms(inForce, { type: 'remove', bank, schema: next && folder.at('next.json') });
-    };
+    const remove = (bank: string, next?: object) =>
+      successorTerms(inForce, changeOf({ remove: [bank], schema: next && parseSchema(next) }));
     expect(remove('c').agreed.schema).toBe(inForce.schema);
     expect(() => remove('b')).toThrow('b is an authority in the schema: give --schema');
     expect(() => remove('b', definition('b'))).toThrow('b is an authority');
@@ -88,7 +95,7 @@ describe('the terms after a change of members', () => {
 
   it('accept only the keys of the manifest in force, and those with the fingerprint', () => {
     const joining = newKeys('e').published;
-    const { keysProblem } = successorTerms(MANIFEST, add('e'), fingerprintOf('e', joining));
+    const { keysProblem } = successorTerms(MANIFEST, changeOf({ add: { e: fingerprintOf('e', joining) } }));
     expect([keysProblem!(joining), keysProblem!(KEYS[0]!.published)]).toEqual([null, null]);
     expect(keysProblem!(newKeys('e', 'impostor').published)).toMatch(/fingerprint/);
     expect(keysProblem!(newKeys('a', 'impostor').published)).toMatch(/not those of a/);
@@ -96,25 +103,30 @@ describe('the terms after a change of members', () => {
 });
 
 describe('a change of terms', () => {
-  const change = (settings: Settings) => ({ type: 'terms', settings, spell: asOption }) as const;
+  const change = (settings: Settings) => changeOf({ settings });
   const parameters = { statistics: 'on', delta: 250, maxDifferences: 999, disclosureRateLimit: 7 } as const;
   const shared = manifestWith({ parameters });
-  const { oprf } = changedTerms(shared, change({ profile: 'private' })).agreed;
+  const { oprf } = successorTerms(shared, change({ profile: 'private' })).agreed;
   const secret = manifestWith({ parameters, oprf: { ...oprf, version: 1 } as never });
 
   it('keeps whatever it does not name', () => {
     const kept = { name: 'Seven', faults: 1, roles: [], proofs: { maxRows: 5 } as never };
     const inForce = manifestWith({ ...secret.body, ...kept, banks: banksNamed('abcdefg') });
-    expect(changedTerms(inForce, change({ delta: 500 }))).toMatchObject({
+    expect(successorTerms(inForce, change({ delta: 500 }))).toMatchObject({
       newKey: false,
       agreed: { ...kept, profile: 'private', parameters: { ...parameters, delta: 500 } },
     });
   });
 
+  it('keeps the name of a consortium without a table', () => {
+    const inForce = manifestWith({ schema: NO_TABLE, name: 'Payments' });
+    expect(successorTerms(inForce, change({ delta: 500 })).agreed.name).toBe('Payments');
+  });
+
   it('closes the statistics on the way to private, and refuses the way back', () => {
-    expect(changedTerms(shared, change({ profile: 'private' })).agreed.parameters.statistics).toBe('none');
-    expect(() => changedTerms(secret, change({ profile: 'shared' }))).toThrow('and so are its successors');
-    expect(() => changedTerms(secret, change({ faults: 0 }))).toThrow('private protects nothing');
+    expect(successorTerms(shared, change({ profile: 'private' })).agreed.parameters.statistics).toBe('none');
+    expect(() => successorTerms(secret, change({ profile: 'shared' }))).toThrow('and so are its successors');
+    expect(() => successorTerms(secret, change({ faults: 0 }))).toThrow('private protects nothing');
   });
 
   it('has the same folder exactly if it has the same result', () => {
@@ -123,5 +135,27 @@ describe('a change of terms', () => {
     );
     expect(same).toBe(none);
     expect(other).not.toBe(none);
+  });
+});
+
+describe('the terms of a recovery', () => {
+  const recovery = (change: Partial<ManifestChange> = {}) => changeOf({ recoverFrom: 5, ...change });
+
+  it('start empty with a new key, and raise a protocol that has no recovery', () => {
+    const inForce = manifestWith({ protocol: 8 });
+    expect(successorTerms(inForce, recovery())).toMatchObject({
+      newKey: true,
+      agreed: { protocol: 9, emptyStart: true },
+    });
+    expect(() => successorTerms(inForce, recovery({ settings: { protocol: 8 } }))).toThrow(
+      'protocol 9 or later',
+    );
+  });
+
+  it('keep a quorum of the old banks, however many join', () => {
+    const change = recovery({ remove: ['c', 'd'], add: { e: '', f: '' } });
+    expect(() => successorTerms(MANIFEST, change)).toThrow(
+      'needs 3 of the 4 old banks, and only 2 would stay',
+    );
   });
 });

@@ -1,0 +1,168 @@
+/** `concordat node recover`: the three steps that take a consortium out of a dead end. */
+
+import { type Command, Option } from 'commander';
+import { leastFirstEpoch } from '../consortium/reconfiguration/recovery.js';
+import { toHex } from '../crypto/encoding/bytes.js';
+import { readNode } from '../node/jobs/read-node.js';
+import { hasLog, shortId } from '../node/service/config.js';
+import { Keyring } from '../node/service/keyring.js';
+import { expectNotRetired } from '../node/service/reconfiguration.js';
+import { confirmRecovery, prepareRecovery, type RecoveringNode } from '../node/setup/recovery.js';
+import { expectRecoverable, readPosition, whileStopped } from '../node/setup/recovery-position.js';
+import { consortiumLines } from '../report/text/consortium-lines.js';
+import { type Fact, labelledLines } from '../report/text/facts.js';
+import { usageError } from '../system/errors.js';
+import { deferSignals } from '../system/signals.js';
+import {
+  addPeers,
+  type ChangeFlags,
+  changeOf,
+  exchanging,
+  interrupted,
+  printConsortium,
+  reviewChange,
+  typedDigest,
+} from './node-setup.js';
+import { wholeNumber } from './options.js';
+import { printFacts, printPage, warn } from './output.js';
+import { progressOn } from './progress.js';
+import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
+import { SETTINGS } from './settings.js';
+
+const HELP = `
+A quorum of the banks stop their nodes, and each runs three commands:
+
+1. Without options, it prints this bank's least first epoch.
+2. With --from and the greatest of those epochs, it makes a new manifest with
+   the other banks, and prints a code. This step binds nobody. It takes the
+   options for members and terms, which all banks must give alike.
+3. With --confirm, after all banks have compared the code by phone, it retires
+   the old manifest for good, and signs the link to the new one.
+
+You can stop each step and run it again. See docs/guides/runbook.md.
+${PASSWORD_HELP}`;
+
+interface RecoverFlags extends ChangeFlags {
+  readonly from?: number;
+  readonly confirm?: string;
+  readonly endLog?: boolean;
+}
+
+/** The options that do not need `--from`. */
+const GENERAL_OPTIONS = ['config', 'exchange', 'json', 'confirm'];
+
+/** Adds `recover` to `concordat node`. */
+export function defineRecover(node: Command): void {
+  const command = exchanging(node.command('recover'))
+    .description('Restart a consortium that can no longer seal, and keep its history.')
+    .option('--config <file>', 'the node’s configuration', 'node.json')
+    .option(
+      '--from <epoch>',
+      'step 2: prepare a new manifest with this first epoch',
+      wholeNumber(1, 2 ** 31 - 1),
+    )
+    .addOption(new Option('--confirm <code>', 'step 3: retire the old manifest for good').conflicts('from'))
+    .option('--end-log', 'accept that the replicated log ends, and an empty one begins')
+    .option('--remove <bank...>', 'go on without these banks')
+    .option('--add <bank...>', 'admit these banks, which run `concordat node join`')
+    .option('--fingerprint <hex...>', 'the fingerprints of the added banks, in the same order')
+    .option('--address <host:port...>', 'the addresses of the added banks (only for the transport tls)')
+    .option('--role <name...>', 'roles from the manifest to give to the added banks')
+    .option('--schema <schema.json>', 'a new schema')
+    .addHelpText('after', HELP)
+    .action(recover);
+  for (const { option } of Object.values(SETTINGS)) command.addOption(option());
+}
+
+async function recover(flags: RecoverFlags): Promise<void> {
+  if (flags.from === undefined && Object.keys(flags).some((name) => !GENERAL_OPTIONS.includes(name)))
+    usageError('--end-log and the options for members and terms belong to the second step, with --from');
+  const read = await readNode(flags.config);
+  const keyring = new Keyring(read.config, read.suite, keystoreTerminal);
+  const node = {
+    ...read,
+    keyring,
+    exchange: flags.exchange,
+    onStatus: warn,
+    progress: progressOn(process.stderr),
+  };
+  deferSignals(interrupted);
+  try {
+    if (flags.confirm !== undefined)
+      await confirm(node, typedDigest(flags.confirm, '--confirm', 'recover --from'), flags);
+    else if (flags.from !== undefined) await prepare(node, flags.from, flags);
+    else await printPosition(node, flags);
+  } finally {
+    keyring.erase();
+  }
+}
+
+async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise<void> {
+  const { config, consortium } = node;
+  expectNotRetired(consortium, config.successors);
+  const position = await whileStopped(node, () => readPosition(node));
+  const consortiumId = toHex(consortium.manifest.consortiumId);
+  const highestSeal = position.seal?.epoch ?? null;
+  const from = leastFirstEpoch(position);
+  printFacts(flags, { bank: config.bank, consortiumId, highestSeal, from }, [
+    ['Manifest', `${consortiumId}, in force from epoch ${consortium.chain.epoch}`],
+    ['Last seal', highestSeal === null ? 'none under this manifest' : `epoch ${highestSeal}`],
+    ['First epoch', `${from} or later`],
+    [
+      'Next',
+      `check that all banks have this manifest, and take the greatest of their first epochs; then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+    ],
+  ]);
+}
+
+async function prepare(node: RecoveringNode, recoverFrom: number, flags: RecoverFlags): Promise<void> {
+  const { bank, replication } = node.config;
+  expectRecoverable(node);
+  if (replication?.machine && !flags.endLog)
+    usageError(
+      'a recovery ends the replicated log, and begins one with an empty state: give --end-log to accept that',
+    );
+  const change = { ...changeOf(flags), recoverFrom };
+  const { link, code } = await prepareRecovery(node, change, await reviewChange(node, change, flags));
+  const { successor, epoch, recovery } = link;
+  const highestSeal = recovery!.lastSeal?.epoch ?? null;
+  const voided = [...new Set(recovery!.voided.map((each) => shortId(each.successor)))];
+  const facts: Fact[] = [
+    [
+      'First epoch',
+      `${epoch}, after ${highestSeal === null ? 'no seal under the old manifest' : `the seal of epoch ${highestSeal}`}`,
+    ],
+    ['Void', voided.join(', ') || null],
+    ['Kept', 'seals, results, receipts and the break ledger; the first changes.csv may list every row'],
+    [
+      'Cleared',
+      `disclosure penalties and proven faults${successor.oprf ? '; OPRF budgets refill, so every member can test more guesses' : ''}`,
+    ],
+    ['Log', replication?.machine && 'the replicated log ends, and its file is kept; a new one begins empty'],
+    ['Code', code],
+    [
+      'Next',
+      `compare the code with every bank by phone; only if all have the same, run \`concordat node recover --config ${flags.config} --exchange ${flags.exchange} --confirm CODE\`, which cannot be undone`,
+    ],
+  ];
+  const json = { bank, consortiumId: toHex(successor.consortiumId), epoch, highestSeal, voided, code };
+  printPage(flags, json, (paint) => [
+    '',
+    ...consortiumLines(successor.body, paint),
+    ...labelledLines(facts, paint),
+  ]);
+}
+
+async function confirm(node: RecoveringNode, code: string, flags: RecoverFlags): Promise<void> {
+  const { bank, directory } = node.config;
+  const { inForce, addresses } = await confirmRecovery(node, code);
+  addPeers(flags.config, addresses);
+  const start = hasLog(directory, inForce.chain.epoch)
+    ? 'start the node, without --log lost unless you have restored a backup since the second step'
+    : 'the new store is gone, so start the node once with --log lost';
+  const advice =
+    inForce.manifest.indexOf(bank) < 0
+      ? 'this bank is no longer a member'
+      : `back up the folder of successors; ${start}`;
+  printConsortium(flags, inForce, { bank, config: flags.config }, advice);
+}

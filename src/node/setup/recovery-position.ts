@@ -1,0 +1,127 @@
+/** Reads where a stopped node stands under the manifest in force, which decides the recoveries that its bank may confirm. */
+
+import { join } from 'node:path';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { type Position, voidSuccessor } from '../../consortium/reconfiguration/recovery.js';
+import type { Statement } from '../../consortium/signing/statement.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { decode } from '../../crypto/encoding/encoding.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
+import { nodeFileSystem } from '../../host/storage/file-system.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
+import { readSeal, type SealDocument, sealDocument } from '../../protocol/seal/documents.js';
+import type { Seal } from '../../protocol/seal/seal.js';
+import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
+import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { asInput, inputError, usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
+import { folderWithSeal, sealedEpochs } from '../ledger/files.js';
+import { hasLog, storeFolder } from '../service/config.js';
+import type { NodeSetup } from '../service/job.js';
+import { consentFile, offeredFile, readManifestFile } from '../service/reconfiguration.js';
+import { storeFolderNames, withStoresLocked } from '../storage/state-version.js';
+import { openHistory, openLog } from '../storage/store.js';
+import { readOnly } from '../storage/verify-store.js';
+
+/** The files of a node that does not run. */
+export type StoppedNode = Pick<NodeSetup, 'config' | 'consortium' | 'suite'>;
+
+/**
+ * Runs a step of a recovery with the locks of all the bank's stores held, so that no node runs meanwhile.
+ * @throws `USAGE_INVALID` if a node runs, or as {@link expectRecoverable}
+ */
+export function whileStopped<T>(node: StoppedNode, step: () => Promise<T>): Promise<T> {
+  expectRecoverable(node);
+  return withStoresLocked(node.config.directory, step).catch((cause) => {
+    if (!isConcordatError(cause, 'LOG_LOCKED')) throw cause;
+    return usageError(`stop this bank’s node before a recovery: ${cause.message}`, { cause });
+  });
+}
+
+/**
+ * Returns the bank's position and its highest seal, which is verified. It changes no file. Call it in {@link whileStopped}.
+ * @throws `INPUT_UNREADABLE`, `LogError`
+ */
+export async function readPosition(node: StoppedNode): Promise<Position & { seal: SealDocument | null }> {
+  const { config, consortium, suite } = node;
+  const { manifest, chain } = consortium;
+  const store = await readStore(node);
+  let { seal } = store;
+  // The results outlive a lost log.
+  const written = sealedEpochs(config.results).at(-1) ?? -1;
+  const isLater = written >= chain.epoch && written > (seal?.header.epoch ?? -1);
+  const file = isLater ? join(folderWithSeal(config.results, written), 'seal.json') : config.directory;
+  asInput(file, () => {
+    if (isLater) seal = readSeal(readJson(file), manifest);
+    if (seal) checkSeal(manifest, seal, suite);
+  });
+  const firstUnsealed = Math.max(store.epoch, (seal?.header.epoch ?? -1) + 1);
+  // A seal under the old manifest shows that a successor of that epoch never had a quorum.
+  const signedFor = store.signed.find(({ type, epoch }) => type === 'succession' && epoch >= firstUnsealed);
+  return {
+    seal: seal && sealDocument(manifest, seal),
+    firstUnsealed,
+    lastSigned: store.signed.reduce((last, { epoch }) => Math.max(last, epoch), -1),
+    voided: openSuccessors(node, signedFor?.body).map((successor) =>
+      voidSuccessor(manifest, manifest.indexOf(config.bank), successor),
+    ),
+  };
+}
+
+/**
+ * Checks that the consortium is of a kind that can recover, and that the bank has its state folder.
+ * @throws `USAGE_INVALID`, with the remedy that applies instead
+ */
+export function expectRecoverable({ config, consortium: { manifest } }: StoppedNode): void {
+  if (manifest.schema.matching)
+    usageError(
+      'matching has no chain of epochs to recover: restart the affected pairs, as docs/guides/run-matching.md describes',
+    );
+  if (!manifest.hasTable)
+    usageError(
+      'a consortium without a table has no chain of epochs to recover: a bank that has lost its state starts once with --log lost; if the log can never go on, create a new consortium with `concordat node init`',
+    );
+  if (manifest.indexOf(config.bank) < 0) usageError(`${config.bank} is not a bank of the manifest in force`);
+  if (storeFolderNames(config.directory).length === 0)
+    usageError(
+      `${config.directory} has no log: mount it; or, if it is lost, start the node once with --log lost, and stop it again`,
+    );
+}
+
+/** Reads the log's epoch, its signed statements, and the history's last seal. A node that never switched to the manifest has none. */
+async function readStore({
+  config,
+  consortium,
+}: StoppedNode): Promise<{ epoch: number; signed: Statement[]; seal: Seal | null }> {
+  const { manifest, chain } = consortium;
+  if (!hasLog(config.directory, chain.epoch)) return { epoch: chain.epoch, signed: [], seal: null };
+  const fs = readOnly(nodeFileSystem);
+  const options = { directory: storeFolder(config.directory, chain.epoch), manifest, bank: config.bank };
+  const log = await openLog(fs, options.directory, options);
+  await log.file.close();
+  const history = await openHistory(fs, options, log.chain);
+  const [last] = (await history.page(history.span.next - 1).finally(() => history.file.close())) ?? [];
+  const entries = log.entries.map((bytes) => decode(logEntryCodec(manifest.size), bytes));
+  return {
+    epoch: log.chain.epoch,
+    signed: entries.flatMap((entry) => (entry.type === 'signed' ? [entry.statement] : [])),
+    seal: last ? decode(sealedEpochCodec(manifest.size), last).seal : null,
+  };
+}
+
+/** Returns the successor that the bank has signed for, and the one to which it consents, whose signature a lost log may have had. */
+function openSuccessors({ config, consortium, suite }: StoppedNode, signedFor?: Uint8Array): Manifest[] {
+  const read = (file: string): Manifest[] => (existsSync(file) ? [readManifestFile(file, suite)] : []);
+  const consented = read(consentFile(config.successors, consortium));
+  if (!signedFor) return consented;
+  const isSigned = ({ consortiumId }: Manifest): boolean => equalBytes(consortiumId, signedFor);
+  const file = offeredFile(config.successors, signedFor);
+  const all = consented.some(isSigned) ? consented : [...consented, ...read(file)];
+  if (!all.some(isSigned))
+    inputError(
+      file,
+      `this bank has signed for the manifest ${toHex(signedFor)}: put another bank’s copy of it here`,
+    );
+  return all;
+}

@@ -1,0 +1,414 @@
+/**
+ * The files of `concordat node recover`. `consortium/reconfiguration/recovery.ts` has the rules.
+ *
+ * *Preparing* binds nobody. The old banks exchange their positions, all banks run the ordinary setup, and each old one keeps the
+ * unsigned link. Before a bank signs the manifest, it creates an empty folder for its new store. That folder is never created
+ * again, so it shows that the bank has not run under the successor.
+ *
+ * *Confirming* is four ordered writes, after any of which the command can be run again:
+ *
+ * 1. The old manifest is retired.
+ * 2. The bank publishes its signature, and waits for a quorum.
+ * 3. The empty store gets its final name.
+ * 4. The signed link replaces the record of the retirement.
+ */
+
+import { dirname, join } from 'node:path';
+import * as v from 'valibot';
+import { header, hex, hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
+import {
+  type Reconfiguration,
+  reconfigurationDigest,
+} from '../../consortium/reconfiguration/reconfiguration.js';
+import {
+  confirmationFault,
+  countedConfirmers,
+  isBlocked,
+  leastFirstEpoch,
+  MAX_VOID_SUCCESSORS,
+  type Recovery,
+} from '../../consortium/reconfiguration/recovery.js';
+import { signBody } from '../../consortium/setup/setup.js';
+import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { unlessRefused } from '../../crypto/encoding/error.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
+import { readSeal } from '../../protocol/seal/documents.js';
+import { partitionBodies } from '../../protocol/seal/partitions.js';
+import {
+  readReconfiguration,
+  reconfigurationDocument,
+} from '../../protocol/seal/reconfiguration-document.js';
+import { jsonText } from '../../report/text/formats.js';
+import { counted } from '../../report/text/numbers.js';
+import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
+import { existsSync, renameSync, rmSync } from '../../system/files.js';
+import { makeDirectory, replaceFile } from '../../system/output.js';
+import { sleep } from '../../system/time.js';
+import { sideJobs } from '../jobs/registry.js';
+import { readJsonAs } from '../ledger/files.js';
+import { fileOfBank, sharesBeside } from '../oprf/share-file.js';
+import { readConfig, shortId, storeFolder } from '../service/config.js';
+import type { Keyring } from '../service/keyring.js';
+import {
+  type ConsortiumConfiguration,
+  expectNotRetired,
+  nextConfiguration,
+  readManifestFile,
+  reconfigurationFile,
+  reconfigurationsAfter,
+  writeReconfiguration,
+  writeRetirement,
+} from '../service/reconfiguration.js';
+import { clearLostLogs, emptyStoreFolder, lostLogsUpTo } from '../storage/lost-logs.js';
+import { BankStore } from '../storage/store.js';
+import { type BankFiles, bankFiles } from './bank-files.js';
+import type { CeremonyProgress } from './ceremony-keys.js';
+import { withComplaintFile } from './complaint.js';
+import { awaitBanks, type Exchange, exchangeSignatures, POLL_MS, runSetupExchange } from './exchange.js';
+import { admissionFile, invite } from './invitation.js';
+import { changeDigest, type ManifestChange, successorTerms } from './membership.js';
+import { partitionConfig } from './partitions.js';
+import { expectRecoverable, readPosition, type StoppedNode, whileStopped } from './recovery-position.js';
+
+/** A stopped node with its keys, and its operator's way to the other banks. */
+export interface RecoveringNode extends StoppedNode {
+  readonly keyring: Pick<Keyring, 'secretsOf'>;
+  /** The folder through which the banks exchange public files. */
+  readonly exchange: string;
+  readonly onStatus: (line: string) => void;
+  readonly progress: CeremonyProgress;
+}
+
+/** A change that is a recovery. */
+export type RecoveryChange = ManifestChange & { readonly recoverFrom: number };
+
+const POSITION_FORMAT = 'concordat-recovery-position';
+const CONFIRMATION_FORMAT = 'concordat-recovery-confirmation';
+
+const bankIndex = integerIn(0, MAX_BANKS - 1);
+const listOf = <S extends v.GenericSchema>(item: S, most: number) => v.pipe(v.array(item), v.maxLength(most));
+
+/** A position needs no signature: its seal verifies itself, and each bank checks before it confirms that the link covers its own. */
+const positionShape = v.object({
+  ...header(POSITION_FORMAT),
+  predecessor: hexOf(32),
+  change: v.string(),
+  seal: v.unknown(),
+  voided: listOf(
+    v.object({ successor: hex(32), members: listOf(bankIndex, MAX_BANKS), needed: bankIndex }),
+    MAX_VOID_SUCCESSORS,
+  ),
+});
+
+const confirmationShape = v.object({
+  ...header(CONFIRMATION_FORMAT),
+  signatures: listOf(v.object({ bank: bankIndex, signature: hex(64) }), MAX_BANKS),
+});
+
+/** Returns the name of the folder for a recovery's files, both in the exchange folder and among a bank's own. */
+export const recoveryName = (epoch: number, partition = 0): string =>
+  `recover-from-${epoch}${partition > 0 ? `-partition-${partition}` : ''}`;
+
+const exchangeOf = ({ exchange, consortium }: RecoveringNode, epoch: number): string =>
+  join(exchange, recoveryName(epoch, consortium.manifest.schema.partition?.index));
+
+/** Returns the file that holds the unsigned link with this code, and the addresses of the banks that it adds. */
+const preparedFile = ({ config }: StoppedNode, code: string): string =>
+  join(config.successors, `recovery-${code}.json`);
+
+/** Returns the record of the bank's retirement, while the recovery that it has confirmed is not complete. */
+const retirementOf = ({ config }: StoppedNode) =>
+  reconfigurationsAfter(config.successors, 0).find(({ retiredFor }) => retiredFor);
+
+/**
+ * Returns a bank's own setup files for an attempt. Unless the exchange folder has the bank's first file, the attempt is a
+ * new one, and the files of an earlier one are deleted. The bank then draws a new share of the seed.
+ */
+export function attemptFiles(own: string, bank: string, firstPublished: string): BankFiles {
+  asOutput(own, () => {
+    if (!existsSync(firstPublished)) rmSync(own, { recursive: true, force: true });
+    for (const folder of [own, dirname(firstPublished)]) makeDirectory(folder);
+  });
+  return bankFiles(join(own, `${bank}.keystore.json`));
+}
+
+/**
+ * Makes the successor together with the other banks. Returns the unsigned link and its code.
+ * @param addresses the addresses of the banks that are added
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, or an error of the setup
+ */
+export function prepareRecovery(
+  node: RecoveringNode,
+  change: RecoveryChange,
+  addresses: Readonly<Record<string, string>> = {},
+): Promise<{ link: Reconfiguration; code: string }> {
+  return whileStopped(node, async () => {
+    const { config, consortium, suite } = node;
+    const { manifest: inForce, chain } = consortium;
+    const { bank } = config;
+    const epoch = change.recoverFrom;
+    expectNotRetired(consortium, config.successors);
+    const position = await readPosition(node);
+    const { ids, ...terms } = successorTerms(inForce, change);
+    if (epoch < leastFirstEpoch(position))
+      usageError(
+        `this bank needs --from ${leastFirstEpoch(position)} or more, and all banks must give the same`,
+      );
+    const digest = changeDigest(terms, ids, change);
+    const partition = partitionBody(node, change, digest);
+    const secrets = await node.keyring.secretsOf(consortium);
+
+    const exchange = exchangeOf(node, epoch);
+    const own = join(config.successors, recoveryName(epoch));
+    const among: Exchange = {
+      ...node,
+      bank,
+      ids,
+      exchange,
+      files: attemptFiles(own, bank, fileOfBank(exchange, bank, 'position')),
+      shares: sharesBeside(config.keys.keystore),
+      // The key is new, so the old share is not needed.
+      lostShare: true,
+      remedy:
+        'every bank gives the same options; to go on without a bank, all start again in an empty --exchange with --remove BANK',
+      beforeSigning: (id) =>
+        asOutput(config.directory, () => makeDirectory(emptyStoreFolder(config.directory, epoch, id), 0o700)),
+    };
+    const { recovery, seal } = await exchangePositions(node, among, position, digest);
+    const fault = confirmationFault(position, epoch, recovery, chain.epoch);
+    if (fault) usageError(`--from ${epoch}: ${fault}`);
+    invite(node, change, addresses);
+    const successor = partition
+      ? await exchangeSignatures(partition, among, () => signBody(partition, bank, secrets, suite), suite)
+      : await withComplaintFile(exchange, () => runSetupExchange(terms, among, secrets, suite));
+    replaceFile(join(own, `${digest}.manifest.json`), jsonText(manifestDocument(successor)));
+    const link = { predecessor: inForce.consortiumId, epoch, successor, signatures: [], recovery };
+    const code = toHex(reconfigurationDigest(link));
+    replaceFile(preparedFile(node, code), jsonText({ ...reconfigurationDocument(link, seal), addresses }));
+    return { link, code };
+  });
+}
+
+/**
+ * Returns the successor's body for a partition other than the first, and otherwise null. A seal over seals needs manifests
+ * that differ only in their index, so only partition 0 runs the setup.
+ */
+function partitionBody({ config, consortium, suite }: StoppedNode, change: RecoveryChange, digest: string) {
+  const { partition } = consortium.manifest.schema;
+  if (partition && (change.schema || Object.keys(change.add).length > 0))
+    usageError('the recovery of a partition can neither add a bank nor change the schema');
+  if (!partition?.index) return null;
+  const first = partitionConfig(dirname(config.keys.keystore), 0);
+  const file = join(
+    readConfig(first).orThrow().successors,
+    recoveryName(change.recoverFrom),
+    `${digest}.manifest.json`,
+  );
+  if (!existsSync(file)) usageError(`first run this command, with the same options, for ${first}`);
+  return partitionBodies(readManifestFile(file, suite))[partition.index]!;
+}
+
+/** Publishes the bank's position, and combines those of all old banks that stay into the terms of the recovery. */
+async function exchangePositions(
+  { consortium: { manifest, chain }, suite }: StoppedNode,
+  among: Exchange,
+  own: Awaited<ReturnType<typeof readPosition>>,
+  change: string,
+): Promise<{ recovery: Recovery; seal: unknown }> {
+  const predecessor = toHex(manifest.consortiumId);
+  const fileOf = (id: string): string => fileOfBank(among.exchange, id, 'position');
+  const voided = own.voided.map((each) => ({ ...each, successor: toHex(each.successor) }));
+  replaceFile(
+    fileOf(among.bank),
+    jsonText({ format: POSITION_FORMAT, version: 1, predecessor, change, seal: own.seal, voided }),
+  );
+  const ids = among.ids.filter((id) => manifest.indexOf(id) >= 0);
+  const positions = await awaitBanks({ ...among, ids }, fileOf, (file, id) => {
+    const { seal, ...position } = readJsonAs(positionShape, file);
+    if (position.predecessor !== predecessor)
+      inputError(
+        file,
+        'it is for another manifest: the bank that is behind needs the files successors/*.succession.json of the other',
+      );
+    if (position.change !== change) inputError(file, 'it is for other members or terms');
+    const verified =
+      seal === null ? null : asInput(file, () => checkSeal(manifest, readSeal(seal, manifest), suite));
+    const bank = manifest.indexOf(id);
+    return { seal, verified, voided: position.voided.map((each) => ({ ...each, bank })) };
+  });
+  const highest = Math.max(chain.epoch, ...positions.map(({ verified }) => verified?.epoch ?? -1));
+  const { seal = null, verified = null } = positions.find((each) => each.verified?.epoch === highest) ?? {};
+  const recovery = {
+    lastSeal: verified && { epoch: highest, next: fromHex(verified.next) },
+    voided: positions.flatMap((position) => position.voided),
+  };
+  expectEnoughConfirmers(
+    manifest,
+    recovery,
+    ids.map((id) => manifest.indexOf(id)),
+  );
+  return { recovery, seal };
+}
+
+/** Refuses a recovery that these old banks could not complete, before any of them retires its manifest. */
+function expectEnoughConfirmers(
+  { banks, quorum }: Manifest,
+  recovery: Recovery,
+  staying: readonly number[],
+): void {
+  if (countedConfirmers(recovery, staying).length >= quorum) return;
+  const { bank, successor, members, needed } = recovery.voided.find((each) => !isBlocked(each, staying))!;
+  usageError(
+    `${banks[bank]!.id} may have signed for the manifest ${shortId(successor)}, which could still seal unless ${needed} of ${members.map((member) => banks[member]?.id).join(', ')} take part: include them, or complete that change; a bank that never signed for it can delete its successors/after-*.manifest.json`,
+  );
+}
+
+/**
+ * Retires the old manifest, signs the prepared recovery with this code, and installs it once a quorum has signed.
+ * @returns the configuration that it brings into force, and the addresses of the banks that it adds
+ * @throws `USAGE_INVALID`, in which case nothing has changed; `INPUT_UNREADABLE`, `OUTPUT_FAILED`
+ */
+export async function confirmRecovery(node: RecoveringNode, code: string) {
+  const { config, consortium, suite } = node;
+  const file = preparedFile(node, code);
+  if (!existsSync(file))
+    usageError(
+      'this bank has prepared no recovery with that code: give the one that `concordat node recover --from` printed here, and only if all banks got the same',
+    );
+  const prepared = readJsonAs(v.looseObject({ addresses: v.record(v.string(), v.string()) }), file);
+  const { link, seal } = asInput(file, () => readReconfiguration(prepared, suite));
+  if (!link.recovery || toHex(reconfigurationDigest(link)) !== code) inputError(file, 'it has another code');
+  const installed =
+    consortium.link && toHex(reconfigurationDigest(consortium.link)) === code ? consortium.link : null;
+  const previous = installed ? consortium.previous! : consortium;
+  if (!equalBytes(previous.manifest.consortiumId, link.predecessor))
+    usageError('that recovery does not replace the manifest in force: prepare a new one');
+  expectRecoverable(node);
+  // A node that has yet to switch to the old manifest would otherwise find no lock.
+  asOutput(config.directory, () => makeDirectory(storeFolder(config.directory, previous.chain.epoch)));
+  return whileStopped(node, async () => {
+    const confirmations = new Confirmations(node, previous.manifest, installed ?? link);
+    // A link that is complete without this bank is the only one, so the bank follows it whatever it has confirmed.
+    if (!confirmations.collect()) {
+      const secrets = await node.keyring.secretsOf(previous);
+      await retire(node, link, code);
+      await confirmations.awaitQuorum(secrets.sign(fromHex(code), suite.identity));
+    }
+    const document = reconfigurationDocument({ ...link, signatures: confirmations.publish() }, seal);
+    const inForce = nextConfiguration(previous, document, file, suite);
+    await install(node, inForce, document);
+    const admission = admissionFile(exchangeOf(node, link.epoch));
+    replaceFile(admission, jsonText(document));
+    for (const { id } of link.successor.banks)
+      if (previous.manifest.indexOf(id) < 0)
+        node.onStatus(`send ${admission} to ${id}, unless another member has`);
+    return { inForce, addresses: prepared.addresses };
+  });
+}
+
+/** Checks that the bank may sign a recovery, and durably retires its manifest. */
+async function retire(node: StoppedNode, { epoch, recovery }: Reconfiguration, code: string): Promise<void> {
+  const confirmed = retirementOf(node)?.retiredFor;
+  if (confirmed && confirmed !== code)
+    usageError(`this bank has confirmed the recovery ${confirmed}, and never signs a second one`);
+  const fault =
+    !confirmed && confirmationFault(await readPosition(node), epoch, recovery!, node.consortium.chain.epoch);
+  if (fault) usageError(`${fault}: all banks must prepare a new recovery, in an empty --exchange`);
+  // An earlier command may have been killed before its record was durable.
+  writeRetirement(node.config.successors, epoch, code);
+}
+
+/** Gives the empty store its name, and then stores the signed link. A bank whose empty store is gone has lost its log. */
+async function install(
+  node: StoppedNode,
+  { manifest, chain }: ConsortiumConfiguration,
+  document: object,
+): Promise<void> {
+  const { config } = node;
+  const directory = emptyStoreFolder(config.directory, chain.epoch, manifest.consortiumId);
+  const named = storeFolder(config.directory, chain.epoch);
+  const isFirst = existsSync(directory) && !existsSync(named);
+  if (isFirst) {
+    await (await BankStore.open({ directory, manifest, bank: config.bank, chain, log: 'init' })).close();
+    for (const job of await sideJobs()) job.createState(directory, config);
+    // These logs end with the old manifest. The decisions' log goes on, so its loss stays.
+    clearLostLogs(config.directory, [...lostLogsUpTo(config.directory, chain.epoch), 'replica']);
+  }
+  const retirement = retirementOf(node);
+  asOutput(config.directory, () => {
+    if (isFirst) renameSync(directory, named);
+    rmSync(directory, { recursive: true, force: true });
+    // This makes the new name durable.
+    if (existsSync(named)) makeDirectory(named);
+    if (retirement && retirement.epoch !== chain.epoch)
+      renameSync(retirement.file, reconfigurationFile(config.successors, chain.epoch));
+  });
+  writeReconfiguration(config.successors, chain.epoch, document);
+}
+
+/**
+ * The valid signatures on one recovery. A bank's file has all that it knows, so a bank that has finished can supply the
+ * signature that a Byzantine bank gave to it alone.
+ */
+class Confirmations {
+  readonly #signatures: Map<number, Uint8Array>;
+  readonly #folder: string;
+
+  /** @param link the recovery, with signatures only if they are verified */
+  constructor(
+    private readonly node: RecoveringNode,
+    private readonly old: Manifest,
+    private readonly link: Reconfiguration,
+  ) {
+    this.#signatures = new Map(link.signatures.map(({ bank, signature }) => [bank, signature]));
+    this.#folder = exchangeOf(node, link.epoch);
+    if (!existsSync(this.#folder))
+      usageError(`${this.#folder} does not exist: give the --exchange of the second step, or create it`);
+  }
+
+  /** Reads the banks' files, and returns whether the signatures make the recovery valid. Anything invalid is ignored. */
+  collect(): boolean {
+    const { old, link } = this;
+    const digest = reconfigurationDigest(link);
+    for (const { id } of old.banks) {
+      const read = unlessRefused(() => readJsonAs(confirmationShape, this.#fileOf(id)));
+      for (const { bank, signature } of read?.signatures.slice(0, old.size) ?? []) {
+        const key = !this.#signatures.has(bank) && old.banks[bank]?.identity;
+        if (key && this.node.suite.identity.verify(key, digest, signature))
+          this.#signatures.set(bank, signature);
+      }
+    }
+    return countedConfirmers(link.recovery!, [...this.#signatures.keys()]).length >= old.quorum;
+  }
+
+  /** Publishes this bank's signature, and waits until the recovery is valid. */
+  async awaitQuorum(signature: Uint8Array): Promise<void> {
+    const { old, node } = this;
+    this.#signatures.set(old.indexOf(node.config.bank), signature);
+    this.publish();
+    for (let reported = 0; !this.collect(); await sleep(POLL_MS)) {
+      const missing = old.banks.filter((_, bank) => !this.#signatures.has(bank)).map(({ id }) => id);
+      if (reported < this.#signatures.size)
+        node.onStatus(
+          `waiting until ${old.quorum} old banks have confirmed this code; no valid confirmation yet from ${missing.join(', ')}`,
+        );
+      reported = this.#signatures.size;
+    }
+  }
+
+  /** Writes the known signatures into this bank's file, and returns them. */
+  publish(): Reconfiguration['signatures'] {
+    const known = [...this.#signatures].sort(([a], [b]) => a - b);
+    const signatures = known.map(([bank, signature]) => ({ bank, signature: toHex(signature) }));
+    const file = this.#fileOf(this.node.config.bank);
+    replaceFile(file, jsonText({ format: CONFIRMATION_FORMAT, version: 1, signatures }));
+    this.node.onStatus(`send ${file} to all; it has ${counted(known.length, 'confirmation')}`);
+    return known.map(([bank, signature]) => ({ bank, signature }));
+  }
+
+  #fileOf(id: string): string {
+    return fileOfBank(this.#folder, id, 'confirmation');
+  }
+}
