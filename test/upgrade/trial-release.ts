@@ -20,17 +20,20 @@ const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace
   // The manifest's version decides the encoding.
   'protocol/barrier/status.js': [
     [
-      'export const encodeBarrierStatus = (status, wall) => encode(statusCodec, { ...status,',
-      `const codec10 = struct({ release: fixed(5, 'release'), status: statusCodec });
-      const RELEASE = new TextEncoder().encode('trial');
-      const codecOf = (protocol) => protocol < 10 ? statusCodec : {
-        write: (writer, status) => codec10.write(writer, { release: RELEASE, status }),
-        read: (reader) => codec10.read(reader).status,
-      };
-      export const encodeBarrierStatus = (protocol, status, wall) => encode(codecOf(protocol), { ...status,`,
+      'export function encodeBarrierStatus(',
+      `const RELEASE = new TextEncoder().encode('trial');
+      function codecOf(protocol, codec9) {
+        const codec10 = struct({ release: fixed(5, 'release'), status: codec9 });
+        return protocol < 10 ? codec9 : {
+          write: (writer, status) => codec10.write(writer, { release: RELEASE, status }),
+          read: (reader) => codec10.read(reader).status,
+        };
+      }
+      export function encodeBarrierStatus(protocol, `,
     ],
-    ['decodeBarrierStatus = (bytes)', 'decodeBarrierStatus = (protocol, bytes)'],
-    ['decode(statusCodec, bytes)', 'decode(codecOf(protocol), bytes)'],
+    ['encode(codec,', 'encode(codecOf(protocol, codec),'],
+    ['decodeBarrierStatus(bytes)', 'decodeBarrierStatus(protocol, bytes)'],
+    ['decode(codec,', 'decode(codecOf(protocol, codec),'],
   ],
   // The log line shows the test what has arrived from another bank.
   'protocol/barrier/start-barrier.js': [
