@@ -20,6 +20,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/matching/core/statement-sequences.test.ts',
   'test/campaign/resolution/campaign.test.ts',
   'test/node/oprf/allowances.test.ts',
+  'test/node/operator/alerts.test.ts',
   'test/node/bank/halts.test.ts',
   'test/node/bank/lost-state.test.ts',
   'test/node/storage/lost-logs.test.ts',

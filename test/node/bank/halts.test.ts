@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
 import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
@@ -109,7 +110,7 @@ function dropMessages(type: string) {
   });
 }
 
-describe('every node advises a recovery', () => {
+describe('the nodes advise a recovery', () => {
   it('after split results, also when the banks have restarted and now compute alike', async () => {
     const cluster = await afterFirstEpoch();
     const fault = miscompute('cd');
@@ -138,6 +139,14 @@ describe('every node advises a recovery', () => {
     await lose(cluster, BANKS, BASES);
     await cluster.request(1);
     await expectHalt(cluster, BANKS, { cause: 'base-lost', remedy: 'recover' });
+  });
+
+  it('if the only bank that may have the base is linked, and never answers', async () => {
+    const cluster = await afterFirstEpoch();
+    alterInputs('d', (input) => (input.type === 'message' ? { ...input, bytes: new Uint8Array() } : input));
+    await lose(cluster, 'abc', BASES);
+    await cluster.request(1);
+    await expectHalt(cluster, 'abc', { cause: 'base-lost', remedy: 'recover', banks: ['a', 'b', 'c'] });
   });
 
   it('if too few OPRF shares are left', async () => {
@@ -254,6 +263,17 @@ describe('without a known cause', () => {
     await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect', banks: [] });
     fault.mockRestore();
     await expectSealedAndReady(cluster);
+  });
+
+  it('lost logs halt an epoch under the rules of protocol 8, which announces no losses', async () => {
+    const { announcesLosses } = protocolRules(8);
+    vi.spyOn(protocolRules(9), 'announcesLosses', 'get').mockReturnValue(announcesLosses);
+    const cluster = await afterFirstEpoch();
+    await restore(cluster, 'cd');
+    await cluster.request(1);
+    await cluster.scheduler.advance(MINUTE);
+    await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect' });
+    expect(cluster.problems('c')).toMatch(/^it has lost its log.*concordat node recover/);
   });
 
   it('slow reads are no halt, although a Byzantine bank claims every loss and signs a false result', async () => {

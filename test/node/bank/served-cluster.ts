@@ -6,6 +6,24 @@ import { onTestFinished, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { TableCluster } from './table-cluster.js';
 
+/** The setting `http` of a simulated node. {@link serveOnLoopback} replaces its port. */
+export const HTTP = { listen: '127.0.0.1:1', tokenFile: 'token' };
+
+/** Gives each server of this test a free port, and lets it answer with the clock and the disk of its simulated process. */
+export function serveOnLoopback(): void {
+  const servers: Server[] = [];
+  const { listen } = Server.prototype;
+  const listening = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
+    servers.push(this);
+    this.emit = AsyncResource.bind(this.emit);
+    return listen.call(this, { host: '127.0.0.1', port: 0 });
+  });
+  onTestFinished(() => {
+    listening.mockRestore();
+    for (const server of servers) server.close().closeAllConnections();
+  });
+}
+
 export class ServedCluster extends TableCluster {
   /** The calls of `onError`. */
   readonly reports: { bank: string; error: Error }[] = [];
@@ -14,22 +32,11 @@ export class ServedCluster extends TableCluster {
   constructor(options: ConstructorParameters<typeof TableCluster>[0] = {}) {
     super({
       ...options,
-      config: { http: { listen: '127.0.0.1:1', tokenFile: 'token' }, ...options.config },
+      config: { http: HTTP, ...options.config },
       onLog: (bank, _level, event, fields) => this.#lines.set(`${bank} ${event}`, fields),
       onError: (bank, error) => this.reports.push({ bank, error }),
     });
-    const servers: Server[] = [];
-    const { listen } = Server.prototype;
-    // Each server gets a free port, and handles its requests with the clock and the disk of its simulated process.
-    const listening = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
-      servers.push(this);
-      this.emit = AsyncResource.bind(this.emit);
-      return listen.call(this, { host: '127.0.0.1', port: 0 });
-    });
-    onTestFinished(() => {
-      listening.mockRestore();
-      for (const server of servers) server.close().closeAllConnections();
-    });
+    serveOnLoopback();
   }
 
   /** Returns the fields with which a bank last logged an event. */

@@ -1,0 +1,138 @@
+# Prometheus alert rules for a Concordat node. docs/guides/monitor-a-node.md explains how to load them.
+#
+# They assume a scrape job named "concordat" and a daily schedule. For another schedule, change the two limits of 25 hours.
+# A rule for a feature that your node does not use never fires.
+groups:
+  - name: concordat
+    rules:
+      - alert: ConcordatEpochHalted
+        expr: concordat_epoch_halted == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: A due epoch stays unsealed ({{ $labels.cause }}). GET /ready with the token gives the remedy.
+
+      - alert: ConcordatNodeDown
+        expr: up{job="concordat"} == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus cannot scrape the node.
+
+      - alert: ConcordatNodeFailed
+        expr: concordat_healthy == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The node is out of service. Check its disk and its log.
+
+      - alert: ConcordatResultOverdue
+        expr: time() - concordat_last_seal_timestamp_seconds > 25 * 3600
+        labels:
+          severity: critical
+        annotations:
+          summary: No epoch was sealed for longer than the schedule allows.
+
+      - alert: ConcordatBankProvenFaulty
+        expr: concordat_proven_faulty_banks > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The node has evidence against a bank. First rule out a second copy or a restored backup.
+
+      - alert: ConcordatNodeNotReady
+        expr: concordat_ready == 0 unless ignoring (cause) concordat_epoch_halted
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node could not take part in an epoch. GET /ready with the token says why.
+
+      - alert: ConcordatPeerDown
+        expr: concordat_peer_up == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The link to {{ $labels.peer }} is down.
+
+      # One slow epoch may cost one scheduled time.
+      - alert: ConcordatScheduleMissed
+        expr: increase(concordat_schedule_missed_total[1h]) >= 2
+        labels:
+          severity: warning
+        annotations:
+          summary: Scheduled times got no epoch. The log names the causes.
+
+      - alert: ConcordatRecordsLeftOut
+        expr: concordat_last_seal_included == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The newest result was made without the records of this bank.
+
+      - alert: ConcordatFunctionFailed
+        expr: increase(concordat_function_failures_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The reconcile function has failed. The log says how.
+
+      - alert: ConcordatChangePending
+        expr: concordat_manifest_change_pending == 1
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: A change of manifest is not in force yet. GET /ready with the token names the banks that it waits for.
+
+      - alert: ConcordatOprfBudgetSpent
+        expr: concordat_oprf_waiting == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: This bank lacks OPRF evaluations. GET /ready with the token gives the top-up.
+
+      - alert: ConcordatOprfShareMissing
+        expr: concordat_oprf_share_held == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: This bank lacks its share of the OPRF key. Refresh the shares before more are lost.
+
+      - alert: ConcordatFeedUnhealthy
+        expr: concordat_feed_healthy == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The feed is late, has failed or has drifted.
+
+      - alert: ConcordatReplicaUnhealthy
+        expr: concordat_replication_health_percent <= 50
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The replica of the log is unhealthy. GET /log lists the factors.
+
+      - alert: ConcordatPeriodOverdue
+        expr: time() - concordat_last_period_timestamp_seconds > 25 * 3600
+        labels:
+          severity: critical
+        annotations:
+          summary: Matching has had no result for longer than the schedule allows.
+
+      - alert: ConcordatPairOverdue
+        expr: concordat_pair_overdue == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The latest reading has no result with {{ $labels.peer }}.

@@ -1,0 +1,104 @@
+// Tests the shipped alert rules. PROMTOOL_BIN names Prometheus's `promtool`; `.ci/run` always sets it.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { termsOfFunction } from '../../../src/protocol/local/find-function.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { SOFTWARE_VERSION } from '../../../src/system/software.js';
+import { Cluster, type ClusterOptions } from '../../../src/testing/cluster.js';
+import { loadCryptography } from '../../campaign/nodes/cryptography.js';
+import { HTTP, serveOnLoopback } from '../bank/served-cluster.js';
+
+const { PROMTOOL_BIN } = process.env;
+const RULES_FILE = join(import.meta.dirname, '../../../examples/node/alerts.yml');
+const TESTS_FILE = join(import.meta.dirname, 'alerts.test.yml');
+/** The text of each rule, which begins with its name. */
+const RULES = readFileSync(RULES_FILE, 'utf8').split('- alert: ').slice(1);
+
+it.skipIf(!PROMTOOL_BIN).each([
+  ['check', RULES_FILE],
+  ['test', TESTS_FILE],
+])('the alert rules pass promtool %s', (command, file) => {
+  const { status, stdout, stderr, error } = spawnSync(PROMTOOL_BIN!, [command, 'rules', file]);
+  expect(status, `${error ?? ''}${stdout}${stderr}`).toBe(0);
+});
+
+it('every alert has a unit test', () => {
+  const tested = readFileSync(TESTS_FILE, 'utf8').match(/(?<=- alertname: )\w+/g);
+  expect(tested).toEqual(RULES.map((rule) => rule.match(/\w+/)![0]));
+});
+
+/** Starts four nodes. `scrape` returns the lines of bank a's metrics. */
+async function start(options: Pick<ClusterOptions, 'terms' | 'records' | 'functionOf' | 'machine'>) {
+  let url = '';
+  const cluster = new Cluster({
+    ...options,
+    ...(await loadCryptography())(),
+    banks: [...'abcd'],
+    random: new Random(1),
+    startTime: Date.UTC(2026, 0, 1),
+    configOf: () => ({ http: HTTP }),
+    onLog(bank, _level, event, fields) {
+      if (event === 'page served' && bank === 'a') url = `${fields.url}/metrics`;
+    },
+  });
+  onTestFinished(() => cluster.close());
+  const banks = [];
+  for (const node of cluster.nodes.values()) banks.push(await node.start());
+  const scrape = async () => (await (await fetch(url)).text()).split('\n');
+  return { banks, clock: cluster.scheduler, scrape };
+}
+
+/** Scrapes a node with a table, a feed and a replica, after its function has failed and while its epoch is halted. */
+async function scrapeReconciliation(): Promise<string[]> {
+  const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
+  const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
+  const failing = { name: 'failing', version: 1, run: () => Promise.reject(new Error('it fails')) };
+  const { banks, clock, scrape } = await start({
+    terms: { schema, oprf: {}, parameters: { delta: 200, reconcileFunction: termsOfFunction(failing) } },
+    records: (bank) => [{ k: 'disputed', v: bank }],
+    functionOf: () => failing,
+    machine: { kinds: { note: [1] }, execute: () => undefined },
+  });
+  expect(await scrape()).toContain('concordat_function_failures_total 0');
+  for (const bank of banks) await bank.requestEpoch();
+  await clock.advance(10_000);
+  banks[0]!.apply([], new Date(Date.UTC(2026, 0, 1)));
+  await banks[0]!.requestEpoch();
+  await clock.advance(40_000);
+  return scrape();
+}
+
+async function scrapeMatching(): Promise<string[]> {
+  const fields = {
+    id: { type: 'string' },
+    peer: { type: 'string' },
+    amount: { type: 'decimal', scale: 2 },
+  } as const;
+  const matching = { counterparty: 'peer', amount: 'amount', passes: [{ key: ['id'] }] } as const;
+  const { banks, clock, scrape } = await start({
+    terms: { schema: defineSchema({ name: 'x', version: 1, fields, matching }) },
+    records: (bank) => [{ id: '1', peer: bank === 'a' ? 'b' : 'a', amount: '1.00' }],
+  });
+  for (const bank of banks) await bank.periods.request();
+  await clock.advance(10_000);
+  return scrape();
+}
+
+it('nodes serve every metric and label that the rules use', async () => {
+  serveOnLoopback();
+  const lines = [...(await scrapeReconciliation()), ...(await scrapeMatching())];
+  expect(lines).toContain(`concordat_build_info{version="${SOFTWARE_VERSION}"} 1`);
+  expect(lines).toContain('concordat_function_failures_total 1');
+  expect(lines).toContain('concordat_manifest_change_pending 0');
+  // Prometheus itself makes the metric `up` and its label.
+  for (const rule of RULES.filter((each) => !each.includes('expr: up{'))) {
+    const names = rule.match(/concordat_\w+/g)!;
+    const samples = names.map((name) => lines.find((line) => line.split(/[{ ]/)[0] === name));
+    expect(samples, rule).not.toContain(undefined);
+    for (const label of rule.match(/(?<=\$labels\.|(?:ignoring|on|by) \()\w+|\w+(?=[=!~]+")/g) ?? [])
+      expect(samples.join(), rule).toMatch(new RegExp(`[{,]${label}="`));
+  }
+});

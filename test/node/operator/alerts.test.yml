@@ -1,0 +1,264 @@
+# Unit tests for `promtool test rules`. In each, the instance "faulty" raises the alert at the stated minute and not before.
+# The instance "fine" has a brief or harmless deviation at most, and raises none.
+rule_files:
+  - ../../../examples/node/alerts.yml
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - series: concordat_epoch_halted{instance="faulty", cause="split-results"}
+        values: 1+0x9
+      - series: concordat_epoch_halted{instance="fine", cause="split-results"}
+        values: 1 stale
+    alert_rule_test:
+      - { alertname: ConcordatEpochHalted, eval_time: 1m, exp_alerts: [] }
+      - alertname: ConcordatEpochHalted
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical, cause: split-results }
+            exp_annotations:
+              summary: A due epoch stays unsealed (split-results). GET /ready with the token gives the remedy.
+
+  - interval: 1m
+    input_series:
+      - series: up{instance="faulty", job="concordat"}
+        values: 0+0x9
+      - series: up{instance="fine", job="concordat"}
+        values: 0 0 1+0x7
+    alert_rule_test:
+      - { alertname: ConcordatNodeDown, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatNodeDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical, job: concordat }
+            exp_annotations:
+              summary: Prometheus cannot scrape the node.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_healthy{instance="faulty"}
+        values: 0+0x9
+      - series: concordat_healthy{instance="fine"}
+        values: 0 1+0x8
+    alert_rule_test:
+      - { alertname: ConcordatNodeFailed, eval_time: 1m, exp_alerts: [] }
+      - alertname: ConcordatNodeFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical }
+            exp_annotations:
+              summary: The node is out of service. Check its disk and its log.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_last_seal_timestamp_seconds{instance="faulty"}
+        values: 0+0x1510
+      - series: concordat_last_seal_timestamp_seconds{instance="fine"}
+        values: 86400+0x1510
+    alert_rule_test:
+      - { alertname: ConcordatResultOverdue, eval_time: 1500m, exp_alerts: [] }
+      - alertname: ConcordatResultOverdue
+        eval_time: 1501m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical }
+            exp_annotations:
+              summary: No epoch was sealed for longer than the schedule allows.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_proven_faulty_banks{instance="faulty"}
+        values: 0 1
+      - series: concordat_proven_faulty_banks{instance="fine"}
+        values: 0 0
+    alert_rule_test:
+      - { alertname: ConcordatBankProvenFaulty, eval_time: 0m, exp_alerts: [] }
+      - alertname: ConcordatBankProvenFaulty
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical }
+            exp_annotations:
+              summary: The node has evidence against a bank. First rule out a second copy or a restored backup.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_ready{instance="faulty"}
+        values: 0+0x20
+      - series: concordat_ready{instance="fine"}
+        values: 0+0x9 1+0x9
+      - series: concordat_ready{instance="halted"}
+        values: 0+0x20
+      - series: concordat_epoch_halted{instance="halted", cause="unreachable"}
+        values: 1+0x20
+    alert_rule_test:
+      - { alertname: ConcordatNodeNotReady, eval_time: 14m, exp_alerts: [] }
+      - alertname: ConcordatNodeNotReady
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: The node could not take part in an epoch. GET /ready with the token says why.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_peer_up{instance="faulty", peer="south"}
+        values: 0+0x20
+      - series: concordat_peer_up{instance="fine", peer="south"}
+        values: 0+0x5 1+0x9
+    alert_rule_test:
+      - { alertname: ConcordatPeerDown, eval_time: 9m, exp_alerts: [] }
+      - alertname: ConcordatPeerDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning, peer: south }
+            exp_annotations:
+              summary: The link to south is down.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_schedule_missed_total{instance="faulty"}
+        values: 0+0x59 2
+      - series: concordat_schedule_missed_total{instance="fine"}
+        values: 0+0x59 1
+    alert_rule_test:
+      - { alertname: ConcordatScheduleMissed, eval_time: 59m, exp_alerts: [] }
+      - alertname: ConcordatScheduleMissed
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: Scheduled times got no epoch. The log names the causes.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_last_seal_included{instance="faulty"}
+        values: 0+0x9
+      - series: concordat_last_seal_included{instance="fine"}
+        values: 0 1+0x8
+    alert_rule_test:
+      - { alertname: ConcordatRecordsLeftOut, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatRecordsLeftOut
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: The newest result was made without the records of this bank.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_function_failures_total{instance="faulty"}
+        values: 0 0 1
+      - series: concordat_function_failures_total{instance="fine"}
+        values: 3 3 0
+    alert_rule_test:
+      - { alertname: ConcordatFunctionFailed, eval_time: 1m, exp_alerts: [] }
+      - alertname: ConcordatFunctionFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: The reconcile function has failed. The log says how.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_manifest_change_pending{instance="faulty"}
+        values: 1+0x70
+      - series: concordat_manifest_change_pending{instance="fine"}
+        values: 1+0x30 0+0x39
+    alert_rule_test:
+      - { alertname: ConcordatChangePending, eval_time: 59m, exp_alerts: [] }
+      - alertname: ConcordatChangePending
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: A change of manifest is not in force yet. GET /ready with the token names the banks that it waits for.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_oprf_waiting{instance="faulty"}
+        values: 1+0x9
+      - series: concordat_oprf_waiting{instance="fine"}
+        values: 1 0+0x8
+    alert_rule_test:
+      - { alertname: ConcordatOprfBudgetSpent, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatOprfBudgetSpent
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: This bank lacks OPRF evaluations. GET /ready with the token gives the top-up.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_oprf_share_held{instance="faulty"}
+        values: 0+0x9
+      - series: concordat_oprf_share_held{instance="fine"}
+        values: 1+0x9
+    alert_rule_test:
+      - { alertname: ConcordatOprfShareMissing, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatOprfShareMissing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: This bank lacks its share of the OPRF key. Refresh the shares before more are lost.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_feed_healthy{instance="faulty"}
+        values: 0+0x9
+      - series: concordat_feed_healthy{instance="fine"}
+        values: 0 1+0x8
+    alert_rule_test:
+      - { alertname: ConcordatFeedUnhealthy, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatFeedUnhealthy
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: The feed is late, has failed or has drifted.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_replication_health_percent{instance="faulty"}
+        values: 50+0x20
+      - series: concordat_replication_health_percent{instance="fine"}
+        values: 51+0x20
+    alert_rule_test:
+      - { alertname: ConcordatReplicaUnhealthy, eval_time: 9m, exp_alerts: [] }
+      - alertname: ConcordatReplicaUnhealthy
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning }
+            exp_annotations:
+              summary: The replica of the log is unhealthy. GET /log lists the factors.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_last_period_timestamp_seconds{instance="faulty"}
+        values: 0+0x1510
+      - series: concordat_last_period_timestamp_seconds{instance="fine"}
+        values: 86400+0x1510
+    alert_rule_test:
+      - { alertname: ConcordatPeriodOverdue, eval_time: 1500m, exp_alerts: [] }
+      - alertname: ConcordatPeriodOverdue
+        eval_time: 1501m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: critical }
+            exp_annotations:
+              summary: Matching has had no result for longer than the schedule allows.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_pair_overdue{instance="faulty", peer="south"}
+        values: 1+0x20
+      - series: concordat_pair_overdue{instance="fine", peer="south"}
+        values: 1+0x9 0+0x9
+    alert_rule_test:
+      - { alertname: ConcordatPairOverdue, eval_time: 14m, exp_alerts: [] }
+      - alertname: ConcordatPairOverdue
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { instance: faulty, severity: warning, peer: south }
+            exp_annotations:
+              summary: The latest reading has no result with south.
