@@ -61,7 +61,7 @@ export const headerCodec: Codec<DispersalHeader> = struct<DispersalHeader>({
 });
 
 /** The codec for an audit path in a tree of at most {@link MAX_FRAGMENTS} leaves. */
-const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), Math.log2(MAX_FRAGMENTS), 'proof');
+const proofCodec = list(fixed(HASH_LENGTH, 'sibling'), 31 - Math.clz32(MAX_FRAGMENTS), 'proof');
 
 /** Returns the canonical codec for slices whose fragment has at most `maxFragment` bytes. */
 export const sliceCodecOf = (maxFragment: number): Codec<Slice> =>

@@ -31,7 +31,7 @@ function isOneBit(first: number, second: number, words: number): boolean {
   let earlier = second;
   let later = (first + second) | 0;
   for (let word = 0; word <= words; word++) {
-    if (earlier === 0 && Number.isInteger(Math.log2(Math.abs(later)))) return true;
+    if (earlier === 0 && later !== 0 && Math.abs(later & -later) === Math.abs(later)) return true;
     [earlier, later] = [(later - earlier) | 0, earlier];
   }
   return false;

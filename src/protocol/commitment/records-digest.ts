@@ -117,7 +117,8 @@ export class RecordsDigest {
   }
 }
 
-const bucketBits = (records: number): number => Math.max(0, Math.ceil(Math.log2(records / BUCKET_SIZE)));
+/** Returns ⌈log₂(records / BUCKET_SIZE)⌉, at least 0. `Math.log2` is avoided because runtimes may round it differently. */
+const bucketBits = (records: number): number => 32 - Math.clz32(Math.max(0, records - 1) / BUCKET_SIZE);
 
 /** Picks a bucket by the first bits of a key id. Only the leader can bias ids, and it gains nothing from a full bucket. */
 const bucketOf = (prefix: number, bits: number): number => (bits === 0 ? 0 : prefix >>> (32 - bits));
