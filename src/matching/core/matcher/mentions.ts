@@ -25,8 +25,12 @@ const MAX_LENGTH = 35;
 /** The most texts that name one payment. A reference in more is a label, such as a customer's number. */
 const MAX_TEXTS = 8;
 
-/** Returns the form in which texts are compared, so that `inv 1001`, `INV-1001` and `INV1001` are equal. */
-const normalised = (text: string): string => text.toUpperCase().replace(/(?<=\p{L})[-/._: ](?=\d)/gu, '');
+/**
+ * Returns the form in which texts are compared, so that `inv 1001`, `INV-1001` and `INV1001` are equal. Only ASCII letters
+ * count, because runtimes differ on which other characters are letters, and on their capitals.
+ */
+const normalised = (text: string): string =>
+  text.replace(/[a-z]+/g, (letters) => letters.toUpperCase()).replace(/(?<=[A-Z])[-/._: ](?=\d)/g, '');
 
 /** Returns the shape of a text, in which all digits are alike. */
 const shapeOf = (text: string): string => text.replace(/\d/g, '0');

@@ -56,6 +56,12 @@ describe('the search of a text', () => {
     expect(namedIn(text)).toBe(expected);
   });
 
+  it('ignores case and separators only at ASCII letters, on which all runtimes agree', () => {
+    // Unicode 16 added the letter U+A7CB as the capital of U+0264.
+    const texts = ['\ua7cb-1001', '\u0264-1001', '\ua7cb1001'];
+    expect(search(texts, ['\ua7cb-1001'])).toEqual([{ row: 0, named: 0 }]);
+  });
+
   it('takes a reference that more than eight texts name for a label', () => {
     const namedBy = (length: number) => search(Array(length).fill('customer C-4711'), ['C-4711'])[0]!.named;
     expect([namedBy(8), namedBy(9)]).toEqual([0, null]);
