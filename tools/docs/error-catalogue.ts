@@ -362,6 +362,8 @@ const VERIFYING: Area = {
     RECEIPT_NOT_SIGNED:
       "To issue a receipt, wait until the node has collected more signatures, or pass another bank's `signers.json` as `--signers`. Do not rely on a receipt that fails with this code.",
     RECEIPT_NOT_PROVEN: DISTRUST,
+    RECEIPT_SPELLING_UNCHECKED:
+      'Ask for a receipt for the normalised key. This is no sign of forgery: the issuer may have [other Unicode tables](../explanation/security.md#independence-of-the-runtime).',
     RECEIPT_KEY_ABSENT:
       'Check the spelling of `--key`. To [prove the absence](../guides/receipts.md#prove-that-a-key-is-absent), add `--absent`, or `absence` in a program.',
     RECEIPT_NEEDS_TRANSCRIPT:

@@ -49,7 +49,7 @@ import {
 } from './protocol-version.js';
 import { executorCount, quorum, sealQuorum } from './quorum.js';
 import { type Role, rolesCodec } from './roles.js';
-import { expectTerms } from './terms.js';
+import { expectSignedTerms } from './terms.js';
 
 /** The reasons why a manifest is refused. */
 export type ManifestError =
@@ -262,6 +262,11 @@ export class Manifest {
     return protocolRules(this.protocol).viewBackoff;
   }
 
+  /** @internal Whether the protocol refuses peers' texts that this runtime does not find in Unicode form C. */
+  get requiresNfc(): boolean {
+    return protocolRules(this.protocol).requiresNfc;
+  }
+
   /** The name of the consortium. */
   get name(): string {
     return this.body.name;
@@ -301,7 +306,7 @@ export class Manifest {
 
   /**
    * @internal Verifies a manifest's body and all signatures.
-   * @throws {@link ManifestError}, the errors of `expectTerms`, or those of
+   * @throws {@link ManifestError}, the errors of `expectSignedTerms`, or those of
    * `Bls.proveKey` with the name of the bank as `bank`.
    */
   static assemble(
@@ -332,7 +337,7 @@ export class Manifest {
    * @internal Signs a body with the secrets of all its banks, and marks it as a dry run. The keys and signatures come
    * from these secrets, so they are not verified, and no proof of possession is read. Whoever decodes the manifest
    * verifies all of them.
-   * @throws {@link ManifestError}, or the errors of `expectTerms`
+   * @throws {@link ManifestError}, or the errors of `expectSignedTerms`
    */
   static ofDryRun(
     terms: ManifestBody,
@@ -442,7 +447,7 @@ export function expectSignedSchema(schema: Schema | undefined, manifest: Manifes
 /** Checks everything in a body that needs no curve arithmetic. */
 function expectBody(body: ManifestBody): void {
   const ids = body.banks.map(({ id }) => id);
-  expectTerms({ ...body, profile: profileOf(body) }, ids);
+  expectSignedTerms({ ...body, profile: profileOf(body) }, ids);
   const fault = proofTermsFault(body) ?? oprfTermsFault(body);
   if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
   for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)

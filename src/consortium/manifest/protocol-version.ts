@@ -16,23 +16,29 @@ export const OLDEST_VERIFIED_PROTOCOL = 8;
 export interface ProtocolRules {
   /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
   readonly announcesLosses: boolean;
-  /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
   /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
   readonly hasRecovery: boolean;
-  /** The growth of an epoch's view timeouts after view f. */
+  /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
   readonly viewBackoff: 'linear' | 'exponential';
+  /**
+   * Whether the texts of peers' records and of a reconcile function must be in Unicode form C. That verdict depends on the
+   * runtime's Unicode tables. Without this rule, texts are compared only by their bytes.
+   */
+  readonly requiresNfc: boolean;
 }
 
 const PROTOCOL_8: ProtocolRules = {
   hasRecovery: false,
   viewBackoff: 'exponential',
   announcesLosses: false,
+  requiresNfc: true,
 };
 
 const PROTOCOL_9: ProtocolRules = {
   hasRecovery: true,
   viewBackoff: 'linear',
   announcesLosses: true,
+  requiresNfc: false,
 };
 
 /** Returns the rules of a protocol version that this release knows, such as that of a verified manifest. */

@@ -1,16 +1,17 @@
 /**
  * Checks the terms of a consortium against each other and against its members, as far as that needs no keys.
  *
- * `Manifest` itself calls this check, so no manifest escapes it. Each way to create a manifest also calls it first, to
+ * `Manifest` itself calls `expectSignedTerms`, so no manifest escapes it. Each way to create one calls `expectTerms` first, to
  * fail before keys are made or exchanged. A new rule on terms belongs here, and not in a command.
  */
 
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectSchema } from '../../data/option-error.js';
-import { bankNameProblem, listedNames } from '../../data/resolve/bank-names.js';
+import { bankNameProblem, listedNames, signedNameProblem } from '../../data/resolve/bank-names.js';
 import { trustedBanks } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
-import { isTable, type Schema, schemaError } from '../../data/schema/schema.js';
+import { isNfc } from '../../data/schema/normalise.js';
+import { expectSchemaTexts, isTable, type Schema, schemaError } from '../../data/schema/schema.js';
 import { type Profile, type ProtocolParameters, parameterFault } from './parameters.js';
 import { expectProfileFits } from './profile.js';
 import { downgradeFault, NEWEST_PROTOCOL, protocolFault } from './protocol-version.js';
@@ -33,18 +34,33 @@ interface Terms {
 }
 
 /**
- * Refuses terms that a consortium of these banks cannot have.
+ * Refuses terms that these banks must not sign. It adds the checks that use the runtime's Unicode tables.
+ * @throws the errors of {@link expectSignedTerms}, or `SCHEMA_INVALID`
+ */
+export function expectTerms(terms: Terms, banks: readonly string[]): void {
+  expectSignedTerms(terms, banks, bankNameProblem);
+  if (!isNfc(terms.name)) refuse('the name of the consortium is not in Unicode form C');
+  expectSchemaTexts(terms.schema);
+}
+
+/**
+ * Refuses terms that a consortium of these banks cannot have. Every runtime gives the same verdict.
+ * @param checkName a stricter check of the banks' names, for terms that are not yet signed
  * @throws {@link TermsError}, `TOO_MANY_FAULTS`, a `ProfileError`, `OPTION_INVALID` for a schema that is none, or
  * `SCHEMA_INVALID` for an authority that is not a member
  */
-export function expectTerms(terms: Terms, banks: readonly string[]): void {
+export function expectSignedTerms(
+  terms: Terms,
+  banks: readonly string[],
+  checkName = signedNameProblem,
+): void {
   const { faults, schema, profile, parameters, oprfAllowances } = terms;
   expectSchema(schema);
   expectTolerance(banks.length, faults);
   const nameProblem = labelProblem(terms.name, 256);
   if (nameProblem) refuse(`the name of the consortium ${nameProblem}`);
   for (const bank of banks) {
-    const problem = bankNameProblem(bank);
+    const problem = checkName(bank);
     if (problem) refuse(`the name of the bank ${JSON.stringify(bank)} ${problem}`);
   }
   const fault = parameterFault(parameters);

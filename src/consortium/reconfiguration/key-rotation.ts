@@ -14,7 +14,7 @@ import { dkgPredecessorOf, OFFER_LENGTH } from '../dkg/offer.js';
 import { nextKeyVersion } from '../dkg/resharing-rules.js';
 import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
 import { type BankEntry, genesisCommitment, type Manifest, type ManifestBody } from '../manifest/manifest.js';
-import { proposeManifest } from '../setup/setup.js';
+import { expectBankKeys } from '../setup/setup.js';
 import type { Suite } from '../signing/suite.js';
 
 /**
@@ -173,8 +173,7 @@ export class KeyRotation {
     this.banks = inForce.banks.map((bank) =>
       bank === old ? { ...old, bls, possession, identity, vrf, x25519 } : bank,
     );
-    // This only checks the new keys. The successor keeps the profile and the OPRF limits of the manifest in force.
-    proposeManifest({ ...inForce.body, banks: this.banks, profile: 'shared', oprf: undefined }, suite.bls);
+    expectBankKeys(this.banks, suite.bls);
   }
 
   /**

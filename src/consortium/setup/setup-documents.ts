@@ -3,7 +3,7 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion, expectVersion } from '../../crypto/encoding/versions.js';
-import { bankNameProblem } from '../../data/resolve/bank-names.js';
+import { signedNameProblem } from '../../data/resolve/bank-names.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
@@ -40,7 +40,7 @@ export type SetupDocument =
 
 const id = v.pipe(
   v.string(),
-  v.check((text) => bankNameProblem(text) === null, 'is not the name of a bank'),
+  v.check((text) => signedNameProblem(text) === null, 'is not the name of a bank'),
 );
 const whole = (low: number, high: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));

@@ -11,6 +11,7 @@ import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/by
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import { expectSignableRules } from '../../data/matching-rules/compile.js';
 import { NO_TABLE } from '../../data/schema/schema.js';
 import { isShareOf } from '../dkg/dkg.js';
 import { dkgError } from '../dkg/messages.js';
@@ -121,17 +122,10 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
 }
 
 /**
- * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
- * a bad key is found early. The order of `banks` does not matter.
- *
- * The profile is `private` unless `shared` is asked for. A private proposal needs a `keyOffer` of every bank.
- * Show each bank the `privacyNotice` of the proposal before it signs.
- *
- * @throws `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, the errors of
- * `expectTerms`, or {@link DkgError}
+ * Checks that the banks' keys are valid and distinct.
+ * @throws `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`
  */
-export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
-  const { banks, ...rest } = withProfileDefaults(options);
+export function expectBankKeys(banks: ManifestProposalOptions['banks'], bls: Bls): void {
   for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
     const owners = new Map<string, string>();
     for (const bank of banks) {
@@ -151,11 +145,27 @@ export function proposeManifest(options: ManifestProposalOptions, bls: Bls): Man
       { code: 'SETUP_KEYS_CANCEL', ...cancelling },
       `the BLS keys of ${cancelling.bank} and ${cancelling.other} cancel out: one was made of the other`,
     );
+  for (const bank of banks) expectValidKeys(bank, bls);
+}
+
+/**
+ * Builds a manifest proposal. It checks everything that can be checked without shares and signatures, so that
+ * a bad key is found early. The order of `banks` does not matter.
+ *
+ * The profile is `private` unless `shared` is asked for. A private proposal needs a `keyOffer` of every bank.
+ * Show each bank the `privacyNotice` of the proposal before it signs.
+ *
+ * @throws `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`, the errors of
+ * `expectTerms`, or {@link DkgError}
+ */
+export function proposeManifest(options: ManifestProposalOptions, bls: Bls): ManifestProposal {
+  const { banks, ...rest } = withProfileDefaults(options);
+  expectBankKeys(banks, bls);
   const ids = banks.map(({ id }) => id);
   expectTerms(rest, ids);
+  if (rest.schema.matching) expectSignableRules(rest.schema);
   const reason = proofTermsFault({ ...rest, banks, dryRun: false });
   if (reason) setupError({ code: 'SETUP_PROOFS_INVALID', reason }, `proposal refused: ${reason}`);
-  for (const bank of banks) expectValidKeys(bank, bls);
   const sorted = [...banks].sort((a, b) => (a.id < b.id ? -1 : 1));
   const proposal = {
     ...rest,

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { canonicalMatching, matchingRules } from '../matching-rules/compile.js';
+import { canonicalMatching, expectPlainLabels } from '../matching-rules/compile.js';
 import {
   DEFAULT_PIVOT,
   DEFAULT_STRING_BYTES,
@@ -9,7 +9,13 @@ import {
   MAX_SCALE,
 } from '../schema/field.js';
 import { defineStep, plainObject, stepsShape } from '../schema/normalise-json.js';
-import { buildSchema, DEFAULT_REASONS, type Schema, schemaError } from '../schema/schema.js';
+import {
+  buildSchema,
+  DEFAULT_REASONS,
+  expectSchemaTexts,
+  type Schema,
+  schemaError,
+} from '../schema/schema.js';
 import { parseShape } from '../schema/shape.js';
 import { parseDecimal } from '../schema/value.js';
 import type { FieldDefinition, InferredTypes, SchemaDefinition } from './definition.js';
@@ -176,7 +182,8 @@ export function parseSchema(json: unknown): Schema {
       ...(name === occurrence && { occurrence: true }),
     })),
   });
-  if (matching) matchingRules(schema);
+  expectSchemaTexts(schema);
+  if (matching) expectPlainLabels(schema);
   return schema;
 }
 

@@ -9,6 +9,7 @@
 import type * as v from 'valibot';
 import { formatDay, parseDay } from '../schema/date.js';
 import { type Field, isOrdered, scaleOf } from '../schema/field.js';
+import { normaliseText } from '../schema/normalise.js';
 import { isPlainObject } from '../schema/normalise-json.js';
 import { type SchemaBody, schemaError } from '../schema/schema.js';
 import { parseShape } from '../schema/shape.js';
@@ -36,7 +37,7 @@ type RulesHead = Omit<MatchingRules, 'passes' | 'needsReference'> & {
 
 const MAX_PASSES = 32;
 const MAX_TIERS = 16;
-const MAX_PASS_NAME = 64;
+const NOT_PLAIN = 'is not a plain name of 1 to 64 characters';
 const DEFAULT_MAX_WITHDRAWALS = 10_000;
 
 const compiled = new WeakMap<SchemaBody, MatchingRules>();
@@ -59,6 +60,35 @@ export function matchingRules(schema: SchemaBody): MatchingRules {
   rules = compileRules(schema.fields, parseShape(matchingShape, json, 'matching'));
   compiled.set(schema, rules);
   return rules;
+}
+
+/**
+ * Checks the names of passes and statuses with the runtime's Unicode tables. Like `expectSchemaTexts`, it never applies
+ * to a signed schema.
+ * @throws `SCHEMA_INVALID`
+ */
+export function expectPlainLabels(schema: SchemaBody): void {
+  const { passes, statuses } = matchingRules(schema);
+  for (const [i, { name }] of passes.entries())
+    if (/[^ -~\p{L}\p{N}]/u.test(name)) refuse(`passes[${i}].name`, NOT_PLAIN);
+  for (const [name, text] of Object.entries(statuses ?? {}))
+    if (/\p{C}/u.test(text)) refuse(`statuses.${name}`, 'is not 1 to 64 printable characters');
+}
+
+/**
+ * Checks matching rules before they are signed. Every reader normalises the values of `mirror` and `payer`, so a value
+ * beyond ASCII must be one that other Unicode tables leave alone: already normalised, and without unassigned characters.
+ * @throws `SCHEMA_INVALID`
+ */
+export function expectSignableRules(schema: SchemaBody): void {
+  expectPlainLabels(schema);
+  const { mirror, payer } = JSON.parse(schema.matching!);
+  for (const { name, normalise } of schema.fields) {
+    const mapped = Object.entries<string>(mirror?.[name]?.map ?? {}).flat();
+    for (const text of payer?.field === name ? [...mapped, payer.value] : mapped)
+      if (/\p{Cn}/u.test(text) || (/[^ -~]/.test(text) && normaliseText(normalise, text) !== text))
+        refuse(`mirror.${name}`, `write "${text}" as the field normalises it, without unassigned characters`);
+  }
 }
 
 /**
@@ -303,8 +333,7 @@ function compilePasses(rules: RulesHead, json: readonly PassJson[]): Pass[] {
   return json.map((pass, i) => {
     const path = `passes[${i}]`;
     const name = pass.name ?? `pass ${i + 1}`;
-    if (name.length > MAX_PASS_NAME || !/^[\p{L}\p{N}][\p{L}\p{N} ,.'()/_-]*$/u.test(name))
-      refuse(`${path}.name`, `is not a plain name of 1 to ${MAX_PASS_NAME} characters`);
+    if (!/^(?![ ,.'()/_-])[\w ,.'()/\xa0-\uffff-]{1,64}$/.test(name)) refuse(`${path}.name`, NOT_PLAIN);
     if (names.has(name)) refuse(`${path}.name`, `"${name}" is taken`);
     names.add(name);
     if (!pass.key === !pass.equal) refuse(path, 'must have either `key` or `equal`');

@@ -128,7 +128,7 @@ const decimalText = v.optional(
   v.custom<string>((value) => typeof value === 'string', 'is not a number in quotes, such as "0.05"'),
 );
 const bounds = { absolute: decimalText, relative: decimalText };
-const status = v.pipe(v.string(), v.regex(/^\P{C}{1,64}$/u, 'is not 1 to 64 printable characters'));
+const status = v.pipe(v.string(), v.regex(/^\P{Cc}{1,64}$/u, 'is not 1 to 64 printable characters'));
 
 /** @internal */
 export const toleranceShape = v.strictObject({

@@ -58,11 +58,16 @@ export interface ReconcileInput<S extends Schema = Schema> {
   readonly disputes: readonly DisputedKey<S>[];
   /** The rows that the epoch has agreed without the function. They are read on demand, and only until the call ends. */
   readonly agreed: Iterable<Row<S>> & {
-    /** Returns the agreed row with this key, or undefined if there is none. */
+    /**
+     * Returns the agreed row with this key, or undefined if there is none. Spell the key as the table does: its texts are
+     * not normalised, except under protocol 8.
+     */
     get(key: KeyInput<S>): Row<S> | undefined;
   };
   /** Aborts when the output is no longer needed: the time is over, other banks have certified theirs, or the bank closes. */
   readonly signal: AbortSignal;
+  /** @internal True under protocol 8, where the output must be in Unicode form C. */
+  readonly requiresNfc?: boolean;
 }
 
 /**

@@ -10,7 +10,7 @@ import {
   unknownPropertyReason,
 } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';
-import { quoteText, type Value } from '../schema/value.js';
+import { parseValue, quoteText, readValue, type Value } from '../schema/value.js';
 
 /**
  * The options of {@link Dataset.fromObjects}.
@@ -89,7 +89,7 @@ export function rowValues(
     if (known)
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
-    return fields.map((field) => readField(field, row, normalise));
+    return fields.map((field) => readField(field, row, normalise ? readValue : parseValue));
   };
 }
 

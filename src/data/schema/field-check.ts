@@ -20,7 +20,6 @@ import {
   type NormaliseStep,
   tiedTo,
 } from './field.js';
-import { columnKey } from './normalise.js';
 
 /** A problem in a field definition. `path` is relative to the field. */
 export interface FieldIssue {
@@ -48,13 +47,10 @@ const issue = (path: string, reason: string): FieldIssue => ({ path, reason });
 const isWithin = (value: number, low: number, high: number): boolean =>
   Number.isInteger(value) && value >= low && value <= high;
 
-/**
- * Returns the problem with a text in the schema, or null. It must be at most `limit` bytes of UTF-8, and in
- * NFC because it is compared with texts in NFC.
- */
+/** Returns the problem with a text in the schema, or null. It must be at most `limit` bytes of UTF-8. */
 export function labelProblem(label: string, limit = MAX_LABEL_BYTES): string | null {
   if (!label.isWellFormed() || utf8(label).length > limit) return `is not a text of at most ${limit} bytes`;
-  return label.normalize('NFC') === label ? null : 'is not in Unicode form C';
+  return null;
 }
 
 /** Checks that a list has 1 to `limit` distinct, non-empty texts. */
@@ -117,7 +113,7 @@ function formatsIssue(formats: readonly string[]): FieldIssue | null {
 }
 
 function columnsIssue({ columns }: Field): FieldIssue | null {
-  const blank = columns.findIndex((column) => columnKey(column) === '');
+  const blank = columns.findIndex((column) => column.trim() === '');
   return blank >= 0 ? issue(`columns[${blank}]`, 'is blank') : labelsIssue('columns', columns, MAX_COLUMNS);
 }
 

@@ -54,7 +54,7 @@ export function partitionProblem({ index, count, bounds }: SchemaPartition, fiel
     try {
       if (typeof bound !== 'string' || utf8(bound).length > MAX_LABEL_BYTES)
         return `bound ${i} is not a text of at most ${MAX_LABEL_BYTES} bytes`;
-      const value = parseValue(field, bound);
+      const value = parseValue(field, bound, false);
       if (formatValue(field, value) !== bound)
         return `bound ${i} must be written as ${formatValue(field, value)}`;
       if (before !== null && !isBelow(before, value)) return `bound ${i} is not above the one before`;
@@ -90,7 +90,7 @@ export function rangeOf(
   if (!parsedBounds.has(partition))
     parsedBounds.set(
       partition,
-      partition.bounds.map((bound) => parseValue(fields[f]!, bound)),
+      partition.bounds.map((bound) => parseValue(fields[f]!, bound, false)),
     );
   return partitionPoint(parsedBounds.get(partition)!, (bound) => !isBelow(values[f]!, bound));
 }

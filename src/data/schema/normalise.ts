@@ -10,7 +10,7 @@ import type { NormaliseStep } from './field.js';
  * ligatures, full-width letters and the like.
  *
  * Case mapping and NFC follow the runtime's Unicode version. Banks on different runtimes may therefore differ
- * on new characters, which causes a break but never disagreement on the result.
+ * on new characters, which causes a break. So normalise only a bank's own input, never what it receives or has stored.
  */
 export function normaliseText(steps: readonly NormaliseStep[], text: string): string {
   const start = composed(text);
@@ -28,6 +28,9 @@ const MAY_CHANGE = /[\u0300-\u3040\u3097-\u30a0\u3100-\u4dff\ua000-\uff00\uff5f-
 
 /** Returns a text in Unicode normalisation form C (NFC). */
 export const composed = (text: string): string => (MAY_CHANGE.test(text) ? text.normalize('NFC') : text);
+
+/** Returns false for a text that this runtime does not find in NFC, and true for any other value. */
+export const isNfc = (value: unknown): boolean => typeof value !== 'string' || composed(value) === value;
 
 function applyStep(step: NormaliseStep, text: string): string {
   switch (step) {

@@ -1,4 +1,4 @@
-import { buildSchema, type Schema, schemaError } from './schema.js';
+import { buildSchema, expectSchemaTexts, type Schema, schemaError } from './schema.js';
 
 /**
  * Divides a table's schema into k partitions, whose epochs can run in parallel. Every possible key belongs to
@@ -14,7 +14,9 @@ import { buildSchema, type Schema, schemaError } from './schema.js';
 export function partition<S extends Schema>(schema: S, k: number, bounds: readonly string[] = []): S[] {
   if (schema.partition)
     schemaError('partition', 'a partition cannot be divided again: divide the whole table');
-  return allPartitions(buildSchema({ ...schema, partition: { index: 0, count: k, bounds } })) as S[];
+  const first = buildSchema({ ...schema, partition: { index: 0, count: k, bounds } });
+  expectSchemaTexts(first);
+  return allPartitions(first) as S[];
 }
 
 /**

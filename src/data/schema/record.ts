@@ -144,7 +144,7 @@ function expectWidth(schema: Schema, values: readonly unknown[]): void {
 /**
  * Decodes and validates a record's canonical bytes. Any accepted input encodes to the same bytes again. The
  * function does not check that texts went through the field's `normalise` steps, because those need not be
- * idempotent.
+ * idempotent, nor that they are in Unicode form C, because runtimes differ on that.
  *
  * @throws `EncodingError` or {@link ValueError}
  */

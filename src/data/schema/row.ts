@@ -177,13 +177,18 @@ export function typeName(value: unknown): string {
   return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
 }
 
+/** A way to read a text: `readValue` normalises it first, and `parseValue` takes it as it is. */
+type TextReader = (field: Field, text: string) => Value;
+
+/** Reads a text that a reconcile function gives. It uses no Unicode table, so every bank reads the same value. */
+export const readVerbatim: TextReader = (field, text) => parseValue(field, text, false);
+
 /**
  * Converts a property of a row to a value of the core, and checks it.
- * @param normalise whether a text first goes through the field's normalisation steps
  * @throws `ValueError` unless the property has one of the forms that {@link RowInput} describes
  */
-function fromFieldValue(field: Field, property: unknown, normalise: boolean): Value {
-  if (typeof property === 'string') return (normalise ? readValue : parseValue)(field, property);
+function fromFieldValue(field: Field, property: unknown, read: TextReader): Value {
+  if (typeof property === 'string') return read(field, property);
   const value = fromTypedValue(field, property);
   checkValue(field, value);
   return value;
@@ -215,10 +220,10 @@ function fromTypedValue(field: Field, property: unknown): Value {
  * for those that every object has, such as `constructor`.
  * @throws `ValueError`
  */
-export function readField(field: Field, row: object, normalise: boolean): Value {
+export function readField(field: Field, row: object, read: TextReader = readValue): Value {
   const { name } = field;
   const isPresent = Object.hasOwn(row, name) || (name in row && !(name in Object.prototype));
-  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name], normalise);
+  if (isPresent) return fromFieldValue(field, (row as Record<string, unknown>)[name], read);
   return field.optional ? null : valueError(name, 'is missing');
 }
 
@@ -226,10 +231,10 @@ export function readField(field: Field, row: object, normalise: boolean): Value 
  * Reads and checks the key fields of a row. The result has the order of the schema, with null for all other fields.
  * @throws `ValueError`
  */
-export function readKey({ fields, key }: Schema, row: unknown): Value[] {
+export function readKey({ fields, key }: Schema, row: unknown, read: TextReader = readValue): Value[] {
   if (!isRowObject(row))
     valueError(key[0]!, `is missing: give an object with the key fields, not ${typeName(row)}`);
-  return fields.map((field) => (key.includes(field.name) ? readField(field, row, true) : null));
+  return fields.map((field) => (key.includes(field.name) ? readField(field, row, read) : null));
 }
 
 /**
@@ -258,14 +263,15 @@ export function unknownPropertyReason({ fields }: Schema, property: string): str
  * @throws `ValueError`
  * @internal
  */
-export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
+export function readPartialRow(schema: Schema, row: unknown, requiresNfc = false): (Value | undefined)[] {
   if (!isRowObject(row))
     valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
   const given = new Map(Object.entries(row));
   for (const name of given.keys())
     if (!schema.fields.some((field) => field.name === name))
       valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
+  const read = requiresNfc ? parseValue : readVerbatim;
   return schema.fields.map((field) =>
-    given.get(field.name) === undefined ? undefined : fromFieldValue(field, given.get(field.name), false),
+    given.get(field.name) === undefined ? undefined : fromFieldValue(field, given.get(field.name), read),
   );
 }

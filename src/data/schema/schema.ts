@@ -22,7 +22,7 @@ import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES, tie
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
 import { fieldCodec } from './field-codec.js';
 import { partitionCodec, partitionProblem } from './key-range.js';
-import { columnKey } from './normalise.js';
+import { columnKey, isNfc } from './normalise.js';
 import type { BreakPolicy, Schema, SchemaBody } from './schema-types.js';
 import { validateRow } from './standard-schema.js';
 
@@ -71,7 +71,8 @@ function completeSchema(members: Omit<Schema, '~standard'>): Schema {
 }
 
 /**
- * Validates a schema definition, and returns it frozen with its key indexes and digest.
+ * Validates a schema definition, and returns it frozen with its key indexes and digest. Signed schemas are read with
+ * it, so it uses no Unicode table: see {@link expectSchemaTexts}.
  * @throws `SchemaError`
  */
 export function buildSchema(body: SchemaBody): Schema {
@@ -110,7 +111,6 @@ function checkFields({ fields }: SchemaBody): void {
   if (fields.length === 0 || fields.length > MAX_FIELDS)
     schemaError('fields', `has ${fields.length} fields, not 1 to ${MAX_FIELDS}`);
   const byName = new Map<string, Field>();
-  const ownerOf = new Map<string, string>();
   for (const field of fields) {
     if (!FIELD_NAME.test(field.name))
       schemaError(
@@ -123,6 +123,28 @@ function checkFields({ fields }: SchemaBody): void {
   for (const field of fields) {
     const issue = fieldIssue(field, byName);
     if (issue) schemaError(fieldPath(field, issue), issue.reason);
+  }
+}
+
+/** Checks that all texts within a part of a schema are in NFC, because they are compared with texts in NFC. */
+function expectNfc(part: unknown, path: string): void {
+  if (!isNfc(part)) schemaError(path, 'is not in Unicode form C');
+  if (typeof part !== 'object' || part === null) return;
+  for (const [name, inner] of Object.entries(part instanceof Map ? [...part] : part))
+    expectNfc(inner, Array.isArray(part) ? `${path}[${name}]` : `${path}.${name}`);
+}
+
+/**
+ * Runs the checks of a schema that use the runtime's Unicode tables. They apply when a schema is defined and before it is
+ * signed, never to a signed one, which must be valid on every runtime.
+ * @throws `SchemaError`
+ */
+export function expectSchemaTexts({ name, partition, fields }: SchemaBody): void {
+  expectNfc(name, 'name');
+  expectNfc(partition, 'partition');
+  const ownerOf = new Map<string, string>();
+  for (const field of fields) {
+    expectNfc(field, `fields.${field.name}`);
     // A column that matches two fields would be ambiguous in every file, so the schema is refused.
     for (const [i, column] of field.columns.entries()) {
       const owner = ownerOf.get(columnKey(column));
@@ -233,8 +255,8 @@ const bodyCodec = withOptionalMember<SchemaBody, 'matching'>(
 );
 
 /**
- * The canonical codec for a schema. A manifest signs these bytes, never the JSON. Decoding validates as
- * strictly as `defineSchema`, and throws a `SchemaError` or an `EncodingError`.
+ * The canonical codec for a schema. A manifest signs these bytes, never the JSON. Decoding validates with
+ * {@link buildSchema}, and throws a `SchemaError` or an `EncodingError`.
  */
 export const schemaCodec: Codec<Schema> = {
   write: (writer, schema) => bodyCodec.write(writer, schema),

@@ -16,7 +16,7 @@ export function validateRow(schema: Schema, row: unknown): StandardSchemaV1.Resu
       issues.push({ message: `"${name}" ${unknownPropertyReason(schema, name)}`, path: [name] });
   const values: Value[] = [];
   for (const field of schema.fields) {
-    const refusal = refusalOf(() => values.push(readField(field, row, true)));
+    const refusal = refusalOf(() => values.push(readField(field, row)));
     if (refusal) issues.push({ message: refusal.message, path: [field.name] });
   }
   if (issues.length > 0) return { issues };

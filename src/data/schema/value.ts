@@ -12,7 +12,7 @@ import {
 } from './date.js';
 import { compileDateFormat, type DateReader } from './date-format.js';
 import { type Field, MAX_INTEGER } from './field.js';
-import { composed, normaliseText } from './normalise.js';
+import { isNfc, normaliseText } from './normalise.js';
 import { plainDecimal } from './plain-forms.js';
 import { REDACTED } from './redaction.js';
 
@@ -54,9 +54,8 @@ export const quoteText = (text: string): string =>
   JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 
 /**
- * Checks that a value is valid for a field.
- * @throws {@link ValueError} for a wrong type, a value out of bounds, an empty text, or a text that is not in
- * NFC
+ * Checks that a value is valid for a field. It uses no Unicode table, so every runtime gives the same verdict.
+ * @throws {@link ValueError} for a wrong type, a value out of bounds, an empty text, or a lone surrogate
  */
 export function checkValue(field: Field, value: Value): void {
   if (value === null) {
@@ -96,16 +95,12 @@ function checkRange(name: string, value: Value, low: bigint, high: bigint): void
 }
 
 function checkText(name: string, value: Value, maxLength: number): void {
-  const problem = typeof value === 'string' ? textProblem(value, maxLength) : 'is not a string';
-  if (problem !== null) valueError(name, problem);
-}
-
-function textProblem(text: string, maxLength: number): string | null {
-  if (text === '') return 'is empty';
-  if (!text.isWellFormed()) return 'has a lone surrogate';
+  if (typeof value !== 'string') valueError(name, 'is not a string');
+  if (value === '') valueError(name, 'is empty');
+  if (!value.isWellFormed()) valueError(name, 'has a lone surrogate');
   // A UTF-16 unit takes at most three bytes, so short texts need no exact count.
-  if (3 * text.length > maxLength && utf8Length(text) > maxLength) return `is longer than ${maxLength} bytes`;
-  return composed(text) === text ? null : 'is not in Unicode form C';
+  if (3 * value.length > maxLength && utf8Length(value) > maxLength)
+    valueError(name, `is longer than ${maxLength} bytes`);
 }
 
 /**
@@ -144,13 +139,17 @@ export function formatDecimal(value: bigint, scale: number): string {
  * - Dates: `yyyy-MM-dd` or the field's formats. A text that two formats read as different dates is refused.
  * - Timestamps: ISO 8601 with a zone.
  *
+ * @param requiresNfc whether a string must be in Unicode form C, as a bank's own input must. Pass false for a text on
+ * which all banks must give one verdict, because their runtimes may have different Unicode tables.
  * @throws {@link ValueError}
  */
-export function parseValue(field: Field, text: string): Value {
+export function parseValue(field: Field, text: string, requiresNfc = true): Value {
   const trimmed = field.type === 'string' ? text : text.trim();
   if (trimmed === '') return field.optional ? null : valueError(field.name, 'is empty');
   const value = readKind(field, trimmed);
   checkValue(field, value);
+  if (requiresNfc && field.type === 'string' && !isNfc(value))
+    valueError(field.name, 'is not in Unicode form C');
   return value;
 }
 

@@ -86,7 +86,7 @@ function checkChange(
   if (upsert !== undefined) return { at: time, values: valuesOf(upsert), isRemoved: false };
   if (!isRowObject(remove)) return usageError('"remove" must be an object with the fields of the key');
   const values = schema.fields.map((field, i) =>
-    schema.keyIndexes.includes(i) ? readField(field, remove, true) : null,
+    schema.keyIndexes.includes(i) ? readField(field, remove) : null,
   );
   return { at: time, values, isRemoved: true };
 }

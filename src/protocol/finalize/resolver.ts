@@ -113,11 +113,11 @@ export class Resolver {
 
   /** Takes the sealed outcome, and asks the host to call the function if that is still due. */
   onComputed(computed: Computed): void {
-    const { chain, wal, outbox } = this.context;
+    const { chain, manifest, wal, outbox } = this.context;
     this.#computed = computed;
     if (this.#call !== 'due') return;
     this.#call = 'running';
-    const call = callOf(chain.epoch, computed);
+    const call = { ...callOf(chain.epoch, computed), requiresNfc: manifest.requiresNfc };
     if (call.keys.length === 0) {
       this.onAnswer(resultOf(computed.request.schema, call, []).answer);
       return;

@@ -25,14 +25,15 @@ const WORDS: {
 };
 
 /**
- * Runs `check`, and rethrows any `ConcordatError` but `VERSION_UNSUPPORTED` as `NOT_VERIFIED`. This adds the name of
- * `file` to the error, which the verifiers themselves do not know.
+ * Runs `check`, and rethrows any `ConcordatError` as `NOT_VERIFIED`. This adds the name of
+ * `file` to the error, which the verifiers themselves do not know. An unsupported version and a spelling that cannot be
+ * checked keep their codes, because neither suggests a forgery.
  */
 export function asVerification<T>(file: string, check: () => T): T {
   try {
     return check();
   } catch (error) {
-    if (!isConcordatError(error)) throw error;
+    if (!isConcordatError(error) || error.code === 'RECEIPT_SPELLING_UNCHECKED') throw error;
     rethrowUnsupportedVersion(file, error);
     const reason = `it does not verify: ${describeEncodingError(error) ?? error.message}`;
     throw new ConcordatError<InputOutputError>(

@@ -199,13 +199,24 @@ describe('the output of a reconcile function', () => {
     ['null for a required field', given({ amount: null }), /not optional/],
     ['a decimal out of range', given({ amount: '9'.repeat(200) }), /is out of range/],
     ['too long a text', given({ owner: 'far too long a name' }), /longer than 12 bytes/],
-    ['a text that is not normalised', given({ owner: 'e\u0301' }), /Unicode form C/],
     ['an unknown label', given({ rating: 'middling' }), /is none of/],
   ])('is invalid as a whole if it is %s', (_, output, reason) => {
     expect(resultOf(schema, sealed.call, output)).toMatchObject({
       answer: 'invalid',
       errors: [{ message: expect.stringMatching(reason) }],
     });
+  });
+
+  it('keeps a text that is not in Unicode form C', async () => {
+    expect(valuesOf(await resolve(perKey(() => ({ owner: 'e\u0301' }))), 1n)[1]).toBe('e\u0301');
+  });
+
+  it('refuses such a text under protocol 8, where perKey gives up only its key', async () => {
+    const strict = { ...sealed.call, requiresNfc: true };
+    expect(resultOf(schema, strict, given({ owner: 'e\u0301' })).answer).toBe('invalid');
+    const run = perKey(({ key }) => ({ owner: key.id === 1n ? 'e\u0301' : 'Eve' }));
+    const result = await callFunction({ name: 'f', version: 1, run }, strict, sealed.outcome.base, signal);
+    expect(result).toMatchObject({ answer: expect.any(Uint8Array), errors: [{ code: 'VALUE_INVALID' }] });
   });
 
   it('is invalid above 16 MiB', () => {

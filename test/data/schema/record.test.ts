@@ -146,7 +146,6 @@ describe('records', () => {
     ['a hole', [...sample.slice(0, 6), undefined]],
     ['null in a required field', replaced(0, null)],
     ['a number for a bigint', replaced(0, 7)],
-    ['text that is not in form C', replaced(1, 'A\u0308')],
     ['empty text', replaced(1, '')],
     ['a lone surrogate', replaced(1, '\ud800')],
     ['text over its limit', replaced(1, 'x'.repeat(41))],
@@ -192,10 +191,10 @@ describe('records', () => {
     );
   });
 
-  it('refuse decoded text that no bank could have encoded', () => {
+  it('keep a text that is not in Unicode form C as it is', () => {
     const bytes = encodeRecord(everyType, replaced(1, 'Axx'));
     bytes.set(utf8('A\u0308'), 4);
-    expect(() => decodeRecord(everyType, bytes)).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }));
+    expect(decodeRecord(everyType, bytes)[1]).toBe('A\u0308');
   });
 
   it('are bounded', () => {

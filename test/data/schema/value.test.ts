@@ -156,7 +156,6 @@ describe('checkValue', () => {
     ['no value of the enum', kind, 'toString'],
     ['empty text', text, ''],
     ['a lone surrogate', text, 'a\udc00'],
-    ['text that is not in form C', text, 'e\u0301'],
     ['text over its limit in bytes, not in units', text, '日本語'],
     ['null where it is not optional', text, null],
     ['undefined', text, undefined],

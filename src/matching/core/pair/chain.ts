@@ -326,6 +326,7 @@ export class PairChain {
     this.#sessionTicks = 0;
     this.#session = new PairSession({
       rules: book.rules,
+      requiresNfc: manifest.requiresNfc,
       side,
       attempt: ours.attempt,
       head: {

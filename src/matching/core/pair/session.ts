@@ -11,6 +11,7 @@ import { decode, encode } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
+import { isNfc } from '../../../data/schema/normalise.js';
 import { canonicalRows, commitRows, type RowCommitment, rowCommitmentCodec } from '../exchange/row-codec.js';
 import { type ExchangeStep, maxExchangeMessageBytes, RowExchange } from '../exchange/row-exchange.js';
 import { findMentions, type Mention } from '../matcher/mentions.js';
@@ -58,6 +59,8 @@ export type SessionFailure =
 /** The options of a {@link PairSession}. */
 export interface PairSessionOptions {
   readonly rules: MatchingRules;
+  /** True under protocol 8, where the other bank's texts must be in Unicode form C. */
+  readonly requiresNfc: boolean;
   readonly side: Side;
   readonly attempt: number;
   /** The part of the result that follows from the two announcements. */
@@ -192,6 +195,8 @@ export class PairSession {
 
   #onExchange(step: ExchangeStep): SessionFailure | null {
     if (step.type === 'failed') return step.reason === 'wrong-rows' ? 'PAIR_ROWS_CHANGED' : 'PAIR_MALFORMED';
+    if (this.options.requiresNfc && step.type === 'done' && !step.rows.every((row) => row.every(isNfc)))
+      return 'PAIR_MALFORMED';
     if (step.send) this.#sendNext(step.send);
     if (step.type === 'waiting') return null;
     const exchanged = this.#exchanging!;

@@ -99,6 +99,7 @@ export function checkReceiptWith(
   if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
   const { schema } = manifest;
+  if (claim.state !== 'present') expectNormalKey(schema, key, claim.state);
   const names = schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];
@@ -198,7 +199,7 @@ function provesClaim(
   digest: Uint8Array,
   entries: readonly Uint8Array[],
 ): boolean {
-  const { key, claim, gap } = receipt;
+  const { claim, gap } = receipt;
   const salt = receipt.salt === null ? null : fromHex(receipt.salt);
   const baseEntry = isOfBase(entries.at(-1)!) ? entries.at(-1)! : null;
   const others = baseEntry ? entries.slice(0, -1) : entries;
@@ -238,7 +239,6 @@ function provesClaim(
   }
 
   if (!head || !showsGap || salt) return false;
-  expectNormalKey(schema, key);
   /**
    * Checks that no leaf from index `start` to before `end` has this name: takes the name's neighbours off
    * `rest`, and returns whether they are adjacent.

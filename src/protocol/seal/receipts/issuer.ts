@@ -105,8 +105,8 @@ export class ReceiptIssuer {
    * that an inherited table lacks also needs `absence`, and reveals two key digests. Under the `private` profile, a
    * key without a row also needs `transcript`, the proof of its OPRF output; the error gives the `digest` to
    * request it for.
-   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT` or `RECEIPT_NOT_PROVEN`;
-   * `OprfProtocolError`; `ValueError`
+   * @throws {@link ReceiptError} `RECEIPT_KEY_ABSENT`, `RECEIPT_NEEDS_TRANSCRIPT`, `RECEIPT_NOT_PROVEN` or
+   * `RECEIPT_SPELLING_UNCHECKED`; `OprfProtocolError`; `ValueError`
    */
   receipt(
     key: readonly string[],
@@ -120,6 +120,7 @@ export class ReceiptIssuer {
       const receipt = this.#document(key, this.#proveRow(row));
       return row.oprfElement ? { ...receipt, witness: toHex(row.oprfElement) } : receipt;
     }
+    expectNormalKey(manifest.schema, key, 'undecided');
     if (!manifest.oprf) return this.#document(key, this.#proveNoRow(key, digest, absence));
     if (!transcript) {
       const reason = 'the key has no row, so its receipt needs a transcript of its OPRF output from a quorum';
@@ -175,7 +176,7 @@ export class ReceiptIssuer {
       return this.#withGap(proof, digest);
     }
 
-    expectNormalKey(schema, key);
+    expectNormalKey(schema, key, 'absent');
     expectPermitted('absent', 'six');
     const neighbours = search(rows, (each) => each.keyDigest, digest) as number[];
     const indices = [0, ...neighbours.map((i) => 1 + i), ...id.map((i) => firstId + i)];

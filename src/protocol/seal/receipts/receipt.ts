@@ -14,16 +14,10 @@ import { BASE_ENTRY_LENGTH } from '../../../data/base/opening.js';
 import { ENTRY_LENGTH } from '../../../data/outcome/result-tree.js';
 import type { Field } from '../../../data/schema/field.js';
 import { expectInRange } from '../../../data/schema/key-range.js';
+import { normaliseText } from '../../../data/schema/normalise.js';
 import { keyDigest } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
-import {
-  formatValue,
-  parseValue,
-  quoteText,
-  readValue,
-  type Value,
-  valueError,
-} from '../../../data/schema/value.js';
+import { formatValue, parseValue, quoteText, type Value, valueError } from '../../../data/schema/value.js';
 
 /** The error for a receipt that cannot be issued or does not verify. */
 export type ReceiptError = {
@@ -36,6 +30,8 @@ export type ReceiptError = {
     | 'RECEIPT_NOT_SIGNED'
     /** The leaves are under the root, but do not prove the claim. */
     | 'RECEIPT_NOT_PROVEN'
+    /** The key has no row as it is spelt, but this runtime normalises it to another spelling, which may have one. */
+    | 'RECEIPT_SPELLING_UNCHECKED'
     /** The key has no row, and its receipt would show neighbouring keys, which `absence` did not permit. */
     | 'RECEIPT_KEY_ABSENT'
     /** The profile is `private`, the key has no row, and no transcript of its OPRF output was given. */
@@ -206,14 +202,18 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
 }
 
 /**
- * Checks that a key is in normalised form. If the schema turns "de 12" into "DE12", a proof that "de 12" is
- * absent would mislead.
- * @throws `ValueError`
+ * Checks the spelling of a key without a row. Otherwise a bank could prove that a look-alike of a present key is absent, or
+ * plant one and prove it undecided. The key must be in Unicode form C. An absent one must also be unchanged by the schema's
+ * steps: if they turn "de 12" into "DE12", a proof that "de 12" is absent would mislead.
+ * @throws `RECEIPT_SPELLING_UNCHECKED`, which does not imply a forgery, because it depends on the runtime's Unicode tables
  */
-export function expectNormalKey({ fields, keyIndexes }: Schema, key: readonly string[]): void {
+export function expectNormalKey(schema: Schema, key: readonly string[], state: 'absent' | 'undecided'): void {
   for (const [i, text] of key.entries()) {
-    const field = fields[keyIndexes[i]!]!;
-    if (field.type === 'string' && readValue(field, text) !== text)
-      valueError(field.name, 'is not written as the schema normalises it');
+    const { name, type, normalise } = schema.fields[schema.keyIndexes[i]!]!;
+    if (type === 'string' && normaliseText(state === 'absent' ? normalise : [], text) !== text)
+      receiptError(
+        'RECEIPT_SPELLING_UNCHECKED',
+        `cannot check this spelling: "${name}" is not written as the schema normalises it on this runtime`,
+      );
   }
 }

@@ -209,7 +209,7 @@ describe('the row exchange with a Byzantine bank', () => {
   });
 
   it('refuses committed rows that the schema does not allow', () => {
-    const invalid = [base[0]!.with(0, 'e\u0301')];
+    const invalid = [base[0]!.with(0, '')];
     expect(run({ first: invalid, second: base }).steps.second).toEqual(malformed);
   });
 });
