@@ -143,6 +143,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/host/key-derivation.test.ts',
   'test/node/features.test.ts',
   'test/node/killed.test.ts',
+  'test/node/unicode-versions.test.ts',
+  'test/protocol/unicode-tables.test.ts',
   'test/upgrade/rolling-upgrade.test.ts',
   'test/node/setup/partitions.test.ts',
   'test/node/temporal/workers.test.ts',

@@ -29,7 +29,15 @@ jobs:
       options: --init
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/run
+      # Real nodes run on these two versions, whose Unicode tables differ.
+      - uses: actions/setup-node@v4
+        with: { node-version: 22.13.0 }
+      - run: echo "OLDER_UNICODE_NODE=$(command -v node)" >>"$GITHUB_ENV"
+      - uses: actions/setup-node@v4
+        with: { node-version: 20.20.2 }
+      - run: echo "NEWER_UNICODE_NODE=$(command -v node)" >>"$GITHUB_ENV"
+      # Everything else runs on the image's own Node.js.
+      - run: PATH="/usr/local/bin:$PATH" .ci/run
 
   # .ci/run needs Debian, so these jobs run only the example and fast tests.
   macos:
