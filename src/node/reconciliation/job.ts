@@ -85,7 +85,7 @@ export class ReconciliationJob implements MainJob {
 
   get notReadyReason(): string | null {
     const session = this.#session;
-    if (!session || !(this.context.setup.records ?? this.#config.data)) return null;
+    if (!session || !(this.context.setup.records ?? this.#config.data)) return session?.halt?.reason ?? null;
     return session.notReadyReason;
   }
 
@@ -99,7 +99,7 @@ export class ReconciliationJob implements MainJob {
       feed: reader.feed,
       evidence: node?.machine.parts.bank.evidence ?? [],
       missedTimes: barrier.stalls.missedTimes,
-      haltCause: session.haltCause,
+      haltCause: session.halt?.cause,
     };
   }
 

@@ -34,6 +34,7 @@ import { PAUSE_MS, TICK_MS } from '../service/schedule.js';
 import { RunStore } from '../storage/run-store.js';
 import { type BankStore, basesPath } from '../storage/store.js';
 import { type ConnectedBank, openConnectedBank, type SessionDependencies } from './connected-bank.js';
+import type { Halt } from './diagnosis.js';
 import { EpochReporter } from './epoch-reporter.js';
 import { FunctionRunner } from './function-runner.js';
 import { OprfStatusTracker } from './oprf-status.js';
@@ -156,8 +157,9 @@ export class Session {
     return [feedProblem ?? ownProblem, halt?.reason].filter(Boolean).join('; ') || null;
   }
 
-  get haltCause(): string | undefined {
-    return this.#opened?.reporter.halt?.cause;
+  /** The diagnosis of a due epoch that stays unsealed, or null. */
+  get halt(): Halt | null {
+    return this.#opened?.reporter.halt ?? null;
   }
 
   /** Whether a reconfiguration is being stored, or signatures on a result are being collected. */

@@ -7,6 +7,8 @@ import { RecordReader } from '../../../src/node/reconciliation/record-reader.js'
 import { Bank } from '../../../src/protocol/bank.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
+import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
+import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { sleep } from '../../../src/system/time.js';
 import { setEntry } from '../../../src/testing/disk.js';
 import { ServedCluster } from './served-cluster.js';
@@ -276,6 +278,20 @@ describe('without a known cause', () => {
     expect(cluster.problems('c')).toMatch(/^it has lost its log.*concordat node recover/);
   });
 
+  it('OPRF evaluations are no halt for as long as they advance', async () => {
+    const cluster = await afterFirstEpoch(PRIVATE);
+    const evaluating = vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockReturnValue(null);
+    const { usage } = OprfServer.prototype;
+    vi.spyOn(OprfServer.prototype, 'usage').mockImplementation(function (this: OprfServer) {
+      return usage.call(this).map((each) => ({ ...each, total: cluster.scheduler.now }));
+    });
+    await cluster.request(1);
+    await cluster.scheduler.advance(23 * MINUTE);
+    evaluating.mockRestore();
+    await expectSealedAndReady(cluster);
+    expect(cluster.errors).toEqual([]);
+  });
+
   it('slow reads are no halt, although a Byzantine bank claims every loss and signs a false result', async () => {
     const cluster = await afterFirstEpoch();
     const { read } = RecordReader.prototype;
@@ -325,4 +341,16 @@ it('a restored bank says how its abstention passes in seconds, and it does', asy
   for (const epoch of [1, 2, 3]) await cluster.seal(epoch);
   await expectSealedAndReady(cluster, BANKS, 3);
   expect(cluster.scheduler.now - start).toBeLessThan(30_000);
+});
+
+it('a node without records reports a halt too', async () => {
+  const cluster = await afterFirstEpoch();
+  cluster
+    .node('c')
+    .write('node.json', { ...cluster.json('c', 'node.json'), data: undefined, replication: {} });
+  cluster.node('c').statedLog = 'new';
+  await cluster.start('c');
+  cluster.kill('d');
+  await cluster.request(1, 'ab');
+  await expectHalt(cluster, 'c', { cause: 'records-unavailable', remedy: 'fix-records' });
 });
