@@ -15,10 +15,13 @@ it('a bank is not ready while its epoch begins again and again without being agr
   consortium.makeByzantine('c', 'silent');
   consortium.crash('d');
   await Promise.all([banks.a.requestEpoch(), banks.b.requestEpoch()]);
-  await clock.advance(3000);
+  // One run has been lost by now, which a heavy but healthy epoch may also do.
+  await clock.advance(9000);
   expect(banks.a.status().problems).toEqual([]);
-  await clock.advance(6000);
-  expect(banks.a.status().problems).toEqual([expect.stringContaining('epoch 0 was not agreed in time')]);
+  await clock.advance(24_000);
+  expect(banks.a.status().problems).toEqual([
+    expect.stringMatching(/^epoch 0 is halted: .* not linked \(d\)/),
+  ]);
 
   await consortium.restart('d');
   await consortium.runEpoch();
