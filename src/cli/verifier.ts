@@ -1,6 +1,5 @@
 /** The parts of `concordat verify` that the documents of all jobs share. */
 
-import { statSync } from 'node:fs';
 import type { Command } from 'commander';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import type { Suite } from '../consortium/signing/suite.js';
@@ -12,6 +11,7 @@ import { asVerification } from '../report/text/not-verified.js';
 import type { Paint } from '../report/text/paint.js';
 import { readSchema } from '../sources/schema-file.js';
 import { inputError } from '../system/errors.js';
+import { statSync } from '../system/files.js';
 import type { JsonFlag } from './output.js';
 
 /** The options that belong to no single job. */
