@@ -58,7 +58,9 @@ export interface ClusterOptions {
   /** Returns a bank's reconcile function, which `terms` must name. */
   readonly functionOf?: ((bank: string) => ReconcileFunction) | undefined;
   readonly banks: readonly string[];
-  readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'oprf'>;
+  readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'oprf' | 'protocol'>;
+  /** Makes each manifest with its secrets. By default it is that of a dry run. */
+  readonly deal?: typeof createConsortium | undefined;
   readonly suite: Suite;
   readonly random: Random;
   /** The time of all wall clocks at the start, in Unix milliseconds. */
@@ -391,8 +393,8 @@ export class Cluster {
   }
 
   #deal(keyNames: ReadonlyMap<string, string>, before?: Generation, renewal?: Renewal): Generation {
-    const { terms, suite, random } = this.options;
-    const consortium = createConsortium({
+    const { terms, suite, random, deal = createConsortium } = this.options;
+    const consortium = deal({
       ...terms,
       ...renewal,
       name: 'test',

@@ -23,10 +23,9 @@ import {
   type MatchingScenario,
   smallerMatchingScenarios,
 } from './matching/scenario.js';
-import { loadCryptography } from './nodes/cryptography.js';
-import { withFunction } from './nodes/reconcile-function.js';
-import { MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
-import { drawNodeScenario, type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
+import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
+import { drawFullScenario, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
+import { type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
 import { type ReconfiguringScenario, withManifests } from './replication/reconfiguration/scenario.js';
@@ -111,9 +110,10 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
 
 /** Whole nodes on simulated computers, with simulated signatures. */
 async function nodes(banks?: number): Promise<Campaign<NodeScenario>> {
+  await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => withFunction(drawNodeScenario(seed, banks)),
+    draw: (seed) => drawFullScenario(seed, banks),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,

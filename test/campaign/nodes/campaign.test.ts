@@ -3,7 +3,7 @@ import { sweep } from '../../sweep.js';
 import { loadCryptography } from './cryptography.js';
 import { withFunction } from './reconcile-function.js';
 import { attack, REGRESSIONS, runSeed } from './regressions.js';
-import { runNodes } from './run.js';
+import { drawFullScenario, runNodes } from './run.js';
 import { drawNodeScenario } from './scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
@@ -35,5 +35,5 @@ it('nodes hold the output of a reconcile function that throws at one bank', asyn
 });
 
 it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', async (seed) => {
-  await runSeed(seed);
+  expect((await runNodes(drawFullScenario(seed), await loadCryptography())).violations).toEqual([]);
 });

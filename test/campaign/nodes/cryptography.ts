@@ -7,6 +7,7 @@ import { equalBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { OUTPUT_LENGTH, PROOF_LENGTH, type Vrf } from '../../../src/crypto/hashes/vrf.js';
 import type { identity } from '../../../src/crypto/keys/identity.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
+import { nobleRistretto } from '../../../src/crypto/oprf/ristretto-noble.js';
 import { type BankKeys, drawKeys } from '../../../src/protocol/local/consortium.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -49,4 +50,12 @@ export async function loadCryptography({ hasRealVrf = false } = {}): Promise<Cry
     const suite: Suite = { ...memoisedSuite(real), ...signatures, ...(!hasRealVrf && { vrf }) };
     return { suite, keysOf };
   };
+}
+
+/** Gives the DKG, which always computes with noble, the faster backend with the same results. Returns a function that undoes this. */
+export async function speedUpKeyGeneration(): Promise<() => void> {
+  const original = { ...nobleRistretto };
+  const { isElement, multiply, multiplyBase, add, sum } = await loadRistretto();
+  Object.assign(nobleRistretto, { isElement, multiply, multiplyBase, add, sum });
+  return () => void Object.assign(nobleRistretto, original);
 }

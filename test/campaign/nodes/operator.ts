@@ -70,6 +70,13 @@ export class Operator {
     }
   }
 
+  /** Switches a bank's computer off for good. */
+  abandon(bank: string): void {
+    const node = this.cluster.nodes.get(bank)!;
+    node.computer.crash('power');
+    this.#downUntil.set(node, Number.POSITIVE_INFINITY);
+  }
+
   /** Reads a bank's log. */
   onLog(bank: string, event: string, fields: LogFields): void {
     if (event === 'listening') {

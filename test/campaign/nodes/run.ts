@@ -3,20 +3,30 @@
  * a user or a peer sees: messages, log events, and the answers of the banks' handles. Set `TRACE=1` to print the logs.
  */
 
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { getOrInsert } from '../../../src/data/maps.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
+import { sealedEpochs } from '../../../src/node/ledger/files.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
+import type { ConsortiumConfiguration } from '../../../src/node/service/reconfiguration.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
 import { createMessageReader } from '../../../src/sim/network/message-reader.js';
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
+import type { DiskDirectory } from '../../../src/testing/disk.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from './cryptography.js';
+import { type DeadEnd, damageFiles, miscompute, scheduleDeadEnd, withDeadEnd } from './dead-end.js';
 import { Operator } from './operator.js';
-import { FUNCTION_TERMS, functionAt } from './reconcile-function.js';
+import { attackAnswers } from './oprf-attack.js';
+import { FUNCTION_TERMS, functionAt, withFunction } from './reconcile-function.js';
+import { createRecoverable } from './recovery-attempt.js';
+import { RecoveryChecker } from './recovery-checker.js';
+import { NEWCOMER, RecoveryOperators } from './recovery-operators.js';
 import { MACHINE, ReplicationClient } from './replication-client.js';
-import { DELTA, type NodeScenario, PERIOD_MS } from './scenario.js';
+import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS, withTerms } from './scenario.js';
 import { csvOf, DISPUTED_KEY, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
 
 /** The situations whose share the campaign reports, with the share that each must reach. */
@@ -34,7 +44,23 @@ export const MIN_NODE_COVERAGE = {
   'a reconcile function': 0.15,
   'a failed call': 0.05,
   'a resolution without a certificate': 0.02,
+  'the private profile': 0.4,
+  'a Byzantine bank under the private profile': 0.05,
+  'a false OPRF answer': 0.005,
+  'protocol 8': 0.05,
+  'a member replaced without a recovery': 0.005,
+  'a recovery': 0.2,
+  'a recovery with a Byzantine bank': 0.05,
+  'a recovery with a newcomer': 0.04,
+  'a recovery with a void successor': 0.02,
+  'a recovery with a power cut': 0.08,
+  'a recovery after an unconfirmed attempt': 0.04,
+  'a recovery that ends the replicated log': 0.05,
 };
+
+/** Draws a scenario of the campaign. */
+export const drawFullScenario = (seed: number, size?: number): NodeScenario =>
+  withDeadEnd(withTerms(withFunction(drawNodeScenario(seed, size))));
 
 /** The interval at which operators and services act. */
 const POLL_MS = 500;
@@ -70,6 +96,20 @@ class NodeSimulation {
   #planned = 0;
   /** The epoch that all honest members must take part in after the faults, or a later one. */
   #target = Number.POSITIVE_INFINITY;
+  /** The time for which operators and services have acted. */
+  #time = 0;
+  #hasFalseAnswer = false;
+  readonly #checker: RecoveryChecker;
+  /** The backups that a dead end restores. */
+  readonly #backups = new Map<string, DiskDirectory>();
+  /** The dead end, once it has struck. */
+  #struck: DeadEnd | null = null;
+  #isRecoveryAdvised = false;
+  #recoveryOperators: RecoveryOperators | null = null;
+  /** The configuration that the recovery has brought into force. */
+  #recovered: ConsortiumConfiguration | null = null;
+  /** Ends the false results of a dead end. */
+  repair = (): void => {};
 
   constructor(
     private readonly scenario: NodeScenario,
@@ -84,7 +124,9 @@ class NodeSimulation {
       random: new Random(seed),
       // The first scheduled time comes soon after the nodes have started.
       startTime: Date.UTC(2030, 0, 1) - 1000,
+      deal: scenario.deadEnd && createRecoverable,
       terms: {
+        protocol: scenario.protocol,
         schema: SCHEMA,
         parameters: {
           delta: DELTA,
@@ -104,9 +146,10 @@ class NodeSimulation {
       machine: replicates ? MACHINE : undefined,
       onLog: (bank, _, event, fields) => this.#onLog(bank, event, fields),
     });
+    this.#checker = new RecoveryChecker(this.cluster, this.#violate);
     this.#operator = new Operator(this.cluster, scenario, this.#violate);
     this.#operator.onDiskReplaced = (bank) => {
-      this.#written.get(bank)!.clear();
+      this.#writtenBy(bank).clear();
       this.#clients.get(this.cluster.nodes.get(bank)!)?.vote();
     };
   }
@@ -114,6 +157,9 @@ class NodeSimulation {
   get coverage(): Record<keyof typeof MIN_NODE_COVERAGE, boolean> {
     const { occurred } = this.#operator;
     const events = this.#events;
+    const { profile, protocol, byzantine, replicates } = this.scenario;
+    const recovery = this.#recovered?.link?.recovery;
+    const { attempts = [], removed } = this.#recoveryOperators ?? {};
     return {
       'a killed process': occurred.has('kill'),
       'a power failure': occurred.has('power'),
@@ -128,6 +174,18 @@ class NodeSimulation {
       'a reconcile function': events.has('reconcile function called'),
       'a failed call': events.has('reconcile function failed'),
       'a resolution without a certificate': events.has('disputed keys unresolved'),
+      'the private profile': profile === 'private',
+      'a Byzantine bank under the private profile': profile === 'private' && byzantine !== null,
+      'a false OPRF answer': this.#hasFalseAnswer,
+      'protocol 8': protocol === 8,
+      'a member replaced without a recovery': !recovery && this.#included.has(NEWCOMER),
+      'a recovery': Boolean(recovery),
+      'a recovery with a Byzantine bank': Boolean(recovery && this.#struck?.saboteur),
+      'a recovery with a newcomer': Boolean(recovery && removed),
+      'a recovery with a void successor': Boolean(recovery?.voided.some(({ members }) => members.length > 0)),
+      'a recovery with a power cut': attempts.some(({ interruptions }) => interruptions > 0),
+      'a recovery after an unconfirmed attempt': attempts.length > 1,
+      'a recovery that ends the replicated log': Boolean(recovery) && replicates,
     };
   }
 
@@ -137,22 +195,118 @@ class NodeSimulation {
     await Promise.all(scenario.banks.map((bank) => cluster.nodes.get(bank)!.start()));
     this.#operator.begin();
     if (scenario.replicates) this.#planCalls();
-    for (let time = 0; this.violations.size === 0; time += POLL_MS) {
-      if (time === scenario.healMs) this.#target = this.#roots.length;
-      this.#target = Math.max(this.#target, ...cluster.firstEpochs);
-      const [unfinished] = time > scenario.healMs ? this.#unfinished() : ['the faults last'];
-      if (!unfinished) break;
-      const isOverdue =
-        time > scenario.healMs + RECOVERY_MS || this.#roots.length > this.#target + RECOVERY_EPOCHS;
-      if (isOverdue) this.#violate(`termination: ${unfinished}`);
-      this.#poll(time);
-      await cluster.scheduler.advance(POLL_MS);
+    while (this.#time <= scenario.healMs && this.violations.size === 0) {
+      if (this.#time === scenario.healMs) this.#target = this.#roots.length;
+      await this.#step();
     }
+    await this.#finishWork();
+    if (scenario.deadEnd && this.violations.size === 0) await this.#passDeadEnd(scenario.deadEnd);
     // Without links no further epoch is sealed, and so no result is pruned while it is read.
     for (const one of cluster.nodes.keys())
       for (const other of cluster.nodes.keys()) cluster.network.setCut(one, other, true);
     await cluster.scheduler.advance(POLL_MS);
     for (const node of this.#honestMembers) if (this.violations.size === 0) await this.#checkResults(node);
+    if (!this.#recovered || this.violations.size > 0) return;
+    this.#checker.checkOldVotes(this.#recovered.previous!.manifest, this.#recovered.chain.epoch);
+    for (const node of this.#honestMembers) await this.#checker.checkHistory(node);
+  }
+
+  #step(): Promise<void> {
+    this.#poll(this.#time);
+    this.#time += POLL_MS;
+    return this.cluster.scheduler.advance(POLL_MS);
+  }
+
+  /** Runs until the honest members have nothing left to achieve, or a node has advised a recovery. */
+  async #finishWork(): Promise<void> {
+    const deadline = this.#time + RECOVERY_MS;
+    while (this.violations.size === 0 && !this.#isRecoveryAdvised) {
+      this.#target = Math.max(this.#target, ...this.cluster.firstEpochs);
+      const [unfinished] = this.#unfinished();
+      if (!unfinished) return;
+      if (this.#time >= deadline || this.#roots.length > this.#target + RECOVERY_EPOCHS)
+        this.#violate(`termination: ${unfinished}`);
+      await this.#step();
+    }
+  }
+
+  /** Brings a dead end upon the banks. Their operators recover only if a node advises it. */
+  async #passDeadEnd(deadEnd: DeadEnd): Promise<void> {
+    const { cluster } = this;
+    scheduleDeadEnd(cluster, deadEnd, () => this.#strike(deadEnd));
+    while (!this.#struck) await this.#step();
+    await this.#finishWork();
+    if (!this.#isRecoveryAdvised || this.violations.size > 0) return;
+    this.repair();
+    this.#recoveryOperators = new RecoveryOperators(cluster, deadEnd, this.#checker);
+    this.#recovered = await this.#recoveryOperators.recover();
+    this.#isRecoveryAdvised = false;
+    // The second epoch builds on the table of the first.
+    this.#target = Math.max(this.#roots.length, this.#recovered.chain.epoch + 1);
+    this.#export(this.#recovered.chain.epoch);
+    this.#clients.clear();
+    for (const [i, node] of this.#honestMembers.entries()) {
+      await node.start();
+      if (!this.scenario.replicates) continue;
+      // The bytes and their idempotency keys are used again, and the new log must not know them.
+      const client = new ReplicationClient(node, this.#violate);
+      this.#clients.set(node, client);
+      client.vote();
+      client.submit(i);
+    }
+    const saboteur = deadEnd.saboteur && cluster.nodes.get(deadEnd.saboteur.bank);
+    await saboteur?.start().catch(() => {});
+    await this.#finishWork();
+    for (const { list } of this.#clients.values())
+      if (list.length > this.#clients.size) this.#violate(`log: the new log has old operations in ${list}`);
+  }
+
+  #strike(deadEnd: DeadEnd): void {
+    const { cluster } = this;
+    const { damage, victims, gone } = deadEnd;
+    const { manifest } = cluster.generations.at(-1)!;
+    this.#struck = deadEnd;
+    // The epoch that is under way may still be sealed.
+    this.#target = this.#roots.length + 1;
+    this.#checker.collectSeals();
+    damageFiles(cluster, deadEnd, this.#backups);
+    if (damage === 'false-result')
+      this.repair = miscompute(
+        victims.map((bank) => manifest.indexOf(bank)),
+        this.#target,
+      );
+    for (const bank of victims) if (cluster.nodes.get(bank)!.statedLog) this.#operator.onDiskReplaced(bank);
+    if (gone) this.#operator.abandon(gone);
+    if (!gone || victims.length > 0) return;
+    const staying = this.#honestMembers;
+    const successor = cluster.prepareSuccessor({ add: [NEWCOMER], remove: [gone] });
+    for (const node of staying) node.consentTo(successor);
+    this.#export(this.#roots.length);
+  }
+
+  /** Follows a node's advice. Two remedies name a recovery under a condition, which the operators check. */
+  #onHalt(bank: string, { remedy, banks, reason }: LogFields): void {
+    const { victims = [], gone } = this.#struck ?? {};
+    const { size, quorum } = this.cluster.generations.at(-1)!.manifest;
+    const withoutLog = [...this.cluster.nodes.values()].filter(
+      ({ name, handle }) =>
+        name === gone || handle?.status().problems.some((each) => each.includes('it has lost its log')),
+    );
+    const isAdvised =
+      remedy === 'recover' ||
+      (remedy === 'start-banks' && (banks as unknown[]).includes(gone)) ||
+      (remedy === 'inspect' && size - withoutLog.length < quorum);
+    if (!isAdvised) return;
+    if (victims.length > 0 && !this.#recovered) this.#isRecoveryAdvised = true;
+    else this.#violate(`advice: ${bank} advises a recovery after at most f faults: ${reason}`);
+  }
+
+  #isHonest({ name, adversary }: SimulatedNode): boolean {
+    return !adversary && name !== this.#struck?.saboteur?.bank && name !== this.#struck?.gone;
+  }
+
+  #writtenBy(bank: string): Set<number> {
+    return getOrInsert(this.#written, bank, () => new Set());
   }
 
   readonly #violate = (violation: string): void => void this.violations.add(violation);
@@ -164,34 +318,40 @@ class NodeSimulation {
   get #honestMembers(): SimulatedNode[] {
     const { nodes, generations } = this.cluster;
     return [...nodes.values()].filter(
-      ({ name, adversary }) => !adversary && generations.at(-1)!.keyNames.has(name),
+      (node) => this.#isHonest(node) && generations.at(-1)!.keyNames.has(node.name),
     );
   }
 
   #setUp(): void {
     const { scenario, cluster } = this;
-    const { nodes, network, generations } = cluster;
+    const { nodes, network } = cluster;
     for (const change of scenario.changes) cluster.prepareSuccessor(change);
     for (const [i, node] of [...nodes.values()].entries()) {
       node.computer.clockOffset += scenario.skewsMs[i] ?? 0;
       if (node.name === scenario.byzantine?.bank) node.adversary = adversaries[scenario.byzantine.strategy];
-      this.#written.set(node.name, new Set());
+      if (node.adversary?.oprf)
+        attackAnswers(cluster, node, node.adversary.oprf, () => {
+          this.#hasFalseAnswer = true;
+        });
     }
     this.#export(0);
     network.maxLatencyMs = scenario.maxLatencyMs;
-    const observers = new Map(
-      generations.map(({ manifest, keyNames }) => {
-        const checker = new EquivocationChecker({ ids: [...keyNames.keys()] }, (guarantee, what) =>
-          this.#violate(`${guarantee}: ${what}`),
-        );
-        return [toHex(manifest.consortiumId), { checker, read: createMessageReader(manifest.size) }];
-      }),
-    );
+    const observerOf = ({ banks }: Manifest) => ({
+      checker: new EquivocationChecker({ ids: banks.map(({ id }) => id) }, (guarantee, what) =>
+        this.#violate(`${guarantee}: ${what}`),
+      ),
+      read: createMessageReader(banks.length),
+    });
+    const observers = new Map<string, ReturnType<typeof observerOf>>();
     network.onSend = ({ manifest, from, bytes }) => {
-      const { channel, message } = decodeFrame(bytes);
-      if (channel !== 'epochs' || nodes.get(manifest.banks[from]!.id)!.adversary) return;
-      const { checker, read } = observers.get(toHex(manifest.consortiumId))!;
-      checker.onMessage(from, read(message)!);
+      if (!this.#isHonest(nodes.get(manifest.banks[from]!.id)!)) return;
+      const frame = decodeFrame(bytes);
+      const { checker, read } = getOrInsert(observers, toHex(manifest.consortiumId), () =>
+        observerOf(manifest),
+      );
+      const message = frame.channel === 'epochs' ? read(frame.message)! : null;
+      if (message) checker.onMessage(from, message);
+      this.#checker.onSend(manifest, from, message);
     };
   }
 
@@ -234,11 +394,14 @@ class NodeSimulation {
   }
 
   #poll(time: number): void {
-    const { source, trigger, healMs } = this.scenario;
+    const { source, trigger, healMs, deadEnd } = this.scenario;
     const isChanging = time === PERIOD_MS / 2;
     if (isChanging) this.#fedVersion = 1;
     this.#planConsents();
-    this.#operator.supervise();
+    if (!this.#recoveryOperators) this.#operator.supervise();
+    if (time === PERIOD_MS)
+      for (const bank of deadEnd?.victims ?? [])
+        this.#backups.set(bank, this.cluster.nodes.get(bank)!.backUp());
     for (const node of this.cluster.nodes.values()) {
       const { handle } = node;
       if (handle?.status().state !== 'open') continue;
@@ -263,14 +426,15 @@ class NodeSimulation {
   /** Yields what honest members have yet to achieve after the faults. */
   *#unfinished(): Iterable<string> {
     const { firstEpochs, generations } = this.cluster;
-    if (firstEpochs.length < generations.length) yield `manifest ${firstEpochs.length} is not in force`;
+    const isPending = firstEpochs.length < generations.length && !this.#struck?.consenting.length;
+    if (isPending) yield `manifest ${firstEpochs.length} is not in force`;
     const confirmed = [...this.#clients.values()].flatMap((client) => client.confirmed);
     for (const node of this.#honestMembers) {
       const { name, handle } = node;
       const client = this.#clients.get(node);
       const status = handle?.status();
       const epoch = this.#included.get(name) ?? -1;
-      if (status?.state !== 'open' || epoch < this.#target || !this.#written.get(name)!.has(epoch))
+      if (status?.state !== 'open' || epoch < this.#target || !this.#writtenBy(name).has(epoch))
         yield `${name} has no part in an epoch from ${this.#target} on, and is in ${status?.epoch}: ${status?.problems.join('; ')}`;
       if (client && !(client.isDone && confirmed.every((byte) => client.list.includes(byte))))
         yield `${name} has executed [${client.list}] of [${confirmed}], and its decision is ${client.outcome} (${client.lastError})`;
@@ -281,18 +445,20 @@ class NodeSimulation {
     const { scheduler, nodes } = this.cluster;
     const text = () => `${bank} logs "${event}" ${JSON.stringify(fields)}`;
     if (process.env.TRACE) console.log(scheduler.now, text());
-    this.#operator.onLog(bank, event, fields);
-    if (nodes.get(bank)!.adversary) return;
+    const isHonest = this.#isHonest(nodes.get(bank)!);
+    if (isHonest || !this.#recoveryOperators) this.#operator.onLog(bank, event, fields);
+    if (!isHonest) return;
+    if (event === 'epoch halted') this.#onHalt(bank, fields);
     const epoch = fields.epoch as number;
     this.#events.add(event);
     // The operator judges a node that fails before it has started.
     if (FAILURES.includes(event) && nodes.get(bank)!.isRunning) this.#violate(`failure: ${text()}`);
     if (ACCUSATIONS.includes(event) && fields.peer !== this.scenario.byzantine?.bank)
       this.#violate(`integrity: ${text()}`);
-    if (event === 'results written') this.#written.get(bank)!.add(epoch);
+    if (event === 'results written') this.#writtenBy(bank).add(epoch);
     // One of the two kept results may be from a process that was killed before it could report it.
     if (event === 'results pruned' && this.scenario.prunes && epoch < this.#roots.length - 2)
-      this.#written.get(bank)!.delete(epoch);
+      this.#writtenBy(bank).delete(epoch);
     if (event === 'reconcile function called') {
       if (this.#calls.has(`${bank}/${epoch}`)) this.#violate(`calls: ${text()} again`);
       this.#calls.add(`${bank}/${epoch}`);
@@ -307,19 +473,33 @@ class NodeSimulation {
       this.#included.set(bank, epoch);
   }
 
+  /** Returns the last epoch that a consumer has seen when it asks for this one. A recovery leaves a gap between the two. */
+  #epochBefore(node: SimulatedNode, epoch: number): number {
+    if (epoch !== this.#recovered?.chain.epoch) return epoch - 1;
+    const { link, previous } = this.#recovered;
+    const own = node.computer.operate(() => sealedEpochs(node.path('results')));
+    return Math.max(
+      link!.recovery!.lastSeal?.epoch ?? previous!.chain.epoch - 1,
+      ...own.filter((each) => each < epoch),
+    );
+  }
+
   /** Reads every result that a bank has reported as written, unless it was to prune it. */
-  async #checkResults({ name, handle }: SimulatedNode): Promise<void> {
+  async #checkResults(node: SimulatedNode): Promise<void> {
+    const { name, handle } = node;
     const { prunes, source, reconcileFunction, byzantine } = this.scenario;
     const isFunctionSound =
-      reconcileFunction && reconcileFunction.faulty.length + Number(byzantine !== null) <= 1;
+      reconcileFunction && reconcileFunction.faulty.length + Number(Boolean(byzantine ?? this.#struck)) <= 1;
     const checker = new ResultChecker();
-    const epochs = [...this.#written.get(name)!].sort((a, b) => a - b).slice(prunes ? -2 : 0);
+    const epochs = [...this.#writtenBy(name)].sort((a, b) => a - b).slice(prunes ? -2 : 0);
     for (const epoch of epochs) {
       const fedVersions = epoch > this.#target && !this.#beforeChange.has(epoch) ? [1] : [0, 1];
       const controller = new AbortController();
       this.cluster.scheduler.after(POLL_MS, () => controller.abort());
       try {
-        const { value } = await handle!.results({ after: epoch - 1, signal: controller.signal }).next();
+        const { value } = await handle!
+          .results({ after: this.#epochBefore(node, epoch), signal: controller.signal })
+          .next();
         const mustHaveRows = epoch === this.#included.get(name);
         if (value!.epoch !== epoch || (mustHaveRows && value!.state !== 'complete'))
           this.#violate(
@@ -343,6 +523,7 @@ export async function runNodes(scenario: NodeScenario, cryptography: Cryptograph
   const onError = (error: unknown) => violations.add(violationOf(error));
   process.on('unhandledRejection', onError);
   await simulation.run().catch(onError);
+  simulation.repair();
   await simulation.cluster.close();
   process.off('unhandledRejection', onError);
   return { violations: [...violations], coverage: simulation.coverage };

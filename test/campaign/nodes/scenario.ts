@@ -3,6 +3,7 @@
 import { Random } from '../../../src/protocol/local/random.js';
 import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
+import type { DeadEnd } from './dead-end.js';
 
 export const DELTA = 200;
 /** The time between two epochs. */
@@ -23,6 +24,9 @@ const STRATEGIES: readonly AdversaryName[] = [
   'stale-run',
 ];
 
+/** The strategies against the OPRF that need no more than a node's links. */
+const OPRF_STRATEGIES: readonly AdversaryName[] = ['bad-server', 'old-key', 'false-oprf-element'];
+
 /** One fault at one bank. It lasts from `atMs` for `forMs`. */
 export type Fault = { readonly bank: string; readonly atMs: number; readonly forMs: number } & FaultKind;
 
@@ -40,6 +44,8 @@ export interface NodeScenario {
   readonly seed: number;
   readonly banks: readonly string[];
   readonly profile: 'shared' | 'private';
+  /** The first manifest's protocol version; by default the newest. */
+  readonly protocol?: number | undefined;
   readonly hasStatistics: boolean;
   /** Whether the banks also run the log and decisions. */
   readonly replicates: boolean;
@@ -66,6 +72,7 @@ export interface NodeScenario {
   readonly faults: readonly Fault[];
   /** The time at which all faults have ended. */
   readonly healMs: number;
+  readonly deadEnd?: DeadEnd | undefined;
 }
 
 export function drawNodeScenario(seed: number, size?: number): NodeScenario {
@@ -138,14 +145,46 @@ export function drawNodeScenario(seed: number, size?: number): NodeScenario {
   };
 }
 
+/**
+ * Makes half of the scenarios `private`, which is the default profile, and runs some under protocol 8. The regression tests pin
+ * seeds as they are before this step.
+ */
+export function withTerms(scenario: NodeScenario): NodeScenario {
+  const { seed, byzantine } = scenario;
+  const random = new Random(seed).fork('terms');
+  const profile = random.pick(['private', 'shared'] as const);
+  const attacksOprf = byzantine && profile === 'private' && random.chance(0.4);
+  return {
+    ...scenario,
+    profile,
+    protocol: random.chance(0.15) ? 8 : undefined,
+    byzantine: attacksOprf ? { ...byzantine, strategy: random.pick(OPRF_STRATEGIES) } : byzantine,
+  };
+}
+
 /** Yields the scenario with one fault or feature less. */
 export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScenario> {
-  const { faults, changes, skewsMs } = scenario;
+  const { faults, changes, skewsMs, deadEnd } = scenario;
+  if (deadEnd) {
+    yield { ...scenario, deadEnd: undefined };
+    const calm = {
+      consenting: [],
+      powerCuts: [],
+      saboteur: null,
+      abandonsAttempt: false,
+      restartsNodes: false,
+    };
+    for (const [name, value] of Object.entries(calm))
+      if (JSON.stringify(deadEnd[name as keyof typeof calm]) !== JSON.stringify(value))
+        yield { ...scenario, deadEnd: { ...deadEnd, [name]: value } };
+  }
   for (const fault of faults) yield { ...scenario, faults: faults.filter((other) => other !== fault) };
-  if (changes.length > 0) yield { ...scenario, changes: changes.slice(0, -1) };
+  // A dead end names the members that the changes leave.
+  if (changes.length > 0 && !deadEnd) yield { ...scenario, changes: changes.slice(0, -1) };
   if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
   const plain = {
     profile: 'shared',
+    protocol: undefined,
     hasStatistics: false,
     replicates: false,
     source: 'function',
