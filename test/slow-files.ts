@@ -16,6 +16,8 @@ export const SLOW_FILES: readonly string[] = [
   'test/data/outcome/outcome-root.test.ts',
   'test/model/runs.test.ts',
   'test/campaign/nodes/campaign.test.ts',
+  'test/campaign/nodes/dead-end.test.ts',
+  'test/node/setup/recovery.test.ts',
   'test/node/bank/manifest-change.test.ts',
   'test/matching/core/statement-sequences.test.ts',
   'test/campaign/resolution/campaign.test.ts',

@@ -21,7 +21,7 @@ const PATIENCE_MS = 60_000;
 
 interface Options
   extends Pick<ClusterOptions['terms'], 'oprf'>,
-    Partial<Pick<ClusterOptions, 'suite' | 'machine' | 'onLog' | 'onError'>> {
+    Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
   readonly config?: Partial<BankConfig>;
 }
 
@@ -31,10 +31,11 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ config, oprf, suite, machine, onLog, onError }: Options = {}) {
+  constructor({ config, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...BANKS],
+      deal,
       machine,
       terms: { schema, oprf, parameters: { delta: 200, statistics: 'none' } },
       random: new Random(1),
