@@ -40,6 +40,7 @@ const CAUSES = {
   'budget-spent': ['top-up', 'banks that it needs have used up their OPRF budgets'],
   'records-unavailable': ['fix-records', 'banks that it needs cannot offer their records'],
   'not-requested': ['request', 'banks that it needs have not asked for it'],
+  'not-switched': ['inspect', 'a new manifest is signed, but this node or its replicated log cannot switch'],
   unknown: ['inspect', 'this node cannot tell why'],
 } as const;
 
@@ -67,6 +68,8 @@ export class HaltDetector {
   progress = { sign: '', waitedMs: 0 };
   /** The causes of which the program has been told. */
   readonly reported = new Set<string>();
+  /** Whether the node has the signed link to a successor of the manifest under which it runs. */
+  isReplaced = false;
 
   /** Returns the cause and the remedy of a halt, or null if the epoch may merely be slow. */
   diagnose(stall: Stall, machine: EpochMachine, { epochs }: NodeConfig, nameOf: NameOf): Halt | null {
@@ -118,6 +121,8 @@ export class HaltDetector {
     if (spareServers < 0 && unserved.length > 0) return ['shares-lost', without('share')];
     if (isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
       return ['unreachable', absent];
+    // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.
+    if (this.isReplaced) return ['not-switched', []];
     if (isStopped) return ['stopped', claiming(({ pending }) => !pending)];
     if (spent.length > 0) return ['budget-spent', spent];
     if (unavailable.length > 0) return ['records-unavailable', unavailable];

@@ -14,7 +14,7 @@ import { describeReadFailure } from '../service/data-source.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { describePendingChange } from '../service/pending-change.js';
-import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
 import { DelayAccount, describeStall, type Halt, HaltDetector } from './diagnosis.js';
 import { describeWait } from './oprf-status.js';
 import { runFields } from './result-writer.js';
@@ -180,7 +180,7 @@ export class EpochReporter {
 
   /** Logs a stall, which the barrier reports once a minute. The program is told of each cause once in an epoch. */
   #onStall(stall: Stall): void {
-    const { log, monitor, report } = this.service;
+    const { config, log, monitor, report } = this.service;
     const { epoch, isUnderWay } = stall;
     const waitedMs = Math.round(stall.waitedMs);
     const detector = this.#detector;
@@ -188,6 +188,7 @@ export class EpochReporter {
     const granted = isUnderWay ? [] : this.machine.parts.oprf?.usage.map(({ total }) => total);
     const sign = `${monitor.progress?.phase} ${granted}`;
     if (sign !== detector.progress.sign) detector.progress = { sign, waitedMs };
+    detector.isReplaced = Math.max(...reconfigurationEpochs(config.successors)) > this.consortium.chain.epoch;
     const { halt } = this;
     if (!halt) {
       const reason = describeStall(stall, this.nameOf);

@@ -9,8 +9,10 @@ import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
 import { OprfParticipant } from '../../../src/protocol/oprf/participant.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
+import { LogReconfiguration } from '../../../src/replication/node/log-reconfiguration.js';
 import { sleep } from '../../../src/system/time.js';
 import { setEntry } from '../../../src/testing/disk.js';
+import { MACHINE } from '../../campaign/nodes/replication-client.js';
 import { ServedCluster } from './served-cluster.js';
 import { BANKS, BASES } from './table-cluster.js';
 
@@ -205,6 +207,17 @@ describe('a halt ends with the remedy that the nodes advise', () => {
     expect((await cluster.get('a', '/metrics')).body).toContain('concordat_manifest_change_pending 1');
     fault.mockRestore();
     for (const bank of 'cd') cluster.node(bank).consentTo(cluster.generations[1]!);
+    await expectSealedAndReady(cluster);
+  });
+
+  it('if the replicated log cannot follow a signed successor', async () => {
+    const cluster = await afterFirstEpoch({ machine: MACHINE });
+    const fault = vi.spyOn(LogReconfiguration.prototype, 'follow').mockResolvedValue(false);
+    cluster.propose(BANKS, {});
+    await cluster.until(BANKS, (bank) => cluster.lastLine(bank, 'waiting for the log to close'));
+    await cluster.request(1);
+    await expectHalt(cluster, BANKS, { cause: 'not-switched', remedy: 'inspect', banks: [] });
+    fault.mockRestore();
     await expectSealedAndReady(cluster);
   });
 
