@@ -305,7 +305,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     for (const { manifest } of [net, network({ sharing: 1 })])
       check(
         verifyOprfTranscript(manifest, transcript),
-        { input, oprfElement: element, oprfOutput: oprfOutputOf(input, element) },
+        { input, oprfOutput: oprfOutputOf(input, element) },
         'proven',
       );
     const real = decode(oprfTranscriptCodec, transcript);
