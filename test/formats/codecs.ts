@@ -10,6 +10,7 @@ import { proofTermsCodec } from '../../src/consortium/manifest/proof-terms.js';
 import { NEWEST_PROTOCOL, OLDEST_RUNNING_PROTOCOL } from '../../src/consortium/manifest/protocol-version.js';
 import { rolesCodec } from '../../src/consortium/manifest/roles.js';
 import { reconfigurationCodec } from '../../src/consortium/reconfiguration/reconfiguration.js';
+import { recoveryCodec } from '../../src/consortium/reconfiguration/recovery.js';
 import { statementCodec } from '../../src/consortium/signing/statement.js';
 import { certificateCodec as logLinearSignersCodec } from '../../src/crypto/bls/certificate.js';
 import type { Codec } from '../../src/crypto/encoding/encoding.js';
@@ -122,7 +123,7 @@ const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknow
   epochs: epochsCodec(BANKS, protocol),
   oprf: oprfMessageCodec,
   'start-barrier': statusCodec,
-  ...(protocol >= 9 && { 'start-barrier.losses': longStatusCodec }),
+  ...(protocol >= 9 && { 'start-barrier.losses': longStatusCodec, recovery: recoveryCodec }),
   receipts: rootSignatureCodec,
   log: logMessageCodec,
   decisions: decisionsCodec,
