@@ -12,10 +12,10 @@ import type { ReconciledTable } from './data/outcome/reconciled-table.js';
 import { type KeyInput, type Row, readPartialRow, unknownPropertyReason } from './data/schema/row.js';
 import { expectNoMatching, type Schema } from './data/schema/schema.js';
 import { valueError } from './data/schema/value.js';
-import type { ReconcileProgress } from './dry-run/run-locally.js';
 import type { DatasetsByBank } from './protocol/local/options.js';
 import type { SealDocument } from './protocol/seal/documents.js';
 import type { ReceiptDocument } from './protocol/seal/receipts/receipt.js';
+import type { ReconcileProgress } from './virtual/run-locally.js';
 
 /**
  * The options of {@link reconcile}.
@@ -168,8 +168,8 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     { statisticsByName },
   ] = await Promise.all([
     import('./protocol/local/options.js'),
-    import('./dry-run/run-locally.js'),
-    import('./dry-run/local-receipts.js'),
+    import('./virtual/run-locally.js'),
+    import('./virtual/local-receipts.js'),
     import('./consortium/manifest/documents.js'),
     import('./protocol/seal/documents.js'),
     import('./report/model/revealed.js'),

@@ -8,7 +8,13 @@ import type { Dataset } from '../data/records/dataset.js';
 import type { Bank, BankCoreOptions } from '../protocol/bank.js';
 import { StartBarrier } from '../protocol/barrier/start-barrier.js';
 import { Schedule } from '../protocol/barrier/time.js';
-import type { MachineChannel, MachineInput, MachineParts, StartOutput } from '../protocol/machine/effects.js';
+import type {
+  MachineChannel,
+  MachineInput,
+  MachineParts,
+  MachineStep,
+  StartOutput,
+} from '../protocol/machine/effects.js';
 import { EpochMachine } from '../protocol/machine/epoch-machine.js';
 import { lingerMs } from '../protocol/sync/epoch-sync.js';
 import type { CallRequest, Effects, Input, Output } from '../protocol/wire/effects.js';
@@ -16,7 +22,8 @@ import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
 import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
 import type { DelayedAnswer } from './shared-call.js';
 import { SimulatedStore } from './simulated-store.js';
-import type { NodeEffects } from './world.js';
+import type { VirtualOprf } from './virtual-oprf.js';
+import { NO_EFFECTS, type NodeEffects } from './world.js';
 
 /** The options of a {@link BankProcess}. */
 export interface BankProcessOptions {
@@ -32,8 +39,8 @@ export interface BankProcessOptions {
   /** The number of sealed epochs kept for banks that catch up, at least 2. By default all are kept. */
   readonly keepEpochs?: number | undefined;
   readonly bases: BaseStore;
-  /** The dataset with which the process starts the first epoch, or null if it does not start that by itself. */
-  readonly dataset: Dataset | null;
+  /** Creates the machine's OPRF part under the `private` profile, at first and after each crash. */
+  readonly createOprf?: () => VirtualOprf | undefined;
   /** Computes the result when the core requests it; `reconcileOutcome` by default. */
   readonly reconcile?: (request: ReconcileRequest) => Outcome;
   /** Calls the reconcile function, if the manifest names one. */
@@ -55,11 +62,15 @@ interface ProcessStep extends Effects {
   readonly crash: CrashPoint | undefined;
 }
 
-/** A process's time at the start barrier, which has a clock of its own. */
-interface Gathering {
-  readonly barrier: NonNullable<MachineParts['barrier']>;
+/** A bank's request for an epoch at the start barrier. */
+interface EpochRequest {
+  /** The plain records that the bank reads. */
   readonly dataset: Dataset;
+  /** The other banks at the barrier. */
+  readonly linked: readonly number[];
   readonly now: () => number;
+  /** Called when the barrier lets the bank begin. */
+  readonly onPassed: () => void;
 }
 
 /** The pause between an event and the barrier's decision, in milliseconds, as in a node. */
@@ -67,7 +78,7 @@ const PAUSE_MS = 5;
 
 /**
  * The virtual process of one honest bank: an {@link EpochMachine} with stores in memory, which crashes where a scenario
- * says so. Its datasets have their OPRF outputs already.
+ * says so.
  */
 export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   protected readonly store: SimulatedStore;
@@ -76,8 +87,12 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   /** The last run that the machine has been given. */
   #offered = { epoch: -1, run: 0 };
   #machine: EpochMachine;
-  #gathering: Gathering | null = null;
-  /** Whether the barrier has let the bank begin, and the epoch's clock has yet to start it. */
+  #oprf: VirtualOprf | undefined;
+  /** The start barrier, while the bank is at it. */
+  #barrier: (MachineParts['barrier'] & EpochRequest) | null = null;
+  /** The channels of the outgoing messages that are not the bank's. The host passes on only their bytes. */
+  readonly #channels = new WeakMap<Uint8Array, MachineChannel>();
+  /** Whether a run that the barrier begins must wait for {@link BankProcess.startEpoch}. */
   #holdsStart = false;
   /** The crash that interrupts the current step. */
   #crash: CrashPoint | undefined;
@@ -99,23 +114,16 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     return this.store.bases;
   }
 
-  /** Whether the start barrier has let the bank begin. */
-  get hasPassedBarrier(): boolean {
-    return this.#machine.state.run.name !== 'none';
-  }
-
-  /** Asks for the epoch at the start barrier if the process is there, and otherwise starts the first epoch. */
   start(): NodeEffects {
-    const { chain, dataset } = this.options;
-    if (this.#gathering) return this.enqueue({ type: 'decide' });
-    return dataset ? this.startEpoch(chain.epoch, dataset) : this.run();
+    return NO_EFFECTS;
   }
 
-  /**
-   * Goes to the start barrier of the bank's next epoch. Until {@link BankProcess.leaveBarrier}, all messages and timers
-   * are the barrier's. It has no schedule, so the operator's request names the only run.
-   */
-  enterBarrier(dataset: Dataset, linked: readonly number[], now: () => number): void {
+  override message(from: number, bytes: Uint8Array, channel?: MachineChannel): NodeEffects {
+    return channel ? this.enqueue({ type: 'message', channel, from, bytes }) : super.message(from, bytes);
+  }
+
+  /** Goes to the start barrier of the bank's next epoch. It has no schedule, so the request names the only run. */
+  enterBarrier(request: EpochRequest): void {
     const { manifest } = this.options;
     const { delta } = manifest.parameters;
     const core = new StartBarrier({
@@ -131,28 +139,21 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
       served: 0,
       verify: () => false,
     });
-    const facts = () => ({ linked, mayEnter: true, isRequested: true, successor: null });
-    this.#gathering = { barrier: { core, pauseMs: PAUSE_MS, facts }, dataset, now };
+    const facts = () => ({ linked: request.linked, mayEnter: true, isRequested: true, successor: null });
+    this.#barrier = { ...request, core, pauseMs: PAUSE_MS, facts };
     this.#holdsStart = true;
-  }
-
-  /** Returns to the epoch's network. The run that the barrier has begun waits for {@link BankProcess.startEpoch}. */
-  leaveBarrier(): void {
-    this.#gathering = null;
-    this.#holdsStart = this.hasPassedBarrier;
   }
 
   /** Starts an epoch with this dataset as soon as the earlier epochs are sealed, or moves it to a later run. */
   startEpoch(epoch: number, dataset: Dataset, run = 0): NodeEffects {
     this.provideDataset(epoch, dataset, run);
-    if (!this.#holdsStart) return this.run();
-    this.#holdsStart = false;
-    this.#offered = { epoch, run };
-    return this.enqueue({ type: 'decide' });
+    return this.run();
   }
 
   /** Stores the dataset of a run without stepping the bank, which may be down. */
   provideDataset(epoch: number, dataset: Dataset, run = 0): void {
+    this.#barrier = null;
+    this.#holdsStart = false;
     if (run >= (this.#planned.get(epoch)?.run ?? 0)) this.#planned.set(epoch, { run, dataset });
   }
 
@@ -166,14 +167,20 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     const { chain, bases } = this.store;
     this.#machine = this.#createMachine(this.options.create({ log, chain, bases }));
     this.#offered = { epoch: -1, run: 0 };
-    this.#holdsStart = false;
     return this.enqueue({ type: 'catch-up' });
   }
 
   /** Handles the queued inputs and the answers to their outputs, and then passes the records of any run that is due. */
   protected override runTurns(): void {
     super.runTurns();
-    while (!this.host.isStopped && !this.#holdsStart && this.#offerDueRun()) super.runTurns();
+    while (!this.host.isStopped && this.#offerDueRun()) super.runTurns();
+  }
+
+  protected override run(): NodeEffects {
+    const effects = super.run();
+    if (effects.send.length === 0) return effects;
+    const send = effects.send.map(({ to, bytes }) => ({ to, bytes, channel: this.#channels.get(bytes) }));
+    return { ...effects, send };
   }
 
   /** Queues the records of the next epoch or of a later run, and returns whether there were any. */
@@ -187,27 +194,33 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   }
 
   protected step([input]: InputBatch<MachineInput>): ProcessStep | null {
-    const channel: MachineChannel = this.#gathering ? 'start-barrier' : 'epochs';
-    const now = { elapsed: this.#gathering?.now() ?? 0, wall: 0 };
     this.#crash = undefined;
-    const steps = this.#machine.step(
-      input.type === 'message' ? { type: 'message', channel, from: input.from, bytes: input.bytes } : input,
-      now,
-    );
+    const steps = this.#machine.step(input, { elapsed: this.#barrier?.now() ?? 0, wall: 0 });
+    const crash = this.#crash ?? this.#oprf?.crash;
     // Most messages of the barrier have no effect until its next decision.
-    if (steps.length === 0) return null;
+    if (steps.length === 0 && !crash) return null;
     const ofBank = steps.filter((step) => step.channel === 'epochs');
     const startOutput = steps.flatMap((step) => (step.channel === 'start-barrier' ? step.output : []));
     // A run's claims are written before the log, so they survive a crash that tears it.
     for (const output of startOutput) if (output.type === 'store') this.store.storeRun(output);
     return {
       persist: ofBank.flatMap((step) => step.persist),
-      send: steps.flatMap((step) => step.send),
+      send: steps.flatMap((step) => this.#route(step)),
       timers: steps.flatMap((step) => step.timers),
       output: ofBank.flatMap((step) => step.output),
       startOutput,
-      crash: this.#crash,
+      crash,
     };
+  }
+
+  /** Queues the messages between the bank's own OPRF client and server, and returns those for the network. */
+  #route({ channel, send }: MachineStep): Effects['send'] {
+    if (channel === 'epochs') return send;
+    for (const { to, bytes } of send) {
+      this.#channels.set(bytes, channel);
+      if (to === this.bank.index) this.host.add({ type: 'message', channel, from: to, bytes });
+    }
+    return send.filter(({ to }) => to !== this.bank.index);
   }
 
   /** Steps the bank's core for the machine. */
@@ -223,10 +236,13 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   protected report({ startOutput, output }: ProcessStep): void {
     for (const each of startOutput) {
-      if (each.type === 'read') this.#provide(each.epoch, each.run, this.#gathering!.dataset);
+      if (each.type === 'read') this.#provide(each.epoch, each.run, this.#barrier!.dataset);
       if (each.type === 'declined') throw each.error;
     }
     for (const each of output) this.#onOutput(each);
+    if (this.#machine.state.run.name === 'none') return;
+    this.#barrier?.onPassed();
+    this.#barrier = null;
   }
 
   protected onCrash(effects: ProcessStep, crash: CrashPoint, isTorn: boolean): void {
@@ -245,29 +261,25 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   #createMachine(bank: Bank): EpochMachine {
     const process = this;
+    this.#oprf = this.options.createOprf?.();
     return new EpochMachine({
       manifest: this.options.manifest,
       bank,
-      oprf: null,
+      oprf: this.#oprf ?? null,
       get barrier() {
-        return process.#gathering?.barrier ?? null;
+        return process.#barrier;
       },
       simulation: {
         get holdsStart() {
           return process.#holdsStart;
         },
-        step: (input) => this.stepBank(input.type === 'start' ? this.#onStart(input) : input),
+        step: (input) => {
+          if (input.type === 'start') this.options.onStart?.(bank.next.epoch, input.run ?? 0);
+          return this.stepBank(input);
+        },
       },
       loadRun: ({ run }) => this.store.loadRun(run),
     });
-  }
-
-  /** Starts a run under the number that the scenario gave it. That is 0 if it has only one, which costs no bytes. */
-  #onStart(input: Extract<Input, { type: 'start' }>): Input {
-    const { epoch, run } = this.#offered;
-    if (epoch !== this.#machine.state.epoch) return input;
-    this.options.onStart?.(epoch, run);
-    return { ...input, run };
   }
 
   #provide(epoch: number, run: number, dataset: Dataset): void {

@@ -2,7 +2,7 @@
  * Simulated processes, which connect a `Host` in the deterministic environment to a simulated network and disk, and crash
  * where a scenario says so.
  *
- * `BankProcess` and `OprfProcess` in this folder run the reconciliation protocol, for the dry run and for the simulator.
+ * `BankProcess` in this folder runs the reconciliation protocol, for the dry run and for the simulator.
  * The processes of the other jobs are in `replication/sim` and `test/matching/sim`.
  */
 

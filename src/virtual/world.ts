@@ -1,11 +1,12 @@
 /**
  * A deterministic discrete-event simulator for nodes that exchange bytes.
  *
- * This folder knows nothing about the protocols that run on it. `World` owns the clock, the timers and the
+ * `World` knows nothing about the protocols that run on it. It owns the clock, the timers and the
  * event queue. `Network` decides when each transmission arrives, `presets.ts` has ready-made network models,
  * and `trace.ts` describes the events of a simulation.
  */
 
+import type { OutgoingMessage } from '../consortium/machine/effects.js';
 import { EventQueue } from '../consortium/machine/event-queue.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import type { Random } from '../protocol/local/random.js';
@@ -32,8 +33,8 @@ export type WorldError =
  * the node if requested.
  */
 export interface NodeEffects {
-  /** The messages to send. Receivers may share the same bytes, so nobody may modify them. */
-  readonly send: readonly { readonly to: number; readonly bytes: Uint8Array }[];
+  /** The messages to send. Receivers may share the same bytes, so nobody may modify them. See {@link World.openChannel}. */
+  readonly send: readonly (OutgoingMessage & { readonly channel?: string | undefined })[];
   /**
    * The timers to set. A timer fires `after` milliseconds from now and replaces an earlier one with the same
    * `id`. Null cancels it.
@@ -50,8 +51,8 @@ export interface NodeEffects {
 export interface SimNode {
   /** Called once, when the node starts. */
   start(): NodeEffects;
-  /** Called when a message arrives. This can happen before `start` if nodes start at different times. */
-  message(from: number, bytes: Uint8Array): NodeEffects;
+  /** Called when a message arrives. */
+  message(from: number, bytes: Uint8Array, channel?: string): NodeEffects;
   /** Called when one of the node's timers fires. */
   timer(id: string): NodeEffects;
   /** Called when the node comes back up after a crash. Only nodes that can crash need it. */
@@ -67,14 +68,6 @@ export const SILENT_NODE: SimNode = {
   message: () => NO_EFFECTS,
   timer: () => NO_EFFECTS,
 };
-
-/** Wraps a node so that its effects pass through `observe` before the world carries them out. */
-export const observeNode = (node: SimNode, observe: (effects: NodeEffects) => NodeEffects): SimNode => ({
-  start: () => observe(node.start()),
-  message: (from, bytes) => observe(node.message(from, bytes)),
-  timer: (id) => observe(node.timer(id)),
-  restart: () => observe(node.restart?.() ?? NO_EFFECTS),
-});
 
 /** The options of a {@link World}. */
 export interface WorldOptions {
@@ -93,8 +86,8 @@ export interface WorldOptions {
   readonly countsAsDelay?: (label: string) => boolean;
   /** Called for every event, before the node handles it. */
   readonly onTrace?: (event: TraceEvent) => void;
-  /** Returns a node's start time in milliseconds. The default is 0. */
-  readonly startAt?: (node: number) => number;
+  /** Sees all effects of the nodes, and returns those that the world is to carry out. */
+  readonly observe?: (node: number, effects: NodeEffects) => NodeEffects;
 }
 
 /** The conditions that end {@link World.run}. The first one that is met applies. */
@@ -113,7 +106,18 @@ export interface WorldLimits {
  */
 export type StopReason = 'done' | 'quiet' | 'time' | 'events';
 
+/** A set of links between all nodes. The main channel has no name. */
+interface Channel {
+  readonly name?: string;
+  readonly network: Network;
+  /** The time from which the network's partitions and instability are counted. */
+  origin: number;
+  /** The number of queued events of its packets. */
+  inFlight: number;
+}
+
 interface Packet {
+  readonly channel: Channel;
   readonly from: number;
   readonly to: number;
   readonly bytes: Uint8Array;
@@ -140,8 +144,11 @@ type Event =
  * scheduled.
  */
 export class World {
+  /** Whether {@link World.scenarioMs} stands still. */
+  isScenarioPaused = false;
   readonly #options: WorldOptions;
-  readonly #network: Network;
+  readonly #main: Channel;
+  readonly #channels = new Map<string, Channel>();
   readonly #meter: TrafficMeter;
   readonly #queue = new EventQueue<Event>();
   /** The active timers of each node. A queued timer event that is missing here was replaced or cancelled. */
@@ -163,27 +170,41 @@ export class World {
 
   /**
    * Creates the world and schedules the start of each node.
-   * @throws `NetworkError` if the model is invalid for this number of nodes, or {@link WorldError} if a start
-   * time is invalid
+   * @throws `NetworkError` if the model is invalid for this number of nodes
    */
   constructor(options: WorldOptions) {
-    const { nodes, network, random, startAt } = options;
+    const { nodes, network, random } = options;
     this.#options = options;
-    this.#network = new Network(network, nodes.length, random);
+    this.#main = { network: new Network(network, nodes.length, random), origin: 0, inFlight: 0 };
     this.#meter = new TrafficMeter(nodes.length);
     this.#timers = nodes.map(() => new Map());
     this.#depths = nodes.map(() => 0);
     this.#crashes = nodes.map(() => 0);
-    for (const node of nodes.keys()) {
-      const at = startAt?.(node) ?? 0;
-      checkTime(node, 'start', at);
-      this.#queue.add(at, { type: 'start', node });
-    }
+    for (const node of nodes.keys()) this.#queue.add(0, { type: 'start', node });
   }
 
   /** The simulated time in milliseconds. */
   get now(): number {
     return this.#now;
+  }
+
+  /** The simulated time without the pauses. The main channel's partitions and instability follow this clock. */
+  get scenarioMs(): number {
+    return this.#now - this.#main.origin;
+  }
+
+  /**
+   * Opens or replaces a channel beside the main one. Its messages are counted under its name, and its model's times
+   * are counted from now. It has its own randomness and bandwidth, so its traffic does not disturb the other channels.
+   */
+  openChannel(name: string, model: NetworkModel, random: Random): void {
+    const network = new Network(model, this.#options.nodes.length, random);
+    this.#channels.set(name, { name, network, origin: this.#now, inFlight: 0 });
+  }
+
+  /** Returns whether no message is in flight on a channel. */
+  isQuiet(channel: string): boolean {
+    return !this.#channels.get(channel)?.inFlight;
   }
 
   /** The traffic sent and received so far. */
@@ -192,7 +213,7 @@ export class World {
   }
 
   /**
-   * The longest time that any message has taken from sending to first arrival, including retransmissions, in
+   * The longest time that any message on the main channel has taken from sending to first arrival, including retransmissions, in
    * milliseconds.
    */
   get slowestMs(): number {
@@ -237,8 +258,13 @@ export class World {
 
   /** Runs an action in `ms` milliseconds, or immediately if `ms` is 0 or undefined. */
   after(ms: number | undefined, action: () => void): void {
-    if (ms) this.#queue.add(this.#now + ms, { type: 'call', action });
+    if (ms) this.schedule(ms, action);
     else action();
+  }
+
+  /** Runs an action as an event of its own in `ms` milliseconds. */
+  schedule(ms: number, action: () => void): void {
+    this.#queue.add(this.#now + ms, { type: 'call', action });
   }
 
   /** Resets all depths to 0. Messages that are already in flight no longer affect them. */
@@ -251,9 +277,10 @@ export class World {
    * Carries out effects as if `node` had just requested them.
    * @throws {@link WorldError}
    */
-  inject(node: number, effects: NodeEffects): void {
+  inject(node: number, requested: NodeEffects): void {
     if (this.#options.nodes[node] === undefined) this.#noSuchNode(node);
-    for (const { to, bytes } of effects.send) this.#send(node, to, bytes);
+    const effects = this.#options.observe?.(node, requested) ?? requested;
+    for (const { to, bytes, channel } of effects.send) this.#send(node, to, bytes, channel);
     for (const { id, after } of effects.timers) this.#setTimer(node, id, after);
     if (effects.downMs !== undefined) this.#crash(node, effects.downMs);
   }
@@ -268,7 +295,7 @@ export class World {
       const at = this.#queue.nextAt;
       if (at === undefined) return 'quiet';
       if (at > maxTimeMs) {
-        this.#now = Math.max(this.#now, maxTimeMs);
+        this.#advance(Math.max(this.#now, maxTimeMs));
         return 'time';
       }
       if (events >= maxEvents) return 'events';
@@ -280,7 +307,8 @@ export class World {
   #dispatch(at: number, event: Event): boolean {
     if (event.type === 'timer' && this.#timers[event.node]!.get(event.id) !== event) return false;
     if (event.type === 'restart' && this.#restarts.get(event.node) !== event) return false;
-    this.#now = at;
+    this.#advance(at);
+    if ('packet' in event) event.packet.channel.inFlight--;
     switch (event.type) {
       case 'start':
         this.#start(event.node);
@@ -310,8 +338,13 @@ export class World {
     return true;
   }
 
+  #advance(to: number): void {
+    if (this.isScenarioPaused) this.#main.origin += to - this.#now;
+    this.#now = to;
+  }
+
   #start(node: number): void {
-    // An early message can crash a node before its start time.
+    // A node can be stopped before the world first runs.
     if (this.#down.has(node)) {
       this.#missedStarts.add(node);
       return;
@@ -320,17 +353,17 @@ export class World {
     this.inject(node, this.#options.nodes[node]!.start());
   }
 
-  #deliver({ from, to, bytes, label, depth, depthGeneration, sentAt, crashes }: Packet): void {
+  #deliver({ channel, from, to, bytes, label, depth, depthGeneration, sentAt, crashes }: Packet): void {
     if (this.#down.has(to) || crashes.to !== this.#crashes[to]) return;
     this.#meter.received(to, bytes.length);
     const countsAsDelay = this.#options.countsAsDelay?.(label) ?? true;
     if (depthGeneration === this.#depthGeneration && countsAsDelay)
       this.#depths[to] = Math.max(this.#depths[to]!, depth);
     this.#options.onTrace?.({ at: this.#now, kind: 'deliver', from, to, label, bytes, sentAt });
-    this.inject(to, this.#options.nodes[to]!.message(from, bytes));
+    this.inject(to, this.#options.nodes[to]!.message(from, bytes, channel.name));
   }
 
-  #send(from: number, to: number, bytes: Uint8Array): void {
+  #send(from: number, to: number, bytes: Uint8Array, channel?: string): void {
     if (this.#options.nodes[to] === undefined) this.#noSuchNode(to);
     // A message to oneself never crosses the network, so counting it would distort the traffic figures.
     if (to === from)
@@ -338,10 +371,11 @@ export class World {
         { code: 'WORLD_SELF_SEND', node: from },
         `node ${from} sends to itself`,
       );
-    const label = this.#options.label(bytes);
+    const label = channel ?? this.#options.label(bytes);
     const depth = this.#depths[from]! + 1;
     const crashes = { from: this.#crashes[from]!, to: this.#crashes[to]! };
     this.#transmit({
+      channel: channel ? this.#channels.get(channel)! : this.#main,
       from,
       to,
       bytes,
@@ -360,21 +394,23 @@ export class World {
   }
 
   #transmit(packet: Packet): void {
-    const { from, to, bytes, label, sentAt, crashes } = packet;
+    const { channel, from, to, bytes, label, sentAt, crashes } = packet;
+    const { network, origin } = channel;
     if (crashes.from !== this.#crashes[from]) return;
-    const transmission = this.#network.transmit(this.#now, from, to, bytes.length);
+    const transmission = network.transmit(this.#now - origin, from, to, bytes.length);
     if (transmission.kind !== 'held') this.#meter.sent(from, label, bytes.length);
     if (transmission.kind === 'dropped') return;
+    channel.inFlight += transmission.kind === 'sent' ? transmission.arrivals.length : 1;
     if (transmission.kind !== 'sent') {
-      this.#queue.add(transmission.retryAt, { type: 'transmit', packet });
+      this.#queue.add(origin + transmission.retryAt, { type: 'transmit', packet });
       return;
     }
     const [first, ...copies] = transmission.arrivals as [number, ...number[]];
-    this.#slowestMs = Math.max(this.#slowestMs, first - sentAt);
-    this.#queue.add(first, { type: 'deliver', packet });
+    if (channel === this.#main) this.#slowestMs = Math.max(this.#slowestMs, origin + first - sentAt);
+    this.#queue.add(origin + first, { type: 'deliver', packet });
     for (const at of copies) {
       this.#meter.sent(from, label, bytes.length);
-      this.#queue.add(at, { type: 'deliver', packet });
+      this.#queue.add(origin + at, { type: 'deliver', packet });
     }
   }
 

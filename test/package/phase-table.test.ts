@@ -8,6 +8,7 @@ import { textOf } from './documents.js';
 
 /** The message types of each step of the overview. */
 const PHASES: Readonly<Record<string, readonly string[]>> = {
+  Start: ['start-barrier'],
   Elect: ['new-view'],
   Commit: ['commitment'],
   Compare: ['draft'],
@@ -17,7 +18,7 @@ const PHASES: Readonly<Record<string, readonly string[]>> = {
   Seal: ['result', 'seal', 'compact-seal'],
 };
 
-/** Every message takes equally long, so the time at which it is sent gives its round. */
+/** Every message takes equally long, so the time at which it is sent gives its round after the start. */
 const LATENCY_MS = 10;
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
@@ -28,9 +29,9 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
   // With verifications as its clock, the meter also counts those that the simulator computes only once.
   const meter = new ProcessorMeter(7, () => work.verifications);
   const phases = Object.entries(PHASES).map(([name, types]) => {
-    return { name, types, rounds: [] as number[], bytes: 0, verified: 0 };
+    return { name, types, sentAt: [] as number[], bytes: 0, verified: 0 };
   });
-  let current = phases[0]!;
+  let current = phases[1]!;
   const record = new SimulatedConsortium({
     schema: plan.schema,
     banks: plan.epochs[0]!,
@@ -39,14 +40,17 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
     parameters: plan.manifestParameters,
     seed: 1,
     meter,
+    startBarrier: true,
     suite: countingSuite(plan.suite, work),
     network: { ...plan.network, latencyMs: { min: LATENCY_MS, max: LATENCY_MS }, jitterMs: 0 },
     onTrace(event) {
       current.verified += sum(meter.take());
       if (event.kind !== 'deliver') return;
-      current = phases.find(({ types }) => types.includes(event.label))!;
-      current.rounds.push(event.sentAt / LATENCY_MS + 1);
-      current.bytes += event.bytes.length;
+      const phase = phases.find(({ types }) => types.includes(event.label))!;
+      phase.sentAt.push(event.sentAt);
+      phase.bytes += event.bytes.length;
+      // Statuses have no signatures. The work that follows the last of them is that of the first leader.
+      if (phase.name !== 'Start') current = phase;
     },
   }).runEpoch();
   current.verified += sum(meter.take());
@@ -55,9 +59,12 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
   expect(sum(phases.map(({ verified }) => verified))).toBe(
     sum(record.work.map((each) => each.verifications)),
   );
-  const rows = phases.map(({ name, rounds, bytes, verified }) => {
+  const { delays } = record.start!;
+  const roundAt = (ms: number) => delays + 1 + (ms - phases[1]!.sentAt[0]!) / LATENCY_MS;
+  const rows = phases.map(({ name, sentAt, bytes, verified }) => {
+    const rounds = name === 'Start' ? [1, delays] : sentAt.map(roundAt);
     const span = [...new Set([Math.min(...rounds), Math.max(...rounds)])].join('–');
-    return `| ${name} | ${span} | ${rounds.length} | ${grouped(bytes)} | ${verified} |\n`;
+    return `| ${name} | ${span} | ${sentAt.length} | ${grouped(bytes)} | ${verified} |\n`;
   });
   expect(textOf('docs/evaluation.md')).toContain(rows.join(''));
 });

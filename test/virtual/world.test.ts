@@ -65,21 +65,12 @@ describe('World', () => {
     expect(made.now).toBe(20);
   });
 
-  it('starts each node at its time, and delivers to one that has not started', () => {
-    const { world: made, log } = world([node({ start: () => send(1, 0) }), node()], {
-      startAt: (i) => 25 * i,
-    });
-    made.run(ALL);
-    expect(log).toEqual(['0 start 0', '10 deliver 0>1 zero 1', '25 start 1']);
-  });
-
   it('starts a node that is down at its start time only after its restart', () => {
-    const crashing = node({ message: () => ({ ...NONE, downMs: 30 }) });
-    const { world: made, log } = world([node({ start: () => send(1, 0) }), crashing], {
-      startAt: (i) => 25 * i,
-    });
+    const { world: made, log } = world([node(), node()]);
+    made.stop(1);
+    made.restart(1, 40);
     made.run(ALL);
-    expect(log.slice(2)).toEqual(['10 crash 1', '40 restart 1', '40 start 1']);
+    expect(log).toEqual(['0 crash 1', '0 start 0', '40 restart 1', '40 start 1']);
   });
 
   it('orders what happens at one time by what caused it first', () => {
@@ -147,10 +138,7 @@ describe('World', () => {
     }
   });
 
-  it('refuses a bad start, and questions about nodes that are none', () => {
-    expect(() => world([node()], { startAt: () => -1 })).toThrow(
-      expect.objectContaining({ code: 'WORLD_TIMER_INVALID' }),
-    );
+  it('refuses questions about nodes that do not exist', () => {
     const { world: made } = world([node()]);
     for (const i of [-1, 1, 0.5]) {
       expect(() => made.depthOf(i)).toThrow(expect.objectContaining({ code: 'WORLD_NO_SUCH_NODE' }));

@@ -22,13 +22,13 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   simulations: {
     title: 'Simulated epochs',
     legend:
-      'Each row is the last epoch of `concordat simulate` with these options. The bytes of the OPRF are not part of the other columns.',
+      'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF.',
     program: 'tools/run.mjs tools/measurements/simulations.ts',
   },
   formulas: {
     title: 'Formulas and measurements',
     legend:
-      'All banks hold the same 24 records, and every message takes Δ/10. Votes go to the leader, except in the table of votes to all.',
+      'All banks hold the same 24 records, and every message takes Δ/10. Votes go to the leader, except in the table of votes to all. The tables show the phases after the start barrier.',
     program: 'tools/run.mjs tools/measurements/analysis.ts --max-banks 31',
   },
   engines: {

@@ -173,6 +173,7 @@ async function measure() {
     suite,
     faults: 1,
     seed: 1,
+    startBarrier: true,
     adversaries: new Map(),
     banks: ids.map((id, i) => ({ id, dataset: datasets[i] })),
     network: networkPreset('synchronous', { banks: 4, latencyMs: 1 }),

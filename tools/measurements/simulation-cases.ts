@@ -26,6 +26,7 @@ export const COLUMNS = [
   'messages',
   'bytes',
   'bytes of the busiest bank',
+  'bytes of the start barrier',
   'bytes of the OPRF',
   'naive bytes',
   'disputed keys',
@@ -40,14 +41,15 @@ const commandLine = (options: GeneratedPlanOptions): string =>
 
 /** Runs a simulation, and returns one cell for each of `COLUMNS`. */
 export async function measureCase(options: GeneratedPlanOptions): Promise<string[]> {
-  const { rounds, views, messages, bytes, oprf, naive, keys, disclosed } = await simulationReport(options);
+  const { rounds, views, messages, bytes, naive, keys, disclosed } = await simulationReport(options);
   const figures = [
     rounds,
     views,
     messages.total,
     bytes.total,
     bytes.maxPerBank,
-    oprf?.bytes ?? 0,
+    bytes.byStep['start-barrier'] ?? 0,
+    bytes.byStep.oprf ?? 0,
     naive.bytes,
     keys.disputed,
     disclosed.rawRecords,

@@ -9,14 +9,14 @@ import type { Evidence } from '../evidence/format.js';
 import { resultRootOf } from '../seal/seal.js';
 import type { Output, SealedOutput } from '../wire/effects.js';
 import type { Message } from '../wire/messages.js';
-import { type Traffic, trafficBetween, type Volume } from './traffic.js';
+import { type Traffic, trafficBetween } from './traffic.js';
 
 /** The observations that are collected while an epoch runs. Arrays are indexed by bank unless stated otherwise. */
 interface EpochObservations {
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /** The records that each bank committed to. */
-  readonly datasets: readonly Dataset[];
+  datasets: readonly Dataset[];
   /** Each bank's `sealed` output; undefined if it did not seal. */
   readonly sealed: (SealedOutput | undefined)[];
   /** Each bank's `agreed` output; undefined if it did not see the inputs agreed. */
@@ -48,9 +48,12 @@ interface EpochObservations {
   /** The banks that learnt from others about epochs sealed while they were down. Banks that lost their disk are not included. */
   readonly caughtUp: Set<number>;
   /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
-  readonly oprf?: OprfRecord;
-  /** The cost of the start barrier. It is absent if the scenario, and not the barrier, has said when each bank starts. */
-  barrier?: BarrierRecord;
+  oprf?: OprfRecord;
+  /**
+   * The cost of the start barrier and the OPRF, up to the moment at which the banks began. Its traffic is a part of the
+   * epoch's. `delays`, `sealDelays` and `tookMs` are counted from that moment.
+   */
+  start?: { readonly delays: number; readonly traffic: Traffic };
 }
 
 /** Everything that was recorded about one epoch of a dry run. Arrays are indexed by bank. */
@@ -63,7 +66,7 @@ export interface EpochRecord extends Readonly<EpochObservations> {
   readonly tookMs: number;
   /** The number of slots in which something was proposed. */
   readonly slots: number;
-  /** The traffic of this epoch alone. */
+  /** The traffic of this epoch alone, on all channels. */
   readonly traffic: Traffic;
   /** The signatures that each bank made and verified. */
   readonly work: readonly SignatureCounts[];
@@ -73,17 +76,9 @@ export interface EpochRecord extends Readonly<EpochObservations> {
   readonly proofCosts?: readonly ProofCost[];
 }
 
-/**
- * The cost of the start barrier, at which the honest banks agree to begin an epoch. It is not part of the epoch's traffic.
- */
-export interface BarrierRecord {
-  /** The number of messages. */
-  readonly messages: number;
-  /** The bytes of these messages. */
-  readonly bytes: number;
-  /** The length of the longest chain of messages after which a bank began. */
-  readonly delays: number;
-}
+/** Returns whether a bank sent nothing once the banks had begun. The baselines assume that it is silent there too. */
+export const wasSilent = ({ traffic, start }: EpochRecord, bank: number): boolean =>
+  traffic.sent[bank]!.messages === (start?.traffic.sent[bank]?.messages ?? 0);
 
 /** One bank's suspicion of another. It proves nothing. */
 export interface Suspicion {
@@ -134,8 +129,6 @@ export interface OprfRecord {
   readonly daysWaited: number;
   /** The honest banks that still lack outputs, and so take no part in the epoch. */
   readonly sittingOut: readonly number[];
-  /** The traffic of the evaluations. It is not counted in the epoch's own traffic. */
-  readonly volume: Volume;
   /** The number of crashes of honest banks during the evaluations. */
   readonly crashes: number;
   /** The number of days since the OPRF key was first used. */
@@ -158,8 +151,8 @@ export interface RunningEpoch extends EpochObservations {
   readonly proofCosts: readonly ProofCost[];
   /** The banks whose outage has begun in this epoch. */
   readonly stopped: Set<number>;
-  /** The traffic before this epoch, or null for the first epoch. */
-  readonly before: Traffic | null;
+  /** The traffic before this epoch. */
+  readonly before: Traffic;
   readonly workBefore: readonly SignatureCounts[];
 }
 
@@ -181,7 +174,7 @@ export function recordDelivery(
 
 /** Returns the empty record of an epoch that is about to start. */
 export function beginRecord(
-  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before' | 'oprf'> & {
+  begun: Pick<RunningEpoch, 'epoch' | 'datasets' | 'before'> & {
     readonly work: readonly SignatureCounts[];
   },
 ): RunningEpoch {
@@ -251,7 +244,7 @@ export function endRecord(
     ...end,
     slots: running.proposals.size,
     roots: running.sealed.map((sealed) => sealed && toHex(resultRootOf(sealed.seal))),
-    traffic: running.before ? trafficBetween(running.before, end.traffic) : end.traffic,
+    traffic: trafficBetween(running.before, end.traffic),
     work: end.work.map((work, i) => ({
       signatures: work.signatures - running.workBefore[i]!.signatures,
       verifications: work.verifications - running.workBefore[i]!.verifications,

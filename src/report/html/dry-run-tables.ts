@@ -145,11 +145,11 @@ export function proofsTable(report: Report): Html {
 }
 
 /**
- * Renders the cost of the OPRF, the number of guesses that it allows, and the outputs that each bank
+ * Renders the use of the OPRF, the number of guesses that it allows, and the outputs that each bank
  * obtained.
  */
 export function oprfTable(report: Report): Html {
-  const facts = oprfFacts(report).map(([name, text]) => html`<li>${name ? `${name}: ` : ''}${text}</li>`);
+  const facts = oprfFacts(report).map(([name, text]) => html`<li>${name}: ${text}</li>`);
   const rows = (report.oprf?.perBank ?? []).map(
     ({ bank, asked, got }) => html`<tr><td><b>${bank}</b></td>${numberCell(asked)}${numberCell(got)}</tr>`,
   );

@@ -14,7 +14,6 @@ import {
 } from '../text/findings.js';
 import { nextSteps } from '../text/next-steps.js';
 import { byteSize, comparedWith, counted, grouped, percent } from '../text/numbers.js';
-import { comparedWithOprf } from '../text/oprf-words.js';
 import type { Answer } from '../text/overview.js';
 import { bulletList, type Html, html } from './html.js';
 import { overviewCards } from './overview-cards.js';
@@ -136,11 +135,6 @@ export function costTiles(report: Report): Html {
   ];
   if (saving) shown.push(comparisonTile(saving, naive!.bytes));
   if (compressed) shown.push(comparisonTile(compressed, compressedBytes));
-  const withOprf = comparedWithOprf(report);
-  if (withOprf) {
-    const cut = withOprf.indexOf(' with ');
-    shown.push([withOprf.slice(0, cut), withOprf.slice(cut + 1)]);
-  }
   if (agreement)
     shown.push([
       counted(rounds, 'round'),

@@ -1,5 +1,6 @@
 /** The phases of an epoch with their titles. The timeline has a colour for each. */
 export const PHASES = {
+  start: 'Start barrier and OPRF',
   inputs: 'New view and commitments',
   draft: 'Drafts',
   slices: 'Slices',
@@ -21,6 +22,8 @@ export interface StepInfo {
 
 /** The description of every message type of the protocol. A test checks that none is missing. */
 const STEPS: Readonly<Record<string, StepInfo>> = {
+  'start-barrier': { phase: 'start', meaning: 'a bank’s status, by which all agree when to begin' },
+  oprf: { phase: 'start', meaning: 'blinded digests of records, and their evaluations' },
   'new-view': { phase: 'inputs', meaning: 'the leader’s fresh key for this view’s sketches' },
   commitment: { phase: 'inputs', meaning: 'a bank’s commitment to its records, with its sketch' },
   'sketch-request': { phase: 'inputs', meaning: 'the leader asks for a longer sketch' },

@@ -5,13 +5,13 @@ import { html } from './html.js';
  */
 export const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
   --blue: #2563b8; --green: #19794b; --teal: #0b7480; --amber: #965b00; --red: #bd2f2f;
-  --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;
+  --start: #5b5a53; --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;
   --result: #b8417f; --view: #965b00; --proof: #bd2f2f; --shade: rgb(0 0 0 / .2);`;
 
 /** The colours for dark screens, with the same contrast. */
 export const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
   --blue: #6ea8f5; --green: #4fc08a; --teal: #45bccb; --amber: #e3a743; --red: #f07c7c;
-  --inputs: #6ea8f5; --draft: #cf9d6c; --slices: #b190ee; --votes: #4fc08a; --records: #45bccb;
+  --start: #aeada3; --inputs: #6ea8f5; --draft: #cf9d6c; --slices: #b190ee; --votes: #4fc08a; --records: #45bccb;
   --result: #ee86b8; --view: #e3a743; --proof: #f07c7c; --shade: rgb(255 255 255 / .28);`;
 
 /** The style sheet of report pages. It follows the reader's light or dark mode, and is light in print. */
@@ -125,7 +125,7 @@ code, pre { font: .85rem/1.5 ui-monospace, "SF Mono", Menlo, Consolas, monospace
 code { overflow-wrap: anywhere; }
 pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); border-radius: .5rem; padding: .8rem; margin: 0 0 .8rem; }
 .blue { color: var(--blue); } .green { color: var(--green); } .teal { color: var(--teal); } .amber { color: var(--amber); }
-.red { color: var(--red); } .ink { color: var(--ink); }
+.red { color: var(--red); } .ink { color: var(--ink); } .start { color: var(--start); }
 .inputs { color: var(--inputs); } .draft { color: var(--draft); } .slices { color: var(--slices); } .votes { color: var(--votes); }
 .records { color: var(--records); } .result { color: var(--result); } .view { color: var(--view); } .proof { color: var(--proof); }
 @media (max-width: 34rem) {

@@ -1,7 +1,7 @@
 import { expectKnownOptions } from '../../data/option-error.js';
-import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../dry-run/run-locally.js';
 import { DATASETS_OPTIONS, type DatasetsOptions, setUpReconcile } from '../../protocol/local/options.js';
 import { describeNetwork } from '../../virtual/network.js';
+import { LOCAL_NETWORK, type ReconcileProgress, runLocally } from '../../virtual/run-locally.js';
 import { dryRunOutcome, dryRunReport, type ReconcileOutcome, wallClock } from './dry-run-report.js';
 
 /**
@@ -33,6 +33,6 @@ export async function dryRun(
 
 function describeProgress({ stage, banks, messages }: ReconcileProgress): string {
   if (stage === 'setup') return `setting up ${banks} banks`;
-  if (stage === 'oprf') return `requesting OPRF evaluations, ${messages} messages sent`;
+  if (stage === 'oprf') return `requesting OPRF evaluations, ${messages} messages delivered`;
   return messages === 0 ? 'epoch 1 of 1' : `epoch 1 of 1, ${messages} messages delivered`;
 }

@@ -31,6 +31,7 @@ export function epochReport(
   const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
   const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
+  const roundsToStart = record.start?.delays ?? 0;
   const { traffic } = record;
   const proven = record.sealed.find((sealed, bank) => sealed?.proofs && honest.includes(bank));
   return {
@@ -41,8 +42,9 @@ export function epochReport(
     ...(resolution && {
       resolution: { ...resolution, problem: uncertifiedInWords(manifest, first), error: null },
     }),
-    rounds: Math.max(0, ...delays),
-    roundsToSeal: seal && sealed.length === honest.length ? Math.max(...sealDelays) : null,
+    rounds: delays.length > 0 ? roundsToStart + Math.max(...delays) : 0,
+    roundsToStart,
+    roundsToSeal: seal && sealed.length === honest.length ? roundsToStart + Math.max(...sealDelays) : null,
     views: record.views,
     slots: record.slots,
     messages: { total: traffic.total.messages, byStep: stepCounts(traffic.byLabel, 'messages') },
@@ -64,7 +66,6 @@ export function epochReport(
     statisticsWithheld:
       (proven && totalsWithheldByProofs(manifest, proven)) ??
       statisticsWithheld(manifest, seal, outcome ?? null),
-    ...(record.barrier && { barrier: record.barrier }),
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),

@@ -8,7 +8,7 @@ import {
 import type { OprfRecord } from '../../protocol/local/epoch-record.js';
 
 /**
- * The OPRF evaluations that preceded an epoch under the `private` profile.
+ * The OPRF budgets of an epoch under the `private` profile, and their use. Its traffic is the step `oprf` of the totals.
  *
  * @category Reports
  * @stable
@@ -22,10 +22,6 @@ export interface OprfReport {
   readonly bound: { readonly in30Days: number; readonly soFar: number };
   /** The OPRF outputs that Byzantine banks have obtained so far, including those for their own datasets. */
   readonly byzantineOutputs: number;
-  /** The number of OPRF messages. They are not counted among the epoch's own messages. */
-  readonly messages: number;
-  /** The size of the OPRF messages in bytes. */
-  readonly bytes: number;
   /** The daily allowance of each bank, and the number of OPRF outputs that it requested and obtained. */
   readonly perBank: readonly {
     readonly bank: string;
@@ -39,7 +35,7 @@ export interface OprfReport {
 export function oprfReport(
   { banks, faults }: Pick<Manifest, 'banks' | 'faults'>,
   { allowances }: OprfTerms,
-  { asked, got, volume, byzantineOutputs, days, daysWaited }: OprfRecord,
+  { asked, got, byzantineOutputs, days, daysWaited }: OprfRecord,
 ): OprfReport {
   return {
     threshold: oprfThreshold(faults),
@@ -49,7 +45,6 @@ export function oprfReport(
       soFar: guessBound(allowances, faults, days),
     },
     byzantineOutputs,
-    ...volume,
     perBank: banks.map(({ id }, i) => ({
       bank: id,
       allowance: allowances[i]!,

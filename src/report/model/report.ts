@@ -3,7 +3,6 @@
 
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
 import type { Totals } from '../../data/outcome/totals.js';
-import type { BarrierRecord } from '../../protocol/local/epoch-record.js';
 import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
@@ -117,19 +116,21 @@ export interface EpochReport {
   /** The root of the sealed result, in hex; empty without a seal. */
   readonly resultRoot: string;
   /**
-   * The latency in message delays, from the first new-view message until the last honest bank has the commit
-   * certificate. It includes any failed views.
+   * The latency in message delays, from the request for the epoch until the last honest bank has the commit
+   * certificate. It includes `roundsToStart` and any failed views.
    */
   readonly rounds: number;
+  /** The part of `rounds` and `roundsToSeal` that the start barrier and the OPRF take. It is 0 for naive broadcast. */
+  readonly roundsToStart: number;
   /** The message delays until every honest bank has sealed. Null if one has not, and for naive broadcast. */
   readonly roundsToSeal: number | null;
   /** The number of views that an honest bank entered. */
   readonly views: number;
   /** The number of slots in which something was proposed. */
   readonly slots: number;
-  /** The number of messages sent, in total and by message type. */
+  /** The number of messages sent, in total and by step: `start-barrier`, `oprf`, or another message's type. */
   readonly messages: { readonly total: number; readonly byStep: Readonly<Record<string, number>> };
-  /** The bytes sent, in total and by message type. `maxPerBank` is the most that one bank sent and received together. */
+  /** The bytes sent, in total and by step. `maxPerBank` is the most that one bank sent and received together. */
   readonly bytes: {
     readonly total: number;
     readonly maxPerBank: number;
@@ -173,8 +174,6 @@ export interface EpochReport {
    * Each input's proof of its statistics. Present if proofs are required and an honest bank has the result.
    */
   readonly proofs?: readonly ProofReport[];
-  /** The start barrier that preceded the epoch. It is absent for naive broadcast, and where crashes are simulated. */
-  readonly barrier?: BarrierRecord;
   /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
   /**
@@ -282,7 +281,7 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly durationMs: number;
   /**
    * The processor time of the last epoch, if the protocol ran in the simulator. Work that simulated banks share is
-   * charged to each in full. Reading records, the OPRF, proofs, disk and transport are not included. Two runs with the
+   * charged to each in full. Reading records, the start barrier, the OPRF, proofs, disk and transport are not included. Two runs with the
    * same seed differ in it.
    */
   readonly processorTime?: {

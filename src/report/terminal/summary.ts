@@ -310,19 +310,14 @@ function slownessInWords(report: Report): string | null {
 
 /** Returns the facts about traffic and time beyond the total of bytes and the rounds to agreement. */
 function costFacts(report: Report): Fact[] {
-  const { barrier, bytes, certificateBytes, cryptography, messages, roundsToSeal } = report;
+  const { bytes, certificateBytes, cryptography, messages, roundsToStart, roundsToSeal } = report;
   const isSealed = report.agreement && report.protocol !== 'naive' && roundsToSeal !== null;
   return [
     ...listed('Traffic', [
       `${byteSize(bytes.total)} in ${counted(messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
       ...baselineLines(report),
     ]),
-    [
-      'Barrier',
-      barrier
-        ? `${byteSize(barrier.bytes)} in ${counted(barrier.messages, 'message')} and ${counted(barrier.delays, 'message delay')} to start the epoch, not counted above`
-        : null,
-    ],
+    ['Start', roundsToStart > 0 ? `${counted(roundsToStart, 'message delay')} until the banks begin` : null],
     [
       'Certificate',
       certificateBytes > 0 ? `${byteSize(certificateBytes)}, signatures by ${backend(cryptography)}` : null,

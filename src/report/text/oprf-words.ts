@@ -1,26 +1,15 @@
 import type { Report } from '../model/report.js';
-import { byteSize, comparedWith, counted, grouped } from './numbers.js';
+import { counted, grouped } from './numbers.js';
 
 /** The warning of a run that opens statistics under the `private` profile. */
 const STATISTICS_LEAK =
   'statistics are opened: a series of totals reveals a single changed balance exactly, a leader can isolate a bank that it may leave out, and a Byzantine bank can shift the sum at will; --statistics none closes that';
 
 /**
- * Compares the bytes of the epoch and of its OPRF evaluations together with naive broadcast, because the epoch's bytes
- * alone overstate the saving. Returns null unless both were measured and the banks agreed.
- */
-export function comparedWithOprf({ oprf, bytes, naive, agreement }: Report): string | null {
-  if (!oprf?.bytes || !naive || !agreement) return null;
-  const total = bytes.total + oprf.bytes;
-  const comparison = comparedWith(total, naive.bytes, 'naive broadcast');
-  return comparison && `${byteSize(total)} with the OPRF, ${comparison}`;
-}
-
-/**
- * Returns label and text pairs on the cost of the OPRF and the number of guesses that it allows. Empty under
+ * Returns label and text pairs on the use of the OPRF and the number of guesses that it allows. Empty under
  * the `shared` profile.
  */
-export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string, string][] {
+export function oprfFacts({ oprf, faults, statistics }: Report): [string, string][] {
   if (!oprf) return [];
   const { threshold, daysWaited, bound, byzantineOutputs, perBank } = oprf;
   const sum = (figure: 'asked' | 'got' | 'allowance') =>
@@ -30,10 +19,6 @@ export function oprfFacts({ oprf, bytes, faults, statistics }: Report): [string,
     [
       'OPRF',
       `${sum('asked')} outputs requested and ${sum('got')} obtained, each from ${counted(threshold, 'bank')}`,
-    ],
-    [
-      '',
-      `${byteSize(oprf.bytes)} in ${counted(oprf.messages, 'message')} before the epoch, which itself took ${byteSize(bytes.total)}`,
     ],
     ['Budget', `${sum('allowance')} evaluations a day for all banks together`],
     [

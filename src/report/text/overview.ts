@@ -204,9 +204,8 @@ function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, comma
 /** Compares the bytes with naive broadcast. A dry run that failed achieved nothing, so it is not compared. */
 function bytesAnswer(report: Report): Answer {
   const { naive, epochs, protocol } = report;
-  // The epoch's bytes alone would overstate the saving under the private profile.
-  const oprfBytes = report.oprf?.bytes ?? 0;
-  const bytes = report.bytes.total + oprfBytes;
+  const oprfBytes = report.bytes.byStep.oprf ?? 0;
+  const bytes = report.bytes.total;
   const scope = [
     ...(oprfBytes > 0
       ? [`Concordat’s bytes include ${byteSize(oprfBytes)} for the OPRF of the private profile.`]

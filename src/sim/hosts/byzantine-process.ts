@@ -12,8 +12,8 @@ import { NO_CORE_EFFECTS } from '../adversaries/toolkit/attack-steps.js';
 export interface Attack {
   readonly adversary: Adversary;
   readonly tools: AttackTools;
-  /** The dataset that the adversary sees before the first start. */
-  readonly dataset: Dataset;
+  /** Returns the dataset that the adversary sees before the first start. */
+  readonly dataset: () => Dataset;
   /** Returns the time in milliseconds, for the adversary's triggers. */
   readonly now: () => number;
 }
@@ -26,7 +26,7 @@ export class ByzantineProcess extends BankProcess {
   /** The last epoch in which that core was started. */
   #startedEpoch = -1;
   /** The dataset of the last start. */
-  #dataset: Dataset;
+  #dataset: Dataset | undefined;
   /** Whether the adversary has stopped the bank. That takes effect after the current event. */
   #isHalted = false;
   /** The messages of the current event that the adversary sends later. */
@@ -37,8 +37,7 @@ export class ByzantineProcess extends BankProcess {
     private readonly attack: Attack,
   ) {
     super(options);
-    const { adversary, tools, dataset } = attack;
-    this.#dataset = dataset;
+    const { adversary, tools } = attack;
     this.#core = adversary.core?.({ ...tools, bank: this.bank, create: options.create });
     this.#attacker = new Attacker(adversary, tools);
   }
@@ -62,7 +61,8 @@ export class ByzantineProcess extends BankProcess {
     if (this.#isHalted) return NO_CORE_EFFECTS;
     if (honest.type === 'start' && honest.dataset) this.#dataset = honest.dataset;
     const input = this.#withFalseClaims(honest);
-    const datasetInUse = () => this.store.loadRun(this.bank.run)?.records ?? this.#dataset;
+    const datasetInUse = () =>
+      this.store.loadRun(this.bank.run)?.records ?? this.#dataset ?? this.attack.dataset();
     const context = this.#attacker.contextOf(input, this.bank, this.attack.now(), datasetInUse);
     if (this.attack.adversary.accepts?.(context) === false) return NO_CORE_EFFECTS;
     const effects = super.stepBank(input, this.#core);

@@ -40,18 +40,6 @@ export interface PlannedRun {
   readonly datasets?: readonly Dataset[];
 }
 
-/** A planned crash of an honest bank's host in each round of OPRF requests before an epoch. */
-export interface OprfCrashPoint {
-  /** The index of the bank. */
-  readonly bank: number;
-  /** The input during which the host crashes, counted from 1 in each round. */
-  readonly step: number;
-  /** The fraction, from 0 to 1, of that input's effects that the host completes. */
-  readonly share: number;
-  /** The time until the host restarts, in milliseconds. */
-  readonly downMs: number;
-}
-
 /** The options of a simulation under the private profile. If a consortium is given, its own OPRF limits apply. */
 export interface SimulatedOprfOptions extends OprfLimits {
   /** The number of inputs in one request. The default is the protocol's maximum. */
@@ -63,8 +51,8 @@ export interface SimulatedOprfOptions extends OprfLimits {
    * banks number at most f. By default the epoch waits for them, so that every dataset is reconciled.
    */
   readonly maySitOut?: boolean;
-  /** The planned crashes. There are none by default. */
-  readonly crashes?: readonly OprfCrashPoint[];
+  /** The planned crashes while sending. `step` counts a bank's OPRF events, anew for each epoch and day. */
+  readonly crashes?: readonly Omit<CrashPoint, 'during' | 'disk'>[];
   /** Called for every OPRF message when it is sent. */
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
 }
@@ -128,6 +116,11 @@ export interface SimulatedConsortiumOptions {
   /** The chain state at the first epoch. The default is the consortium's genesis. */
   readonly chain?: ChainState;
   /**
+   * Whether the banks meet at the start barrier, as in every run whose figures are reported. Campaigns leave it out, because
+   * their scenarios say when each bank starts. It cannot be combined with crashes or `runs`.
+   */
+  readonly startBarrier?: boolean;
+  /**
    * The delay with which each bank starts every epoch, in milliseconds. By default all start together.
    * Inclusion and timely termination are promised only if the banks start less than Δ apart.
    */
@@ -165,7 +158,7 @@ export interface SimulatedConsortiumOptions {
   readonly meter?: ProcessorMeter;
   /** Called for every event of the simulated network. */
   readonly onTrace?: (event: TraceEvent) => void;
-  /** Called for every message when it is sent. `onTrace` reports whether and when it arrives. */
+  /** Called for every message of the banks' cores when it is sent. `onTrace` reports whether and when it arrives. */
   readonly onSend?: (from: number, to: number, bytes: Uint8Array) => void;
   /** Called for every output of a bank's core. */
   readonly onOutput?: (bank: number, output: Output) => void;

@@ -1,7 +1,6 @@
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
-import { countingSuite, type SignatureCounts } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BaseStore } from '../../data/base/base.js';
@@ -10,40 +9,30 @@ import { oprfElementBytes } from '../../data/oprf/wire-record.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { recordsRoot } from '../../data/records/records-root.js';
-import { Bank, type BankCoreOptions } from '../../protocol/bank.js';
 import { differenceLimit } from '../../protocol/draft/draft.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { type Consortium, createConsortium } from '../../protocol/local/consortium.js';
-import {
-  beginRecord,
-  countsAsDelay,
-  type EpochRecord,
-  endRecord,
-  type RunningEpoch,
-  recordDelivery,
-  recordOutput,
-} from '../../protocol/local/epoch-record.js';
+import type { EpochRecord, RunningEpoch } from '../../protocol/local/epoch-record.js';
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
-import { dryRunProofTerms, ProofHost } from '../../protocol/local/proof-host.js';
+import { dryRunProofTerms } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Output } from '../../protocol/wire/effects.js';
-import { messageTypeOf } from '../../protocol/wire/message-codec.js';
 import type { Message } from '../../protocol/wire/messages.js';
-import { INCARNATION_LENGTH } from '../../protocol/wire/statements.js';
 import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process.js';
-import { gather } from '../../virtual/gather.js';
 import { healedAtMs, isTimely } from '../../virtual/network.js';
 import type { CrashPoint } from '../../virtual/process.js';
 import { TraceDigest } from '../../virtual/trace.js';
-import { type NodeEffects, observeNode, World, type WorldLimits } from '../../virtual/world.js';
+import { VirtualBanks } from '../../virtual/virtual-banks.js';
+import type { NodeEffects, World, WorldLimits } from '../../virtual/world.js';
 import { checkedRecords, createAttackTools } from '../adversaries/adversary.js';
+import { silent } from '../adversaries/strategies/omission.js';
 import type { PrivacyFacts } from '../invariants/facts.js';
 import { InvariantChecker } from '../invariants/invariant-checker.js';
 import type { ProcessorMeter } from '../metrics/processor-meter.js';
 import { createMessageReader } from '../network/message-reader.js';
 import { ByzantineProcess } from './byzantine-process.js';
 import type { PlannedRun, SimulatedConsortiumOptions } from './consortium-options.js';
-import { OprfRounds } from './oprf-rounds.js';
+import { OprfScenario } from './oprf-scenario.js';
 import { withSecretSharing, withVoteRoute } from './routes.js';
 
 /** The default time after which an unfinished epoch counts as stuck, in Δ. */
@@ -61,20 +50,19 @@ export class SimulatedConsortium {
   readonly consortium: Consortium;
   /** The invariant checker, which collects the violations of this run. */
   readonly checker: InvariantChecker;
+  readonly #banks: VirtualBanks;
   readonly #nodes: readonly BankProcess[];
   readonly #world: World;
-  readonly #work: readonly SignatureCounts[];
   readonly #trace = new TraceDigest();
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
-  readonly #oprfRounds: OprfRounds | null;
+  readonly #oprf: OprfScenario | null;
   /** The epoch with which this simulation started. */
   readonly #firstEpoch: number;
   #epoch: number;
   #crashesEnabled = true;
   /** Whether new banks fetch the inherited base before the first epoch starts, so that its bounds on time apply. */
   readonly #fetchesFirst: boolean;
-  #current!: RunningEpoch;
   /** The planned runs of the current epoch, with the datasets that the banks commit to. */
   #runs: readonly Required<PlannedRun>[] = [];
   /** The pairs of honest bank and epoch for which the bank has reported the seal. */
@@ -83,8 +71,7 @@ export class SimulatedConsortium {
   #reconfigurationSignature: ReconfigurationSignature | null = null;
 
   /**
-   * Sets up the banks. Under the private profile they obtain their first OPRF outputs here. Nothing else is
-   * sent before the first {@link SimulatedConsortium.runEpoch}.
+   * Sets up the banks. Nothing is sent before the first {@link SimulatedConsortium.runEpoch}.
    * @param previous the simulation under the previous manifest, from which the banks keep their OPRF elements
    * and budget counters, and their bases if the table is kept
    */
@@ -153,50 +140,36 @@ export class SimulatedConsortium {
     const inherited = chain.base ? previous : undefined;
     if (inherited) this.checker.inherit(inherited.checker);
     this.#fetchesFirst = inherited !== undefined && isTimely(network);
-    this.#oprfRounds =
+    const former = previous ? previous.#oprf : null;
+    const alarm = (guarantee: string, what: string): void => {
+      const violation = `${guarantee}: epoch ${this.#epoch}: ${what}`;
+      if (!this.checker.violations.includes(violation)) this.checker.violations.push(violation);
+    };
+    this.#oprf =
       manifest.oprf &&
-      new OprfRounds({
-        ...options,
-        consortium: this.consortium,
-        random: this.#random.fork('oprf'),
-        epoch: chain.epoch,
-        previous: previous ? previous.#oprfRounds : null,
-        violations: this.checker.violations,
-        onTrace: this.#trace.record,
-      });
-    this.#work = banks.map(() => ({ signatures: 0, verifications: 0 }));
-    const reporting = withDealingReports(suite, this.checker);
-    const counted = this.#work.map((work) => countingSuite(reporting, work));
-    const incarnations = this.#random.fork('lives');
-    const create = (index: number, restart?: Pick<BankCoreOptions, 'log' | 'chain' | 'bases'>): Bank =>
-      new Bank({
-        manifest,
-        index,
-        secrets: secrets[index]!,
-        suite: counted[index]!,
-        initialSymbols: options.initialSymbols,
-        chain,
-        // A Byzantine bank gets no incarnation (the nonce for recovery from amnesia), so it does not stop
-        // when it sees signatures of its own that its log lacks.
-        ...(!adversaries.has(index) && { incarnation: incarnations.bytes(INCARNATION_LENGTH) }),
-        ...restart,
-      });
-    this.#beginEpoch(banks.map(({ dataset }) => dataset));
+      new OprfScenario(
+        {
+          ...options,
+          consortium: this.consortium,
+          batchSize: options.oprf?.batchSize,
+          random: this.#random.fork('oprf'),
+          day: former?.options.day ?? 0,
+          alarm,
+        },
+        former,
+      );
     this.#read = createMessageReader(manifest.size);
-    const proofs = new ProofHost(manifest, options.proofs, this.#random.fork('proofs'));
     const createBases = siblingBases(manifest, meter?.shared);
-    const startsLater = this.#runs.length > 0 || this.#fetchesFirst;
-    this.#nodes = secrets.map((secret, index) => {
+    const createProcess = (index: number, common: Omit<BankProcessOptions, 'bases'>): BankProcess => {
       const adversary = adversaries.get(index);
+      const secret = secrets[index]!;
       const process: BankProcessOptions = {
-        create: (restart) => create(index, restart),
-        manifest,
-        chain,
+        ...common,
+        createOprf: () => this.#oprf?.createPart(index),
         keepEpochs: options.keepEpochs,
         bases: inherited?.basesOf(banks[index]!.id) ?? createBases(),
         crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
-        mayCrash: () => this.#crashesEnabled,
-        dataset: startsLater || this.#sittingOut.includes(index) ? null : this.#current.datasets[index]!,
+        mayCrash: () => this.#crashesEnabled && !this.#world.isScenarioPaused,
         reconcile: (request) => {
           const compute = () => reconcileOutcome(request);
           const outcome = meter ? meter.charge(index, compute) : compute();
@@ -204,9 +177,7 @@ export class SimulatedConsortium {
           return outcome;
         },
         callFunction: (request) => options.callFunction!(request, index),
-        prove: (request) => proofs.answer(index, request, this.#current.proofCosts[index]!),
         measure: meter && measureWith(meter),
-        onOutput: (from, output) => this.#onOutput(from, output),
         onStart: (epoch, run) => this.checker.onStart(index, epoch, run),
         onCrash: (crash, torn) => this.#onCrash(crash, torn),
       };
@@ -220,25 +191,32 @@ export class SimulatedConsortium {
         random: this.#random.fork(`attack/${index}`),
         ...createAttackTools(manifest, secret, suite),
       };
-      const dataset = this.#current.datasets[index]!;
-      return new ByzantineProcess(process, { adversary, tools, dataset, now: () => this.#world.now });
-    });
-    this.#world = new World({
-      nodes: this.#nodes.map((node, index) => observeNode(node, (effects) => this.#observe(index, effects))),
-      network,
-      random: this.#random.fork('network'),
-      label: messageTypeOf,
-      countsAsDelay,
-      startAt: (index) => options.startsMs?.[index] ?? 0,
+      const dataset = () => this.#current.datasets[index]!;
+      const now = () => this.#world.scenarioMs;
+      return new ByzantineProcess(process, { adversary, tools, dataset, now });
+    };
+    this.#banks = new VirtualBanks({
+      ...options,
+      consortium: this.consortium,
+      suite: withDealingReports(suite, this.checker),
+      random: this.#random,
+      read: this.#read,
+      createProcess,
+      observe: (bank, effects) => this.#observe(bank, effects),
+      onOutput: (bank, output) => this.#onOutput(bank, output),
       onTrace: (event) => {
-        this.#trace.record(event);
+        // Statuses are most of the events among many banks. The digest has the decisions that they cause.
+        if (event.kind !== 'deliver' || event.label !== 'start-barrier') this.#trace.record(event);
         options.onTrace?.(event);
         if (event.kind === 'restart') this.checker.onRestart(event.to);
-        if (event.kind !== 'deliver') return;
-        const delivery = { from: event.from, isToHonest: !adversaries.has(event.to) };
-        recordDelivery(this.#current, delivery, this.#read(event.bytes));
       },
     });
+    this.#nodes = this.#banks.nodes;
+    this.#world = this.#banks.world;
+  }
+
+  get #current(): RunningEpoch {
+    return this.#banks.record;
   }
 
   /** The simulated time in milliseconds. */
@@ -246,7 +224,7 @@ export class SimulatedConsortium {
     return this.#world.now;
   }
 
-  /** The SHA-256 chain over all events so far, in hex. Two runs with the same digest behaved identically. */
+  /** The SHA-256 chain over the events so far, in hex. Two runs with the same digest behaved identically. */
   get traceDigest(): string {
     return toHex(this.#trace.digest);
   }
@@ -262,14 +240,13 @@ export class SimulatedConsortium {
 
   /** Like {@link runEpoch}, but stops early once `isPaused` holds. Returns the function that runs the rest. */
   startEpoch(datasets?: readonly Dataset[], isPaused = () => false): () => EpochRecord {
-    if (datasets) this.#beginEpoch(datasets);
-    else if (this.#fetchesFirst) this.#fetchInheritedBase();
-    this.#gather();
-    if (datasets || this.#fetchesFirst) {
-      this.#world.resetDepths();
-      if (this.#runs.length === 0)
-        for (const i of this.#nodes.keys())
-          this.#world.after(this.options.startsMs?.[i], () => this.#startBank(i));
+    this.#beginEpoch(datasets ?? this.options.banks.map(({ dataset }) => dataset));
+    if (!datasets && this.#fetchesFirst) this.#fetchInheritedBase();
+    for (const bank of this.#runs.length === 0 ? this.#nodes.keys() : []) {
+      const afterMs = this.options.startsMs?.[bank] ?? 0;
+      // The first starts are events, so that an outage from time 0 comes before them.
+      if (datasets || this.#fetchesFirst) this.#world.after(afterMs, () => this.#startBank(bank));
+      else this.#world.schedule(afterMs, () => this.#startBank(bank));
     }
     this.#scheduleRuns();
     const { network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
@@ -278,7 +255,7 @@ export class SimulatedConsortium {
     const functionMs = parameters.reconcileFunction?.timeLimitMs ?? 0;
     const limit = began + patience * (network.deltaMs + provingTime) + functionMs + healedAtMs(network);
     const until = (): boolean => {
-      this.#crashesEnabled = this.#world.now < crashesUntilMs;
+      this.#crashesEnabled = this.#world.scenarioMs < crashesUntilMs;
       this.#stopBanks(this.#world.now - began);
       return this.#isOver();
     };
@@ -300,13 +277,7 @@ export class SimulatedConsortium {
     this.#runWorld({ maxTimeMs: this.#world.now + 4 * network.deltaMs });
     this.checker.endEpoch();
     this.#epoch++;
-    return endRecord(this.#current, {
-      complete: this.#isOver(),
-      tookMs,
-      traffic: this.#world.traffic,
-      work: this.#work,
-      evidence: this.#nodes.map(({ bank }) => [...bank.evidence]),
-    });
+    return this.#banks.endEpoch(this.#isOver(), tookMs);
   }
 
   /**
@@ -343,29 +314,27 @@ export class SimulatedConsortium {
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#awaitBase(bank);
     this.#reconfigurationSignature = null;
-    this.#inject(bank, this.#nodes[bank]!.enqueue({ type: 'reconfigure', successor, epoch }));
+    this.#world.inject(bank, this.#nodes[bank]!.enqueue({ type: 'reconfigure', successor, epoch }));
     return this.#reconfigurationSignature;
   }
 
   /**
-   * Takes the honest banks that are ready for the epoch through the start barrier. Scenarios with crashes or several runs
-   * say themselves when each bank starts.
+   * Sends the banks that are ready for the epoch to the start barrier, if they are a quorum. Byzantine banks follow its rules,
+   * unless they are silent or have replaced their core. The `barrier` campaign attacks the barrier itself.
    */
-  #gather(): void {
-    const { adversaries, crashes = [], network } = this.options;
-    const away = new Set([...adversaries.keys(), ...this.#absent(1), ...this.#sittingOut]);
-    const isReady = ({ bank }: BankProcess, index: number) =>
-      !away.has(index) && !this.#world.isDown(index) && bank.next.epoch === this.#epoch && bank.base !== null;
-    const ready = this.#nodes.map((node, index) => (isReady(node, index) ? node : null));
-    if (crashes.length > 0 || this.#runs.length > 0) return;
-    if (ready.filter(Boolean).length < this.consortium.manifest.quorum) return;
-    const random = this.#random.fork(`barrier/${this.#epoch}`);
-    this.#current.barrier = gather(ready, this.#current.datasets, network, random);
+  #enterBarrier(): void {
+    const ready = this.#nodes.flatMap(({ bank }, index) => {
+      const { core, attack, trigger } = this.options.adversaries.get(index) ?? {};
+      if (core || (attack === silent.attack && !trigger)) return [];
+      const isUp = !this.#absent().has(index) && !this.#world.isDown(index);
+      return isUp && bank.next.epoch === this.#epoch && bank.base ? [index] : [];
+    });
+    if (ready.length >= this.consortium.manifest.quorum) this.#banks.enterBarrier(ready);
   }
 
   /** Makes a bank ask the others for their seals, as a node does when the start barrier shows a later epoch. */
   #catchUp(bank: number): void {
-    this.#inject(bank, this.#nodes[bank]!.enqueue({ type: 'catch-up' }));
+    this.#world.inject(bank, this.#nodes[bank]!.enqueue({ type: 'catch-up' }));
   }
 
   /** Runs until a bank has the base of its next epoch. */
@@ -377,13 +346,17 @@ export class SimulatedConsortium {
 
   /** Lets the banks fetch the inherited base, as nodes do at the start barrier, and restarts the checker's clock. */
   #fetchInheritedBase(): void {
-    this.#runWorld({ maxTimeMs: Math.max(0, ...(this.options.startsMs ?? [])) });
+    this.#runWorld({ maxTimeMs: this.now + Math.max(0, ...(this.options.startsMs ?? [])) });
     for (const bank of this.#honest().filter((each) => !this.#nodes[each]!.bank.base)) {
       this.#catchUp(bank);
       this.#awaitBase(bank);
     }
-    const absent = new Set([...this.#absent(), ...this.#sittingOut]);
-    this.checker.beginEpoch(this.#epoch, this.#current.datasets, absent);
+    this.#world.resetDepths();
+    this.#beginChecks();
+  }
+
+  #beginChecks(datasets = this.#current.datasets): void {
+    this.checker.beginEpoch(this.#epoch, datasets, new Set([...this.#absent(), ...this.#sittingOut]));
   }
 
   /** Returns whether every honest bank has finished this epoch or is excused from it. */
@@ -409,7 +382,7 @@ export class SimulatedConsortium {
     const place = this.#epoch - this.#firstEpoch;
     if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
-      this.#inject(bank, node.startEpoch(this.#epoch, dataset, run));
+      this.#world.inject(bank, node.startEpoch(this.#epoch, dataset, run));
       return;
     }
     node.provideDataset(this.#epoch, dataset, run);
@@ -445,29 +418,31 @@ export class SimulatedConsortium {
         sharedRandom,
         datasets,
         ...(this.consortium.manifest.proofs && { requiresProofs: true }),
-        ...(this.#oprfRounds && { isPrivate: true }),
+        ...(this.#oprf && { isPrivate: true }),
       });
       return checkedRecords(adversary, altered);
     });
   }
 
+  /** Runs the start barrier and the OPRF, up to the moment at which the banks can begin. */
   #beginEpoch(datasets: readonly Dataset[]): void {
-    const committed = this.#committed(datasets);
-    const oprf = this.#oprfRounds?.run(
-      this.#epoch,
-      committed,
-      (bank) => this.#absent(1).has(bank),
-      this.#maxSittingOut(),
-    );
-    const absent = new Set([...this.#absent(), ...(oprf?.record.sittingOut ?? [])]);
-    this.checker.beginEpoch(this.#epoch, oprf?.datasets ?? committed, absent);
-    this.#current = beginRecord({
-      epoch: this.#epoch,
-      datasets: committed,
-      ...(oprf && { datasets: oprf.datasets, oprf: oprf.record }),
-      before: this.#world?.traffic ?? null,
-      work: this.#work,
-    });
+    const { startBarrier, network, patience = DEFAULT_PATIENCE } = this.options;
+    const banks = this.#banks;
+    const earlier = banks.record?.datasets;
+    const present = [...datasets.keys()].filter((bank) => !this.#absent(1).has(bank));
+    banks.beginStart(this.#epoch, this.#committed(datasets));
+    if (this.#oprf) {
+      // Banks that restart to serve the OPRF catch up under the checker, which cannot know the new datasets yet.
+      this.#beginChecks(earlier ?? datasets);
+      for (const bank of present) this.#world.restart(bank, 0);
+      this.#runWorld({ maxTimeMs: this.now });
+    }
+    if (startBarrier) this.#enterBarrier();
+    this.#oprf?.evaluate(banks, present, this.#maxSittingOut());
+    const maxTimeMs = this.now + patience * network.deltaMs;
+    this.#runWorld({ until: () => banks.waiting.size === 0, maxTimeMs });
+    banks.endStart();
+    this.#beginChecks();
     this.#runs = (this.options.runs?.(this.#epoch) ?? []).map((planned) => {
       const own = planned.datasets && this.#committed(planned.datasets);
       if (own) this.checker.addRun(planned.run, own);
@@ -522,10 +497,6 @@ export class SimulatedConsortium {
     const isHonest = !this.options.adversaries.has(bank);
     if (output.type === 'reconfiguration-signed') this.#reconfigurationSignature = output.signed;
     if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
-    if (output.type === 'sealed' && isHonest) this.#oprfRounds?.learn(bank, output.outcome?.learnedElements);
-    // A bank that was down or is behind still reports on earlier epochs.
-    if ('epoch' in output && output.epoch !== this.#epoch) return;
-    recordOutput(this.#current, { bank, isHonest, delays: this.#world.depthOf(bank) }, output);
   }
 
   /** Records a seal. A bank that first reports the seal of an earlier epoch has caught up. */
@@ -545,12 +516,7 @@ export class SimulatedConsortium {
     if (disk !== 'lost') return;
     this.#current.lost++;
     this.checker.onStorageLoss(bank);
-    this.#oprfRounds?.loseStorage(bank);
-  }
-
-  /** Carries out effects that a bank produced in response to a call by the simulation. */
-  #inject(bank: number, effects: NodeEffects): void {
-    this.#world.inject(bank, this.#observe(bank, effects));
+    this.#oprf?.loseStorage(bank);
   }
 
   /**
@@ -558,20 +524,24 @@ export class SimulatedConsortium {
    * knows at that time.
    */
   #observe(index: number, effects: NodeEffects): NodeEffects {
-    for (const { to, bytes } of effects.send) {
+    for (const { to, bytes, channel } of effects.send) {
+      if (channel === 'oprf') this.#oprf!.onSend(index, to, bytes);
+      if (channel) continue;
       this.options.onSend?.(index, to, bytes);
       const message = this.#read(bytes);
       if (message) this.checker.onMessage(index, to, message);
-      if (message?.type === 'proof') this.#current.proofCosts[index]!.bytes = bytes.length;
     }
-    if (!this.options.adversaries.has(index))
+    if (!this.options.adversaries.has(index) && this.#banks.waiting.size === 0)
       for (const byzantine of this.options.adversaries.keys())
         this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unverifiedBytes(byzantine));
     const { undecidedViews } = this.options;
     if (!undecidedViews) return effects;
     const isLost = (message: Message | null) =>
       message?.type === 'vote' && message.phase === 'commit' && message.slot.view < undecidedViews;
-    return { ...effects, send: effects.send.filter(({ bytes }) => !isLost(this.#read(bytes))) };
+    return {
+      ...effects,
+      send: effects.send.filter(({ bytes, channel }) => channel || !isLost(this.#read(bytes))),
+    };
   }
 }
 

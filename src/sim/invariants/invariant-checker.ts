@@ -152,7 +152,7 @@ export class InvariantChecker {
     this.#absent = absent;
     this.#privacy?.beginEpoch(epoch, datasets);
     this.#bases?.beginEpoch(epoch);
-    this.#previous = this.#ended;
+    if (epoch !== this.#epoch) this.#previous = this.#ended;
     this.#ended = null;
     this.#epoch = epoch;
     this.#datasets = datasets;

@@ -72,7 +72,7 @@ export class TimelineRecorder {
     const to = this.#linked ? flow.to : null;
     // On a single link, messages with different arrival times stay apart. With merged receivers only the last
     // arrival is kept.
-    const name = [flow.step, flow.from, to ?? '', sentMs, this.#linked ? flow.arrivedMs : ''].join('/');
+    const name = `${flow.step}/${flow.from}/${to}/${sentMs}/${this.#linked ? flow.arrivedMs : ''}`;
     const known = this.#flows.get(name);
     if (known === undefined) {
       this.#flows.set(name, { ...flow, to, sentMs });

@@ -4,9 +4,8 @@
 import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
 import { choiceOption, expectKnownOptions, integerOption, optionError } from '../../data/option-error.js';
 import type { Dataset } from '../../data/records/dataset.js';
-import { PROGRESS_EVERY } from '../../dry-run/run-locally.js';
 import { type BankKeys, freshBytes, freshKeys } from '../../protocol/local/consortium.js';
-import type { EpochRecord } from '../../protocol/local/epoch-record.js';
+import { type EpochRecord, wasSilent } from '../../protocol/local/epoch-record.js';
 import type { BankDataset, DryRunSetup } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
 import {
@@ -18,6 +17,7 @@ import {
 import { epochReport } from '../../report/model/epoch-report.js';
 import type { EpochReport, Report, Timeline } from '../../report/model/report.js';
 import { describeNetwork, type NetworkModel, synchronousNetwork } from '../../virtual/network.js';
+import { PROGRESS_EVERY } from '../../virtual/run-locally.js';
 import { SharedCall } from '../../virtual/shared-call.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
@@ -145,7 +145,6 @@ export class MeasuredConsortium {
     this.#recorder = new TimelineRecorder(banks.length, network.deltaMs);
     this.#meter = new ProcessorMeter(banks.length, processorClock);
     this.call = options.reconcileFunction && new SharedCall(options.reconcileFunction);
-    let oprfMessages = 0;
     this.consortium = new SimulatedConsortium({
       schema,
       banks,
@@ -163,13 +162,8 @@ export class MeasuredConsortium {
       parameters: options.manifestParameters,
       callFunction: this.call?.request,
       proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },
-      oprf: options.oprfLimits && {
-        ...options.oprfLimits,
-        onSend: () =>
-          onProgress?.(
-            `requesting OPRF evaluations for epoch ${this.#byEpoch.length + 1}, ${++oprfMessages} messages sent`,
-          ),
-      },
+      oprf: options.oprfLimits,
+      startBarrier: true,
       onTrace: (event) => {
         this.#recorder.record(event);
         if (event.kind === 'deliver' && ++this.#delivered % PROGRESS_EVERY === 0)
@@ -287,8 +281,7 @@ function measureBaseline(
     faults: options.faults,
     network: options.network,
     random: new Random(seed).fork('naive'),
-    // A bank that sent nothing in our protocol is assumed to be silent in the baseline too.
-    silent: [...last.datasets.keys()].filter((bank) => last.traffic.sent[bank]!.messages === 0),
+    silent: [...last.datasets.keys()].filter((bank) => wasSilent(last, bank)),
   });
   const { messages, bytes, traffic } = runNaive(broadcast());
   return {

@@ -63,6 +63,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       agreement: result.agreed,
       resultRoot: result.digest ? toHex(result.digest) : '',
       rounds: result.rounds,
+      roundsToStart: 0,
       roundsToSeal: null,
       views: 0,
       slots: 0,

@@ -1,4 +1,5 @@
 import type { BankKeys } from '../../protocol/local/consortium.js';
+import { wasSilent } from '../../protocol/local/epoch-record.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
 import { BaselineCounter, ChangesCounter } from '../baseline/baseline-counter.js';
 import { TruthCache } from '../datasets/generate.js';
@@ -45,24 +46,22 @@ export class PointRunner {
         (sum, bytes) => sum + (bytes ?? 0),
         0,
       );
-      // As in `simulate`, a bank that sent nothing in the protocol is silent in the baselines too.
       const sent = record.datasets.map((dataset, bank) =>
-        record.traffic.sent[bank]!.messages > 0 ? (dataset.oprf?.plain ?? dataset) : null,
+        wasSilent(record, bank) ? null : (dataset.oprf?.plain ?? dataset),
       );
       const { naiveBytes, naiveCompressedBytes, uploadBytes } = this.#baselines.count(
         sent.filter((dataset) => dataset !== null),
         point.banks,
       );
-      const oprfBytes = report.oprf?.bytes ?? 0;
       rows.push({
         ...point,
         epoch: rows.length + 1,
         agreement: report.agreement,
         violations: report.violations.slice(earlierViolations),
-        bytes: report.bytes.total + oprfBytes,
+        bytes: report.bytes.total,
         messages: report.messages.total,
         rounds: report.rounds,
-        oprfBytes,
+        oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes,
         naiveCompressedBytes,
         naiveChangesBytes: changes.count(sent, naiveBytes),

@@ -7,7 +7,7 @@ import type { SweepOptions } from './grid.js';
  * compressed broadcast, a broadcast of changed rows, a trusted hub and the lower bound. The result names the break-even
  * points within the grid, and the epoch in which each run has paid for itself.
  *
- * Each row has the figures of {@link simulate} for the same settings and seed, but `bytes` includes the OPRF. Every run is checked
+ * Each row has the figures of {@link simulate} for the same settings and seed. Every run is checked
  * for agreement, integrity and termination. Runs with an adversary get all checks of `simulate`, which also recompute
  * the result from the records. The runs occupy the calling thread one after another; the command `concordat sweep`
  * spreads a large grid over all cores.

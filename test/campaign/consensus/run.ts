@@ -17,7 +17,6 @@ import {
 import {
   NO_EFFECTS,
   type NodeEffects,
-  observeNode,
   SILENT_NODE,
   type SimNode,
   World,
@@ -127,17 +126,17 @@ class ConsensusRun {
     );
     const nodes = banks.map((bank): SimNode => {
       const strategy = byzantine.get(bank);
-      if (strategy) return this.#byzantineNode(bank, strategy);
-      return observeNode(this.#honestNode(bank), (effects) => {
-        for (const { bytes } of effects.send) watch.onMessage(bank, read(bytes)!);
-        return effects;
-      });
+      return strategy ? this.#byzantineNode(bank, strategy) : this.#honestNode(bank);
     });
     this.#world = new World({
       nodes,
       network: this.#network,
       random: this.#random.fork('network'),
       label: messageTypeOf,
+      observe: (bank, effects) => {
+        if (this.#honest.has(bank)) for (const { bytes } of effects.send) watch.onMessage(bank, read(bytes)!);
+        return effects;
+      },
     });
   }
 

@@ -5,7 +5,7 @@ import type { TraceEvent } from '../../../src/virtual/trace.js';
 
 /** The cost of some epochs to a set of banks. */
 export interface Cost {
-  /** Bytes that they sent, apart from parts of bases and the sketches in drafts, which have limits of their own. */
+  /** Bytes that they sent, apart from the OPRF, parts of bases and the sketches in drafts, which have limits of their own. */
   readonly bytes: number;
   /** Simulated milliseconds until all honest banks had sealed. */
   readonly ms: number;
@@ -38,6 +38,7 @@ export function costOf(records: readonly EpochRecord[], banks: readonly number[]
   return {
     bytes:
       sum(({ traffic }) => banks.reduce((total, bank) => total + traffic.sent[bank]!.bytes, 0)) -
+      sum(({ start }) => banks.reduce((total, bank) => total + start!.traffic.sent[bank]!.bytes, 0)) -
       sum(({ traffic }) => traffic.byLabel['base-part']?.bytes ?? 0) -
       sketchBytes,
     ms: sum(({ tookMs }) => tookMs),

@@ -42,7 +42,7 @@ describe('the colours', () => {
 
   it('of texts and marks have a contrast of at least 4.5, on light and dark', () => {
     expect(contrast('#000000', '#ffffff')).toBeCloseTo(21);
-    expect(palettes.map((palette) => Object.keys(palette).length)).toEqual([18, 18, 18]);
+    expect(palettes.map((palette) => Object.keys(palette).length)).toEqual([19, 19, 19]);
     for (const { page, card, line: _, ...inks } of palettes)
       for (const [name, ink] of Object.entries(inks))
         for (const ground of [page!, card!])

@@ -45,6 +45,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     agreement: true,
     resultRoot: 'ab'.repeat(32),
     rounds: 7,
+    roundsToStart: 2,
     roundsToSeal: 11,
     views: 1,
     slots: 1,

@@ -160,7 +160,7 @@ describe('the answer on bytes', () => {
     const { report: run } = await simulate({ banks: 4, records: 10, profile: 'private' });
     const { bytes } = answersOf(run);
     expect(bytes).toMatchObject({ headline: expect.stringContaining('more than naive'), tone: 'odd' });
-    expect(bytes.bars![0]!.bytes).toBe(run.bytes.total + run.oprf!.bytes);
+    expect(bytes.bars![0]!.bytes).toBe(run.bytes.total);
   });
 });
 

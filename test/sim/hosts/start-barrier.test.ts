@@ -1,20 +1,51 @@
 import { expect, it } from 'vitest';
-import { simulate } from '../../../src/sim/index.js';
+import { simulate, sweep } from '../../../src/sim/index.js';
 
-it('every simulated epoch begins at the start barrier, whose cost is outside the totals', async () => {
-  const { report } = await simulate({
-    banks: 4,
-    faults: 1,
-    adversaries: ['silent'],
-    records: 10,
-    epochs: 2,
-    seed: 1,
-  });
-  for (const { barrier, agreement } of report.byEpoch) {
-    expect(agreement).toBe(true);
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+it.each(['shared', 'private'] as const)('the totals of every %s epoch include its start', async (profile) => {
+  const { report } = await simulate({ banks: 4, adversaries: ['silent'], records: 10, epochs: 2, profile });
+  expect(report.violations).toEqual([]);
+  for (const { messages, bytes, rounds, roundsToStart } of report.byEpoch) {
     // Each of the three honest banks tells the two others at least its wish, its readiness and its vote.
-    expect(barrier!.messages).toBeGreaterThanOrEqual(3 * 2 * 3);
-    expect(barrier!.delays).toBeGreaterThanOrEqual(3);
+    expect(messages.byStep['start-barrier']).toBeGreaterThanOrEqual(3 * 2 * 3);
+    expect(roundsToStart).toBeGreaterThanOrEqual(3);
+    expect(rounds).toBeGreaterThanOrEqual(roundsToStart + 5);
+    for (const { total, byStep } of [messages, bytes]) expect(sum(Object.values(byStep))).toBe(total);
   }
-  expect(Object.keys(report.messages.byStep)).not.toContain('status');
+  expect('oprf' in report.byEpoch[0]!.bytes.byStep).toBe(profile === 'private');
+  expect(sum(report.perBank.map(({ bytesSent }) => bytesSent))).toBe(report.bytes.total);
+  expect(report.perBank.find(({ adversary }) => adversary)).toMatchObject({ state: 'silent', bytesSent: 0 });
+});
+
+it('the total of messages is quadratic above 16 banks too, and counts the statuses of Byzantine banks', async () => {
+  const { report } = await simulate({ banks: 19, records: 10, adversaries: ['falsify'] });
+  expect(report.messages.total).toBeGreaterThan(6 * 19 * 18);
+  expect(report.messages.byStep['start-barrier']).toBeLessThanOrEqual(7 * 19 * 18);
+});
+
+it('a bank keeps its OPRF client, so a late epoch costs no more than an early one', async () => {
+  // Servers remember 16 batches. After that they would refuse the requests of a new client as stale.
+  const { rows } = await sweep({
+    banks: [4],
+    records: [20],
+    divergence: [0],
+    profile: ['private'],
+    epochs: 19,
+    churn: 0.1,
+  });
+  expect(rows[18]!.oprfBytes).toBeGreaterThan(0);
+  expect(rows[18]!.oprfBytes).toBeLessThan(1.25 * rows[1]!.oprfBytes);
+});
+
+it('the start does not use up a partition that is meant for the first view', async () => {
+  const { report, timeline } = await simulate({
+    banks: 4,
+    records: 2,
+    profile: 'private',
+    network: 'partition',
+  });
+  const delayed = timeline.flows.filter(({ sentMs, arrivedMs }) => arrivedMs - sentMs > timeline.deltaMs);
+  expect(delayed.map(({ step }) => step)).toEqual(expect.arrayContaining(['oprf', 'timeout']));
+  expect([report.agreement, report.violations]).toEqual([true, []]);
 });

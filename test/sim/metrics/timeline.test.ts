@@ -89,7 +89,7 @@ describe('a timeline', () => {
     expect(total(timeline)).toEqual([report.messages.total, report.bytes.total]);
     const steps = new Set(timeline.flows.map(({ step }) => step));
     expect([...steps].sort()).toEqual(Object.keys(report.messages.byStep).sort());
-    expect(timeline.flows[0]).toMatchObject({ step: 'new-view', sentMs: 0 });
+    expect(timeline.flows[0]).toMatchObject({ step: 'start-barrier', sentMs: 0 });
     for (const { sentMs, arrivedMs } of timeline.flows) {
       expect(arrivedMs - sentMs).toBeGreaterThan(0);
       expect(arrivedMs - sentMs).toBeLessThanOrEqual(timeline.deltaMs);

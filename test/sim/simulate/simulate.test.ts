@@ -187,7 +187,7 @@ describe('several epochs', () => {
     expectSound(report);
     expect(report.epochs).toBe(3);
     // Each epoch counts its own delays.
-    expect(report.byEpoch.map(({ rounds }) => rounds)).toEqual([5, 5, 5]);
+    expect(report.byEpoch.map(({ rounds, roundsToStart }) => rounds - roundsToStart)).toEqual([5, 5, 5]);
     expect(report.byEpoch.map(({ epoch, agreement }) => [epoch, agreement])).toEqual([
       [0, true],
       [1, true],

@@ -39,10 +39,10 @@ describe('sweep', () => {
       expect(row).toMatchObject({
         agreement: true,
         violations: [],
-        bytes: report.bytes.total + (report.oprf?.bytes ?? 0),
+        bytes: report.bytes.total,
         messages: report.messages.total,
         rounds: report.rounds,
-        oprfBytes: report.oprf?.bytes ?? 0,
+        oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes: report.naive.bytes,
         naiveCompressedBytes: report.naive.compressedBytes,
         lowerBoundBytes: report.lowerBoundBytes,

@@ -49,7 +49,7 @@ const silentRow = (count: number, what: string, limit: number): Row => ({
 
 const delays: Section = {
   title: 'Epochs: delays',
-  about: `Ten banks with 1,000 records and 1% divergence, on the synchronous network, in the second epoch. Delays are the length of
+  about: `Ten banks with 1,000 records and 1% divergence, on the synchronous network, in the second epoch, after the start barrier. Delays are the length of
 the longest message chain from the start of the epoch to the slowest honest bank. The slices carry statistics. In "lists differ", the last
 bank in the leader schedule sends its slices only to every second bank. The cost of silent leaders is the extra simulated time to the
 commit certificate.`,

@@ -219,7 +219,6 @@ export class AttackRun {
     const process: BankProcessOptions = {
       manifest,
       chain,
-      dataset,
       bases: memoryBases(manifest),
       create: (restart) => new Bank({ manifest, index, secrets, suite, chain, ...restart }),
       reconcile: reconcileOutcome,
@@ -234,7 +233,7 @@ export class AttackRun {
     };
     this.#node = new ByzantineProcess(process, {
       adversary,
-      dataset,
+      dataset: () => dataset,
       tools: {
         index,
         manifest,

@@ -3,7 +3,7 @@ import type { Suite } from '../../../src/consortium/signing/suite.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { sortedRows } from '../../../src/data/outcome/result.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
-import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
+import { type EpochRecord, wasSilent } from '../../../src/protocol/local/epoch-record.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Output } from '../../../src/protocol/wire/effects.js';
 import { stepOf } from '../../../src/report/html/phases.js';
@@ -37,6 +37,7 @@ const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
   refusal: 'A bank checks the draft and refuses to sign it.',
   slices: 'Banks hand out slices: locked pieces of disputed records or totals. One alone opens nothing.',
   proposal: 'Not all slices have come. The leader proposes to go on with those that have.',
+  'start-barrier': 'The banks tell each other that they are ready to begin.',
   vote: 'Banks vote with their signatures, in two rounds.',
   timeout: 'A bank has had enough of this leader and asks for the next.',
   release: 'Now that nobody can change their story, the slices are put together.',
@@ -105,6 +106,7 @@ export function recordEpoch(
   const outputs: { at: number; bank: number; output: Output }[] = [];
   const simulation: SimulatedConsortium = new SimulatedConsortium({
     ...options,
+    startBarrier: true,
     schema: data.schema,
     faults: manifest.faults,
     banks: manifest.banks.map(({ id }, bank) => ({ id, dataset: data.datasets[bank]! })),
@@ -154,6 +156,8 @@ export function recordEpoch(
     honest,
     truth: data.truth,
   });
+  // The network's partitions are timed from the moment at which the banks enter the first view.
+  const beganAt = outputs.find(({ output }) => output.type === 'view')?.at ?? 0;
   const { violations } = simulation.checker;
   const isBeyond = adversaries.size > manifest.faults;
   const broken = isBeyond ? 'Too many Byzantine banks: the guarantees fail' : 'A guarantee is broken';
@@ -185,7 +189,11 @@ export function recordEpoch(
     shown: `${grouped(disclosed.rawRecords)} of ${grouped(disclosed.ofRecords)}`,
     banks: manifest.size,
     byzantine: [...adversaries.keys()],
-    partitions: network.partitions,
+    partitions: network.partitions.map((each) => ({
+      ...each,
+      fromMs: beganAt + each.fromMs,
+      untilMs: beganAt + each.untilMs,
+    })),
     ...sample,
   });
   return { trace, record };
@@ -197,10 +205,11 @@ export function recordEpoch(
  */
 export function recordNaive(
   { consortium, network, adversaries, honest, data, seed }: PreparedScenario,
-  { datasets, traffic }: EpochRecord,
+  record: EpochRecord,
 ): RecordedTrace {
   const recorder = new TraceRecorder(propagationBoundMs(network), (label) => stepOf(label, 'naive'));
-  const silent = [...adversaries.keys()].filter((bank) => traffic.sent[bank]!.messages === 0);
+  const { datasets } = record;
+  const silent = [...adversaries.keys()].filter((bank) => wasSilent(record, bank));
   const senders = datasets.map((_, bank) => new Set([bank]));
   const lastAt = datasets.map(() => 0);
   for (const bank of honest) recorder.change(0, bank, { state: 'its own data' });

@@ -12,7 +12,6 @@ import { adversaries, resolveAdversary } from '../../../src/sim/adversaries/adve
 import type { Adversary } from '../../../src/sim/adversaries/adversary.js';
 import { guessingAttack } from '../../../src/sim/adversaries/strategies/guessing.js';
 import { tellServerLies } from '../../../src/sim/adversaries/strategies/oprf.js';
-import { OprfRounds } from '../../../src/sim/hosts/oprf-rounds.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { OprfChecker } from '../../../src/sim/invariants/oprf.js';
 import { oprfBodyOf } from '../../../src/sim/network/message-reader.js';
@@ -62,9 +61,9 @@ describe('OPRF outputs ahead of an epoch', () => {
       expect(simulation.checker.violations).toEqual([]);
       return records;
     });
-    const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
+    const figures = ({ delays, sealDelays, tookMs, traffic, start, sealed }: EpochRecord) => ({
       delays: [delays.toSorted(), sealDelays.toSorted(), tookMs],
-      messages: traffic.total.messages,
+      messages: traffic.total.messages - start!.traffic.total.messages,
       rows: sortedRows(sealed[0]!.outcome!)
         .map(({ values }) => values.join())
         .sort(),
@@ -81,6 +80,29 @@ describe('OPRF outputs ahead of an epoch', () => {
     });
     expect(record.oprf).toMatchObject({ crashes: 6, got: [12, 12, 12, 12], daysWaited: 1 });
     expect([sortedRows(record.sealed[0]!.outcome!).length, simulation.checker.violations]).toEqual([6, []]);
+  });
+
+  it('are still requested by a bank that is short of tokens while it catches up', () => {
+    expect(new EpochCampaign(suite).run(drawScenario(70)).violations).toEqual([]);
+  });
+
+  it.each([1, 4])('are awaited at the start barrier if %i banks must save tokens for days', (short) => {
+    const datasets = datasetsOf(4, 12, (truth, i, bank) => (i === 0 || bank < short ? truth : null));
+    const simulation = new SimulatedConsortium({
+      schema: POSITIONS,
+      banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
+      faults: 1,
+      adversaries: new Map(),
+      network: networkPreset('synchronous', { banks: 4 }),
+      suite,
+      seed: 1,
+      oprf: DEFAULT_LIMITS,
+      startBarrier: true,
+    });
+    const records = [simulation.runEpoch(), simulation.runEpoch(datasets)];
+    expect(records.map(({ oprf }) => oprf!.daysWaited)).toEqual([3, 0]);
+    expect(records.map(({ sealed }) => sealed[0]!.inputs.length)).toEqual([4, 4]);
+    expect(simulation.checker.violations).toEqual([]);
   });
 
   it('delay the epoch on a day on which all banks exceed their allowances, and the chain goes on', () => {
@@ -126,7 +148,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     'under a successor (new key: %s) are asked again %i times, and a former share makes none',
     (newKey, asked) => {
       const datasets = alike(4, 2);
-      const first = simulationOf(datasets, { oprf: DEFAULT_LIMITS });
+      const first = run(datasets, { oprf: DEFAULT_LIMITS }).simulation;
       const { manifest, secrets } = first.consortium;
       const ids = manifest.banks.map(({ id }) => id);
       const same = { schema: manifest.schema, faults: 1, suite, oprf: DEFAULT_LIMITS };
@@ -166,21 +188,24 @@ describe('OPRF outputs ahead of an epoch', () => {
 });
 
 describe('attacks on the OPRF', () => {
-  /** Rounds without their epochs, in which the last banks lie. */
+  /** Runs epochs in which the last banks are Byzantine. */
   function rounds(banks: number, byzantineBanks: number, adversary: Adversary, epochs = 1, epochsPerDay = 1) {
-    const [violations, sent]: [string[], OprfMessageBody[]] = [[], []];
-    const oprfRounds = new OprfRounds({
+    const sent: OprfMessageBody[] = [];
+    const datasets = alike(banks, 1);
+    const simulation = new SimulatedConsortium({
+      schema: POSITIONS,
+      banks: datasets.map((dataset, i) => ({ id: `bank-${i}`, dataset })),
+      faults: (banks - 1) / 3,
       consortium: consortiumOf(banks),
       oprf: { epochsPerDay, onSend: (_, __, bytes) => sent.push(oprfBodyOf(bytes)!) },
       adversaries: new Map(Array.from({ length: byzantineBanks }, (_, i) => [banks - 1 - i, adversary])),
       network: networkPreset('synchronous', { banks }),
-      ...{ suite, violations, random: new Random(1), epoch: 0, previous: null, onTrace: () => {} },
+      suite,
+      seed: 1,
+      patience: 100,
     });
-    const oprf = Array.from(
-      { length: epochs },
-      (_, epoch) => oprfRounds.run(epoch, alike(banks, 1), () => false).record,
-    );
-    return { ...oprf.at(-1)!, violations, sent };
+    const records = Array.from({ length: epochs }, () => simulation.runEpoch(datasets));
+    return { ...records.at(-1)!.oprf!, violations: simulation.checker.violations, sent };
   }
   const FULL = 16;
   const made = new Map<number, Consortium>();
@@ -224,9 +249,9 @@ describe('attacks on the OPRF', () => {
   });
 
   it('ring the alarm when they are one more than f', () => {
-    expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations).toEqual([
+    expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations[0]).toBe(
       'guessing: epoch 0: Byzantine banks can test 64 guesses, where 24 is the bound',
-    ]);
+    );
     expect(rounds(4, 2, resolveAdversary('silent'))).toMatchObject({
       got: [0, 0, 0, 0],
       violations: ['termination: epoch 0: banks wait for OPRF outputs that no refill provides'],

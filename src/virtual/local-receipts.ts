@@ -8,7 +8,7 @@ import type { Consortium } from '../protocol/local/consortium.js';
 import { signRoot } from '../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer, type SealedResult } from '../protocol/seal/receipts/issuer.js';
 import { type ReceiptDocument, type ReceiptError, receiptError } from '../protocol/seal/receipts/receipt.js';
-import { localTranscript } from './local-oprf.js';
+import { localTranscript } from './virtual-oprf.js';
 
 /** The key that a receipt is requested for, and whether it may prove an absence. */
 interface ReceiptRequest {
@@ -42,7 +42,7 @@ export function localReceipts(
       return issuer.receipt(key, { absence });
     } catch (error) {
       if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
-      const transcript = await localTranscript(consortium, suite, (error.detail as ReceiptError).digest!);
+      const transcript = localTranscript(consortium, suite, (error.detail as ReceiptError).digest!);
       return issuer.receipt(key, { absence, transcript });
     }
   };

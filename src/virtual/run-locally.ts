@@ -1,14 +1,12 @@
-// Runs one epoch among honest banks in one process: a dry run. It creates a consortium with every bank's keys, obtains OPRF
-// outputs under the `private` profile, and runs each bank's `EpochMachine` on a virtual network, as the simulator does.
+// Runs one epoch among honest banks in one process: a dry run. It creates a consortium with every bank's keys, and runs
+// each bank's `EpochMachine` on a virtual network, as the simulator does.
 //
 // There are no adversaries, crashes or invariant checks here. The simulator in `src/sim` adds those.
 
-import { genesisChain } from '../consortium/manifest/chain.js';
-import { countingSuite, type SignatureCounts } from '../consortium/signing/counting-suite.js';
+import { invariant } from '../consortium/signing/invariant.js';
 import { decode } from '../crypto/encoding/encoding.js';
 import { siblingBases } from '../data/base/base-store.js';
 import { nextTurn } from '../data/records/row-loader.js';
-import { Bank } from '../protocol/bank.js';
 import {
   type BankKeys,
   type Consortium,
@@ -17,26 +15,17 @@ import {
   freshBytes,
   freshKeys,
 } from '../protocol/local/consortium.js';
-import {
-  beginRecord,
-  countsAsDelay,
-  type EpochRecord,
-  endRecord,
-  recordDelivery,
-  recordOutput,
-} from '../protocol/local/epoch-record.js';
+import type { EpochRecord } from '../protocol/local/epoch-record.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import type { BankDataset, DryRunSetup } from '../protocol/local/options.js';
-import { dryRunProofTerms, ProofHost } from '../protocol/local/proof-host.js';
+import { dryRunProofTerms } from '../protocol/local/proof-host.js';
 import { Random } from '../protocol/local/random.js';
-import { messageCodec, messageTypeOf } from '../protocol/wire/message-codec.js';
-import { INCARNATION_LENGTH } from '../protocol/wire/statements.js';
-import { BankProcess } from '../virtual/bank-process.js';
-import { gather } from '../virtual/gather.js';
-import { synchronousNetwork } from '../virtual/network.js';
-import { SharedCall } from '../virtual/shared-call.js';
-import { World } from '../virtual/world.js';
-import { evaluateLocally } from './local-oprf.js';
+import { messageCodec } from '../protocol/wire/message-codec.js';
+import { BankProcess } from './bank-process.js';
+import { synchronousNetwork } from './network.js';
+import { SharedCall } from './shared-call.js';
+import { VirtualBanks } from './virtual-banks.js';
+import { VirtualOprf } from './virtual-oprf.js';
 
 /** The virtual links between local banks. They are the simulator's default, so that one seed gives the same seal in both. */
 export const LOCAL_NETWORK = synchronousNetwork(50);
@@ -69,7 +58,7 @@ export interface ReconcileProgress {
   readonly stage: 'setup' | 'oprf' | 'agreement' | 'result' | 'sealed';
   /** The number of banks. */
   readonly banks: number;
-  /** The number of messages delivered so far. The `oprf` stage has a count of its own. */
+  /** The number of messages delivered so far. */
   readonly messages: number;
 }
 
@@ -107,9 +96,13 @@ export async function runLocally(
   const { schema, faults, prover } = setup;
   const { deltaMs } = LOCAL_NETWORK;
   const pause = pacer(control);
-  const report = (stage: ReconcileProgress['stage'], messages: number): void =>
+  let stage: ReconcileProgress['stage'] = 'setup';
+  let messages = 0;
+  const report = (current: ReconcileProgress['stage']): void => {
+    stage = current;
     control.onProgress?.({ stage, banks: banks.length, messages });
-  report('setup', 0);
+  };
+  report(stage);
   const random = new Random(setup.seed ?? freshBytes());
   const suite = memoisedSuite(setup.suite);
   const proofs = prover && { prover, clock: control.clock, onProgress: setup.onProgress };
@@ -134,68 +127,60 @@ export async function runLocally(
     oprf: setup.oprfLimits,
     proofs: proofs && dryRunProofTerms(proofs, schema, deltaMs),
   });
-  const { manifest, secrets } = consortium;
-  const plain = banks.map(({ dataset }) => dataset);
-  const inputs = setup.oprfLimits
-    ? await evaluateLocally(consortium, setup.suite, plain, {
-        pause,
-        onMessages: (count) => count % PROGRESS_EVERY === 0 && report('oprf', count),
-      })
-    : { datasets: plain };
-  const work = banks.map((): SignatureCounts => ({ signatures: 0, verifications: 0 }));
-  const incarnations = random.fork('lives');
+  const { manifest } = consortium;
   const createBases = siblingBases(manifest);
-  const running = beginRecord({ epoch: 0, ...inputs, before: null, work });
-  const proofHost = new ProofHost(manifest, proofs, random.fork('proofs'));
-  let stage: ReconcileProgress['stage'] = 'agreement';
-  let delivered = 0;
   const call = setup.reconcileFunction && new SharedCall(setup.reconcileFunction);
-  const processes = secrets.map(
-    (secret, index) =>
-      new BankProcess({
-        create: (stored) =>
-          new Bank({
-            ...stored,
-            manifest,
-            index,
-            secrets: secret,
-            suite: countingSuite(suite, work[index]!),
-            incarnation: incarnations.bytes(INCARNATION_LENGTH),
-          }),
-        manifest,
-        chain: genesisChain(manifest),
-        bases: createBases(),
-        dataset: inputs.datasets[index]!,
-        callFunction: call?.request,
-        prove: (request) => proofHost.answer(index, request, running.proofCosts[index]!),
-        onOutput(bank, output) {
-          recordOutput(running, { bank, isHonest: true, delays: world.depthOf(bank) }, output);
-          if (output.type !== 'agreed' || stage !== 'agreement') return;
-          stage = 'result';
-          report(stage, delivered);
-        },
-      }),
-  );
   const codec = messageCodec(banks.length);
-  const world: World = new World({
-    nodes: processes,
+  const settings = { consortium, suite: setup.suite };
+  const oprfs = manifest.oprf && banks.map((_, bank) => new VirtualOprf(settings, bank));
+  const virtual = new VirtualBanks({
+    consortium,
+    suite,
+    random,
+    proofs,
     network: LOCAL_NETWORK,
-    random: random.fork('network'),
-    label: messageTypeOf,
-    countsAsDelay,
-    onTrace(event) {
-      if (event.kind !== 'deliver') return;
-      const { from, label, bytes } = event;
-      const proposes = ['draft', 'proposal', 'reproposal'].includes(label);
-      recordDelivery(running, { from, isToHonest: true }, proposes ? decode(codec, bytes) : null);
-      if (label === 'proof') running.proofCosts[from]!.bytes = bytes.length;
-      if (++delivered % PROGRESS_EVERY === 0) report(stage, delivered);
-    },
+    read: (bytes) => decode(codec, bytes),
+    createProcess: (bank, options) =>
+      new BankProcess({
+        ...options,
+        bases: createBases(),
+        callFunction: call?.request,
+        createOprf: () => oprfs?.[bank],
+      }),
+    onOutput: (_, { type }) => type === 'agreed' && stage === 'agreement' && report('result'),
+    onTrace: ({ kind }) => kind === 'deliver' && ++messages % PROGRESS_EVERY === 0 && report(stage),
   });
-  report('agreement', 0);
-  running.barrier = gather(processes, inputs.datasets, LOCAL_NETWORK, random.fork('barrier/0'));
-  const until = () => running.finished.size === banks.length;
-  const maxTimeMs = TIME_LIMIT_DELTAS * (deltaMs + (manifest.proofs?.provingTime ?? 0));
+  const datasets = banks.map(({ dataset }) => dataset);
+  report(oprfs ? 'oprf' : 'agreement');
+  virtual.beginStart(0, datasets);
+  virtual.openOprfChannel();
+  virtual.enterBarrier([...banks.keys()]);
+  const { world, record, waiting } = virtual;
+  while (world.run({ until: () => waiting.size === 0, maxTimeMs: Infinity, maxEvents: 1 }) === 'events') {
+    invariant(!oprfs?.some(({ wait }) => wait), 'the allowances of a dry run pay for its datasets');
+    await pause();
+  }
+  virtual.endStart();
+  if (oprfs) {
+    const asked = oprfs.map(({ storage }) => storage.cache.size);
+    record.datasets = oprfs.map((oprf, bank) => oprf.withOutputs(datasets[bank]!)!);
+    record.oprf = {
+      asked,
+      got: asked,
+      days: 0,
+      daysWaited: 0,
+      sittingOut: [],
+      byzantineOutputs: 0,
+      crashes: 0,
+      guesses: 0,
+      proven: new Map(),
+    };
+    report('agreement');
+  }
+  for (const [bank, node] of virtual.nodes.entries())
+    world.schedule(0, () => world.inject(bank, node.startEpoch(0, record.datasets[bank]!)));
+  const until = () => record.finished.size === banks.length;
+  const maxTimeMs = world.now + TIME_LIMIT_DELTAS * (deltaMs + (manifest.proofs?.provingTime ?? 0));
   while (world.run({ until, maxTimeMs, maxEvents: 1 }) === 'events') {
     await call?.finish(control.signal);
     await pause();
@@ -203,16 +188,10 @@ export async function runLocally(
   const failure = call?.error;
   if (failure && failure.detail.failure !== 'key') throw failure;
   if (failure) control.onError?.(failure);
-  const tookMs = world.now;
-  while (world.run({ maxTimeMs: tookMs + DRAIN_DELTAS * deltaMs, maxEvents: 1 }) === 'events') await pause();
-  if (until()) report('sealed', delivered);
+  const tookMs = world.scenarioMs;
+  const drainedAt = world.now + DRAIN_DELTAS * deltaMs;
+  while (world.run({ maxTimeMs: drainedAt, maxEvents: 1 }) === 'events') await pause();
+  if (until()) report('sealed');
   control.signal?.throwIfAborted();
-  const record = endRecord(running, {
-    complete: until(),
-    tookMs,
-    traffic: world.traffic,
-    work,
-    evidence: processes.map(({ bank }) => [...bank.evidence]),
-  });
-  return { consortium, record };
+  return { consortium, record: virtual.endEpoch(until(), tookMs) };
 }
