@@ -4,6 +4,8 @@
  * belongs here if it needs the declaration files, or a package that `tools/install.mjs` installs.
  */
 export const SLOW_FILES: readonly string[] = [
+  'test/cli/commands/runbook.test.ts',
+  'test/model/recovery.test.ts',
   'test/protocol/wire/routing.test.ts',
   'test/sources/readers/export-formats.test.ts',
   'test/data/base/base-store.test.ts',

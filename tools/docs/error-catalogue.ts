@@ -16,7 +16,7 @@ export interface Area {
 
 const REPORT_BUG = 'This is an internal check. Report a bug, with the message and the version.';
 const INSTALL = 'Run the `npm install` command in the message.';
-const LOG_LOST = 'start once with [`--log lost`](../guides/recover-a-node.md)';
+const LOG_LOST = 'start once with [`--log lost`](../guides/runbook.md)';
 const REPLACE_REPLICA = `Stop the node, move \`replica.sqlite*\` out of the state folder, and ${LOG_LOST}.`;
 const DISTRUST =
   'Do not rely on the document. Get an unchanged copy from its issuer; if that fails too, treat it as forged.';
@@ -39,7 +39,7 @@ const SAME_VERSION =
   'If it repeats, check that the peer runs the same version. If it does, the peer is faulty.';
 const FLOODING =
   'If it repeats for one peer, that bank floods yours: contact its operator. If it repeats for all, your machine is too slow.';
-const STOPPED_REPLICA = '[Recover the replica](../guides/recover-a-node.md#recover-the-replicated-log)';
+const STOPPED_REPLICA = '[Recover the replica](../guides/runbook.md#the-replicated-log-has-stopped)';
 
 const COMMANDS: Area = {
   title: 'Commands, options and files',
@@ -179,7 +179,7 @@ const BANK: Area = {
 
 const STORAGE: Area = {
   title: "A node's state folder",
-  note: "`--log lost` is `writeAheadLog: 'lost'` in `openBank`. Read [Back up and recover a node](../guides/recover-a-node.md) before you use it.",
+  note: "`--log lost` is `writeAheadLog: 'lost'` in `openBank`. Read [the runbook](../guides/runbook.md) before you use it.",
   codes: {
     LOG_MISSING: `Mount the state folder. If it is gone, ${LOG_LOST}. Use \`--log new\` only if the bank has never signed anything.`,
     LOG_CORRUPT: `Check the disk, and ${LOG_LOST}, which moves the damaged files aside. \`concordat log verify\` checks them without changing them.`,

@@ -59,9 +59,9 @@ async function seal(banks: readonly string[], epoch: number): Promise<string[]> 
   return lines.findLast(({ msg }) => msg === 'epoch sealed').inputs.sort();
 }
 
-const [joinLine, addLine, , removeLine, changeLine] = blocksOf(textOf('docs/guides/members.md')).map(
+const [joinLine, addLine, , removeLine, , changeLine] = blocksOf(textOf('docs/guides/members.md')).map(
   ({ code }) => code.trim().replace('npx concordat ', ''),
-) as [string, string, string, string, string];
+) as [string, string, string, string, string, string];
 
 beforeAll(async () => {
   build();
@@ -92,7 +92,7 @@ describe('the guide to changing members and terms, under the private profile', (
     const add = `node add-bank central --config north/node.json --fingerprint ${'0'.repeat(64)}`;
     const before = folder.text('north/node.json');
     expect(await refusal('node change --config north/node.json')).toContain('name what is to change');
-    expect(await refusal(removeLine)).toContain('private protects nothing');
+    expect(await refusal(removeLine)).toContain('the private profile needs four banks');
     expect(await refusal(removeLine.replace('west', 'nobody'))).toContain('nobody is not a member');
     expect(await refusal(`${add} --address $ADDRESS --role payer`)).toContain('it has no roles');
     expect(await refusal(`${add.replace('central', 'west')} --address $ADDRESS`)).toContain(

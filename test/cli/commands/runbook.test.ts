@@ -1,0 +1,245 @@
+/** Follows the runbook with real nodes under the default profile. Its commands run in a shell, as they are written. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { manifestDigest } from '../../../src/consortium/manifest/manifest.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { loadManifest } from '../../../src/protocol/index.js';
+import { partitionBodies } from '../../../src/protocol/seal/partitions.js';
+import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
+import { freeAddresses, PASSWORD } from '../../node/service/world.js';
+import { textOf } from '../../package/documents.js';
+import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
+import { build } from '../built.js';
+import { Folder } from '../folder.js';
+
+const BANKS = ['east', 'north', 'south', 'west'];
+const folder = new Folder();
+const children: ChildProcess[] = [];
+const variables: Record<string, string> = {};
+let addresses: string[];
+
+const commandsOf = (page: string): string[] =>
+  [...textOf(`docs/guides/${page}.md`).matchAll(/```sh\n *(.*)\n/g)].map(([, line]) => line!);
+const [restore, startLost, position, prepare, confirm, verifyHistory, prepareWithout, backUp] =
+  commandsOf('runbook');
+const [join] = commandsOf('members');
+const replace = commandsOf('members').find((line) => line.includes('--replaces'));
+
+function start(line: string | undefined, BANK = 'north') {
+  const env = { ...process.env, ...variables, BANK, CONCORDAT_PASSWORD: PASSWORD };
+  const script = line!.replace('npx concordat', `exec "${process.execPath}" "${BUNDLED_CLI}"`);
+  const child = spawn('sh', ['-c', script], { cwd: folder.path, env });
+  children.push(child);
+  const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (run.output += chunk));
+  return run;
+}
+type Run = ReturnType<typeof start>;
+
+async function outputOf(run: Run, exitCode = 0): Promise<string> {
+  expect(await run.ended, run.output).toBe(exitCode);
+  return run.output;
+}
+
+const atEach = (banks: readonly string[], line: string | undefined) =>
+  Promise.all(banks.map((bank) => outputOf(start(line, bank))));
+const said = (runs: readonly Run[], text: string) =>
+  Promise.all(runs.map((run) => expect.poll(() => run.output, { timeout: 120_000 }).toContain(text)));
+const runUntil = (epoch: number) => `npx concordat node --config $BANK/node.json --until ${epoch}`;
+const sealOf = (bank: string, epoch: number) => folder.json(`${bank}/results/00000${epoch}/seal.json`);
+
+async function kill(runs: readonly Run[]): Promise<void> {
+  for (const { child } of runs) child.kill('SIGKILL');
+  await Promise.all(runs.map(({ ended }) => ended));
+}
+
+/** Returns the contents of north's files, apart from the locks that killed processes have left. */
+const snapshot = () =>
+  readdirSync(folder.at('north'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => statSync(folder.at(`north/${name}`)).isFile() && !name.endsWith('lock'))
+    .map((name) => [name, readFileSync(folder.at(`north/${name}`), 'base64')]);
+
+/** Runs a command at north that must be refused without a change to its files. */
+async function refusal(line: string | undefined): Promise<string> {
+  const before = snapshot();
+  const output = await outputOf(start(line), 2);
+  expect(snapshot()).toEqual(before);
+  return output;
+}
+
+async function agreeOnEpoch(banks: readonly string[]): Promise<number[]> {
+  const epochs = (await atEach(banks, position)).map((output) => Number(/(\d+) or later/.exec(output)![1]));
+  variables.EPOCH = String(Math.max(...epochs));
+  return epochs;
+}
+
+function compareCodes(outputs: readonly string[]): void {
+  const codes = outputs.map((output) => /Code +(\w{64})/.exec(output)![1]!);
+  expect(new Set(codes).size).toBe(1);
+  variables.CODE = codes[0]!;
+}
+
+async function startJoining(bank: string, address: string): Promise<Run> {
+  const joining = start(`${join!.replace('central', bank)} --kdf-cost 10`);
+  await said([joining], 'waiting for');
+  variables.FINGERPRINT = /fingerprint of \w+: (\w+)/.exec(joining.output)![1]!;
+  variables.ADDRESS = address;
+  return joining;
+}
+
+/** Sets up a consortium of these banks. */
+async function init(
+  banks: Record<string, string>,
+  terms: object,
+  options = '--data export.csv',
+): Promise<void> {
+  const names = Object.keys(banks);
+  folder.write('consortium.json', { schema: 'schema.json', banks, ...terms });
+  await atEach(names, `npx concordat node init consortium.json --bank $BANK --kdf-cost 10 ${options}`);
+}
+
+beforeAll(async () => {
+  build();
+  addresses = await freeAddresses(5);
+  const fields = { account: { type: 'integer' }, balance: { type: 'integer' } };
+  folder.write('schema.json', { name: 'accounts', version: 1, absence: 'vote', key: ['account'], fields });
+  folder.write('export.csv', 'account,balance\n1,10\n2,20\n');
+  await init(Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]!])), {
+    epochs: { gatherMs: 600_000 },
+  });
+});
+
+afterAll(() => {
+  for (const child of children) child.kill('SIGKILL');
+  folder.remove();
+});
+
+describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
+  it('are halted by two restores, and are told to recover', async () => {
+    const restored = ['east', 'west'];
+    await atEach(BANKS, runUntil(0));
+    await atEach(restored, backUp);
+    await atEach(BANKS, runUntil(1));
+    for (const bank of restored) rmSync(folder.at(bank), { recursive: true });
+    await atEach(restored, restore);
+    expect(existsSync(folder.at('east/shares'))).toBe(false);
+    expect(readdirSync(folder.at('east/state'))).toEqual(['oprf']);
+    expect(await outputOf(start(position, 'east'), 2)).toContain('start the node once with --log lost');
+
+    const intact = ['north', 'south'].map((bank) => start(runUntil(2), bank));
+    const nodes = [...intact, ...restored.map((bank) => start(startLost, bank))];
+    await said(nodes, 'in service');
+    expect(await outputOf(start(position), 2)).toContain('stop this bank’s node');
+    await said(intact, '"cause":"logs-lost"');
+    await kill(nodes);
+  });
+
+  it('recover with three commands each, and keep their history', async () => {
+    await agreeOnEpoch(BANKS);
+    expect(variables.EPOCH).toBe('3');
+    expect(await refusal(prepare!.replace('$EPOCH', '2'))).toContain('needs --from 3 or more');
+    expect(await refusal(`${prepare} --remove east west`)).toContain('needs 3 of the 4 old banks');
+    expect(await refusal(`${prepare} --remove west`)).toContain('admit a new one with --add');
+    const prepared = await atEach(BANKS, prepare);
+    expect(prepared[0]).toMatch(/OPRF\s+budgets\s+refill/);
+    compareCodes(prepared);
+    expect(await refusal(confirm!.replace('$CODE', '0'.repeat(64)))).toContain('no recovery with that code');
+
+    const running = start(runUntil(2));
+    await said([running], 'in service');
+    expect(await outputOf(start(confirm), 2)).toContain('stop this bank’s node');
+    await kill([running]);
+    expect(existsSync(folder.at('north/successors/3.succession.json'))).toBe(false);
+
+    const first = start(confirm);
+    await said([first], 'no valid confirmation yet from east, south, west');
+    expect(await outputOf(start(runUntil(2)), 2)).toContain('has retired its manifest');
+    await Promise.all([outputOf(first), atEach(['east', 'south', 'west'], confirm)]);
+
+    folder.write('export.csv', 'account,balance\n1,10\n2,25\n');
+    await atEach(BANKS, runUntil(3));
+    expect(sealOf('east', 3).inputs).toEqual(BANKS);
+    expect(folder.text('north/results/000003/changes.csv')).toBe('change,account,balance\nchanged,2,25\n');
+    expect(await outputOf(start(verifyHistory))).toMatch(/history is valid.*3 seals.*recovered at epoch 3/s);
+    expect(await outputOf(start('npx concordat breaks verify --config north/node.json'))).toContain(
+      '0 epochs are missing',
+    );
+  });
+
+  it('have no valid history without the seal that the recovery names', async () => {
+    cpSync(folder.at('north'), folder.at('auditor'), { recursive: true });
+    rmSync(folder.at('auditor/results/000001'), { recursive: true });
+    expect(await outputOf(start(verifyHistory, 'auditor'), 1)).toContain(
+      'does not reach the seal of epoch 1',
+    );
+  });
+
+  it('recover without a member, and with a new one', async () => {
+    const staying = ['east', 'north', 'south'];
+    const joining = await startJoining('central', addresses[4]!);
+    await agreeOnEpoch(staying);
+    compareCodes(await atEach(staying, `${prepareWithout} --name renamed`));
+    await Promise.all([atEach(staying, confirm), outputOf(joining)]);
+    folder.alter('central/node.json', { epochs: { gatherMs: 600_000 } });
+    await atEach(['central', ...staying], runUntil(5));
+    expect(sealOf('central', 5).inputs).toEqual(['central', ...staying]);
+  });
+
+  it('replace a member that is gone, with an ordinary successor', async () => {
+    const staying = ['central', 'east', 'north'];
+    const removal = start('npx concordat node remove-bank south --config north/node.json');
+    expect(await outputOf(removal, 2)).toContain('--replaces');
+    const change = start('npx concordat node change --delta 999 --config north/node.json');
+    const joining = await startJoining('fifth', addresses[2]!);
+    await said([change], '--replaces');
+    expect(change.output).toMatch(/waiting for .*south/);
+    await kill([change]);
+
+    const line = replace!.replace('central', 'fifth').replace('west', 'south');
+    const replacing = staying.map((bank) => start(line, bank));
+    await said(replacing, 'for the node to switch');
+    const nodes = atEach(staying, runUntil(6));
+    await Promise.all([...replacing, joining].map((run) => outputOf(run)));
+    await Promise.all([nodes, atEach(['fifth'], runUntil(6))]);
+    expect(sealOf('fifth', 6).inputs).toEqual(['central', 'east', 'fifth', 'north']);
+    const history = JSON.parse(await outputOf(start(`${verifyHistory} --json`)));
+    expect(history).toMatchObject({ valid: true, seals: 5, reconfigurations: [3, 5, 6], recoveries: [3, 5] });
+  });
+});
+
+describe('node recover', () => {
+  it('gives all partitions manifests that a seal over seals accepts', async () => {
+    const banks = ['p', 'q'];
+    await init({ p: 'p:7400', q: 'q:7400' }, { profile: 'shared', partitions: 2 });
+    const step = (partition: number, options: string) =>
+      `npx concordat node recover --config $BANK/partitions/${partition}/node.json ${options}`;
+    expect(await outputOf(start(step(1, '--from 1'), 'p'), 2)).toContain('first run this command');
+    const ids = [];
+    for (const partition of [0, 1]) {
+      compareCodes(await atEach(banks, step(partition, '--from 1')));
+      const [output] = await atEach(banks, step(partition, '--confirm $CODE'));
+      ids.push(/Id +(\w{64})/.exec(output!)![1]);
+    }
+    const own = 'p/partitions/0/successors/recover-from-1';
+    const name = readdirSync(folder.at(own)).find((each) => each.endsWith('.manifest.json'));
+    const bodies = partitionBodies(await loadManifest(folder.json(`${own}/${name}`)));
+    expect(ids).toEqual(bodies.map((body) => toHex(manifestDigest(body))));
+  });
+
+  it('ends a replicated log only with --end-log', async () => {
+    folder.write('machine.mjs', COUNTING_MACHINE);
+    await init({ r: 'r:7400' }, { profile: 'shared', replication: { machine: 'machine.mjs' } });
+    const line = 'npx concordat node recover --config r/node.json --from';
+    expect(await outputOf(start(`${line} 9`), 2)).toContain('give --end-log');
+    expect(await outputOf(start(`${line} 1001 --end-log`), 2)).toContain('from 1 to 1000');
+    expect(await outputOf(start(`${line} 9 --end-log`))).toContain('the replicated log ends');
+  });
+
+  it('refuses a consortium without a table, and names the remedy', async () => {
+    await init({ s: 's:7400' }, { schema: undefined, name: 'log', replication: {} }, '');
+    expect(await outputOf(start(position, 's'), 2)).toMatch(/without a table.*--log lost/);
+  });
+});
