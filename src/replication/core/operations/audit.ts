@@ -21,8 +21,9 @@ import {
   u16,
   u53,
 } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { hash } from '../../../crypto/hashes/hash.js';
+import { decodeOrCode } from '../engine/engine.js';
 import { BATCH_SIZE } from './operation.js';
 
 /**
@@ -186,7 +187,8 @@ export function verifyAudit(
   let head = from;
   let index = 0;
   const records = encoded.map((bytes, i) => {
-    const record = decodeOrThrow(bytes, i);
+    const record = decodeOrCode(recordCodec, bytes);
+    if (typeof record === 'string') broken(i, record);
     if (!equalBytes(record.previous, head)) broken(i, 'it does not follow the one before');
     // The hash chain does not constrain the indexes, and a decreasing one would show readers a false order.
     if (record.index <= index) broken(i, 'its index does not ascend');
@@ -196,15 +198,6 @@ export function verifyAudit(
   });
   if (!equalBytes(head, to)) broken(encoded.length, 'the log does not end at the expected head');
   return records;
-}
-
-function decodeOrThrow(bytes: Uint8Array, i: number): AuditRecord {
-  try {
-    return decodeAudit(bytes);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return broken(i, error.code);
-  }
 }
 
 function broken(record: number, reason: string): never {

@@ -147,31 +147,24 @@ export class BankRecords {
       this.state.set(STATE_KEYS.key(this.idOf(bank), key), encode(keyCodec, record));
     }
     const count = fresh.reduce((sum, { from, to }) => sum + to - from, 0);
-    if (count > 0) this.#retain(bank, { keys: fresh.map(({ key }) => key), operations: count });
+    if (count > 0) this.#retain(this.idOf(bank), { keys: fresh.map(({ key }) => key), operations: count });
     return outcomes;
   }
 
   /** Appends a batch's keys to the bank's queue, and deletes those whose retention is over. */
-  #retain(bank: number, group: { keys: string[]; operations: number }): void {
-    const queue = this.#read(queueCodec, STATE_KEYS.queue(this.idOf(bank))) ?? {
-      first: 0,
-      next: 0,
-      operations: 0,
-    };
-    this.state.set(STATE_KEYS.group(this.idOf(bank), queue.next), encode(groupCodec, group));
+  #retain(bankId: string, group: { keys: string[]; operations: number }): void {
+    const queue = this.#read(queueCodec, STATE_KEYS.queue(bankId)) ?? { first: 0, next: 0, operations: 0 };
+    this.state.set(STATE_KEYS.group(bankId, queue.next), encode(groupCodec, group));
     let { first } = queue;
     let operations = queue.operations + group.operations;
     while (operations > this.keyRetention && first < queue.next) {
-      const oldest = this.#read(groupCodec, STATE_KEYS.group(this.idOf(bank), first))!;
+      const oldest = this.#read(groupCodec, STATE_KEYS.group(bankId, first))!;
       if (operations - oldest.operations < this.keyRetention) break;
-      for (const key of oldest.keys) this.state.set(STATE_KEYS.key(this.idOf(bank), key), null);
-      this.state.set(STATE_KEYS.group(this.idOf(bank), first++), null);
+      for (const key of oldest.keys) this.state.set(STATE_KEYS.key(bankId, key), null);
+      this.state.set(STATE_KEYS.group(bankId, first++), null);
       operations -= oldest.operations;
     }
-    this.state.set(
-      STATE_KEYS.queue(this.idOf(bank)),
-      encode(queueCodec, { first, next: queue.next + 1, operations }),
-    );
+    this.state.set(STATE_KEYS.queue(bankId), encode(queueCodec, { first, next: queue.next + 1, operations }));
   }
 
   #read<T>(codec: Codec<T>, key: string): T | null {

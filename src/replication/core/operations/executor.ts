@@ -149,7 +149,7 @@ export class Executor implements StateReader {
     this.#deleteOrphans();
     this.records = new BankRecords(
       { get: (key) => this.#tree.get(key), set: (key, value) => this.#set(key, value) },
-      (bank) => this.#idOf(bank),
+      (bank) => bankIdOf(options.configuration, bank),
       options.keyRetention,
     );
     this.#stateInspector = new StateInspector(store);
@@ -272,10 +272,6 @@ export class Executor implements StateReader {
   /** The header of the latest stored checkpoint, or of the initial state. */
   get #header(): StateHeader {
     return this.#stored?.header ?? emptyHeader(this.options.consortium);
-  }
-
-  #idOf(bank: number): string {
-    return bankIdOf(this.options.configuration, bank);
   }
 
   #execute(index: number, payload: Uint8Array): TaskAnswer {

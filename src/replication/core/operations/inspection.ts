@@ -1,8 +1,7 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { auditName, END, gapName } from '../state/layout.js';
 import { type NodeLink, SLOTS } from '../state/node.js';
-import { type OperationStore, storeCorrupt } from '../state/store.js';
+import { type OperationStore, readFromStore, storeCorrupt } from '../state/store.js';
 import { StateTree, type TreeRoot } from '../state/tree.js';
 import { auditHead, auditPosition } from './audit.js';
 
@@ -76,7 +75,7 @@ export class AuditInspector {
     const names = this.store.names(auditName(this.#from), `audit/${END}`, RECORDS_PER_STEP);
     for (const name of names) {
       const record = this.store.get(name)!;
-      const { previous, index } = readPosition(name, record);
+      const { previous, index } = readFromStore(name, () => auditPosition(record));
       if (!this.#follows(previous, gapName(index)))
         storeCorrupt(name, 'it does not follow the record before');
       this.#from = index + 1;
@@ -98,14 +97,5 @@ export class AuditInspector {
     if (!this.#head || equalBytes(this.#head, head)) return true;
     const gaps = this.store.names(gapName(this.#from), to, MAX_GAPS);
     return gaps.some((name) => equalBytes(this.store.get(name)!, head));
-  }
-}
-
-function readPosition(name: string, record: Uint8Array): ReturnType<typeof auditPosition> {
-  try {
-    return auditPosition(record);
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return storeCorrupt(name, error.code);
   }
 }

@@ -83,12 +83,9 @@ export const headerRoot = (header: StateHeader): Uint8Array =>
   hash('state', Uint8Array.of(2), encode(headerCodec, header));
 
 /** A header, with the address of its tree's root node. */
-export interface StoredHeader {
-  readonly header: StateHeader;
-  readonly address: NodeAddress;
-}
+export type StoredHeader = Decoded<typeof storedHeaderCodec>;
 
-export const storedHeaderCodec = struct<StoredHeader>({
+export const storedHeaderCodec = struct({
   header: headerCodec,
   address: addressCodec,
 });
@@ -100,15 +97,12 @@ export function readHeader(store: OperationStore, name: string): StoredHeader | 
 }
 
 /** A stable checkpoint's header and proof. It authenticates the head of an exported audit log. */
-export interface AuditAnchor {
-  /** The summary of the state at the checkpoint. */
-  readonly header: StateHeader;
-  /** The engine's proof that the checkpoint is stable. */
-  readonly proof: Uint8Array;
-}
+export type AuditAnchor = Decoded<typeof anchorCodec>;
 
-export const anchorCodec = struct<AuditAnchor>({
+export const anchorCodec = struct({
+  /** The summary of the state at the checkpoint. */
   header: headerCodec,
+  /** The engine's proof that the checkpoint is stable. */
   proof: bytes(MAX_MESSAGE, 'proof'),
 });
 

@@ -130,13 +130,18 @@ export function storeCorrupt(name: string, reason: string): never {
   );
 }
 
+/** Decodes a stored value, as {@link readFromStore} does. */
+export const decodeFromStore = <T>(codec: Codec<T>, name: string, stored: Uint8Array): T =>
+  readFromStore(name, () => decode(codec, stored));
+
 /**
- * Decodes a stored value. The replica wrote it itself, so a decoding error means corruption.
+ * Runs a function that decodes a stored value. The replica wrote the value itself, so a decoding error means
+ * corruption.
  * @throws `STORE_CORRUPT`
  */
-export function decodeFromStore<T>(codec: Codec<T>, name: string, stored: Uint8Array): T {
+export function readFromStore<T>(name: string, read: () => T): T {
   try {
-    return decode(codec, stored);
+    return read();
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     return storeCorrupt(name, error.code);

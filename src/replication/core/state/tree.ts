@@ -8,7 +8,6 @@
  */
 
 import { equalBytes, equalOrAbsent } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
 import { type NodeAddress, nodeName, type StoredHeader } from './layout.js';
 import {
@@ -29,7 +28,7 @@ import {
   type TreeNode,
   weightOf,
 } from './node.js';
-import { type OperationStore, storeCorrupt } from './store.js';
+import { type OperationStore, readFromStore, storeCorrupt } from './store.js';
 
 /** The root of a stored tree. */
 export interface TreeRoot {
@@ -149,16 +148,11 @@ export class StateTree {
     if (link.node) return link.node;
     const name = nodeName(link.address!);
     const stored = this.store.get(name) ?? storeCorrupt(name, 'missing');
-    try {
-      const { encoded, node } = decodeStored(stored);
-      if (!equalBytes(nodeDigest(encoded), link.digest!)) storeCorrupt(name, 'altered');
-      this.#cachedWeight += cacheWeightOf(node);
-      link.node = node;
-      return node;
-    } catch (error) {
-      if (!isConcordatError(error) || error.code === 'STORE_CORRUPT') throw error;
-      return storeCorrupt(name, error.code);
-    }
+    const { encoded, node } = readFromStore(name, () => decodeStored(stored));
+    if (!equalBytes(nodeDigest(encoded), link.digest!)) storeCorrupt(name, 'altered');
+    this.#cachedWeight += cacheWeightOf(node);
+    link.node = node;
+    return node;
   }
 
   /**
