@@ -26,7 +26,6 @@ import { DECISION_CHOICES } from '../core/decisions/votes.js';
 import { decisionFacts, decisionHeadline } from '../report/decision.js';
 import { DECISION_ADVERSARIES, type DecisionAdversary } from '../sim/decisions/adversaries.js';
 import type { SimulatedDecision, SimulatedVoter } from '../sim/decisions/simulate-decision.js';
-import { simulateDecision } from '../sim/decisions/simulate-decision.js';
 
 const VOTES = [...DECISION_CHOICES, 'absent'] as const;
 type Votes = readonly (typeof VOTES)[number][];
@@ -167,6 +166,8 @@ async function run(subject: string, flags: DecideFlags): Promise<void> {
   const rule = { byzantine: byzantineRule, quorum: quorumRule(flags.percent), raft: raftRule }[flags.rule];
   const banks = votersOf(flags);
   if (out !== undefined) expectDirectory(out);
+  // Loaded on demand, so that the command line starts fast.
+  const { simulateDecision } = await import('../sim/decisions/simulate-decision.js');
   const progress = progressOn(process.stderr);
   progress.show('the banks vote');
   const simulated = await simulateDecision({

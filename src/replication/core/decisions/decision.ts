@@ -52,30 +52,6 @@ export const DECISION_TIMEOUT_MS = 30_000;
  */
 const RESENDS = 4;
 
-/** One bank's state machine for one decision. It has no clock, network or disk. */
-export interface Decision {
-  /**
-   * The 32-byte digest of the consortium and the terms. Every message and log entry of the decision starts
-   * with it.
-   */
-  readonly digest: Uint8Array;
-  /** The current state of the decision. */
-  readonly result: DecisionResult;
-  /** The rank of the bank's certificate, or else of its latest lock of an earlier manifest. */
-  readonly rank: QuorumRank | undefined;
-  /** Returns the bank's certificates, and its locks of earlier manifests, as messages. */
-  quorumMessages(): Uint8Array[];
-  /** Returns whether a message belongs to this decision, under the manifest in force or an earlier one. */
-  isOwn(message: Uint8Array): boolean;
-  /**
-   * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
-   * the certificate is ignored.
-   * @throws `DecisionError` for an invalid input of the host, before anything changes; never for a
-   * message's contents
-   */
-  step(input: DecisionInput): StepEffects<DecisionOutput>;
-}
-
 /**
  * Creates one bank's state machine for a question. Every bank's host calls this with the same terms and then
  * passes a `vote`.
@@ -99,20 +75,24 @@ export function proposeDecision(voter: DecisionVoter, options: DecisionOptions):
     const threshold = rule.threshold(committee.size, committee.faults);
     return new DecisionContext(committee, Object.freeze({ id, subject, rule: rule.name, threshold, rounds }));
   };
-  return new DecisionMachine(voter, contextOf, timeoutMs / RESENDS, log);
+  return new Decision(voter, contextOf, timeoutMs / RESENDS, log);
 }
 
 /** Returns the outcome that a certificate proves. */
 export const certifiedOutcome = (certificate: readonly DecisionVote[]): 'approved' | 'rejected' =>
   certificate[0]!.choice === 'approve' ? 'approved' : 'rejected';
 
-class DecisionMachine implements Decision {
+/** One bank's state machine for one decision. It has no clock, network or disk. */
+export class Decision {
+  /**
+   * The 32-byte digest of the consortium and the terms. Every message and log entry of the decision starts
+   * with it.
+   */
   readonly digest: Uint8Array;
   readonly #voter: DecisionVoter;
   readonly #context: DecisionContext;
   readonly #votes: VoteStore;
   readonly #inheritance: Inheritance;
-  readonly #resendMs: number;
   /** The banks that were sent the certificate since the timer last expired. */
   readonly #answered = new Set<number>();
   #state = INITIAL_STATE;
@@ -133,7 +113,7 @@ class DecisionMachine implements Decision {
   constructor(
     voter: DecisionVoter,
     contextOf: (committee: DecisionCommittee) => DecisionContext,
-    resendMs: number,
+    private readonly resendMs: number,
     log: readonly Uint8Array[],
   ) {
     const context = contextOf(voter);
@@ -141,7 +121,6 @@ class DecisionMachine implements Decision {
     this.digest = context.digest.slice();
     this.#voter = voter;
     this.#context = context;
-    this.#resendMs = resendMs;
     this.#votes = new VoteStore(voter.size);
     for (const [i, entry] of log.entries()) {
       const earlier = this.#inheritance.recordOf(entry);
@@ -154,6 +133,7 @@ class DecisionMachine implements Decision {
     this.#answered.clear();
   }
 
+  /** The rank of the bank's certificate, or else of its latest lock of an earlier manifest. */
   get rank(): QuorumRank | undefined {
     const { locked, records } = this.#inheritance;
     const certificate = this.#firstCertificate;
@@ -166,16 +146,19 @@ class DecisionMachine implements Decision {
     );
   }
 
+  /** Returns the bank's certificates, and its locks of earlier manifests, as messages. */
   quorumMessages(): Uint8Array[] {
     const messages = this.#inheritance.messages();
     if (this.#certificate) messages.push(this.#context.encode({ quorum: this.#certificate }));
     return messages;
   }
 
+  /** Returns whether a message belongs to this decision, under the manifest in force or an earlier one. */
   isOwn(message: Uint8Array): boolean {
     return this.#context.isOwn(message) || this.#inheritance.recordOf(message) !== undefined;
   }
 
+  /** The current state of the decision. */
   get result(): DecisionResult {
     const earlier = this.#certifiedEarlier;
     const { terms, committee } = earlier?.context ?? this.#context;
@@ -194,6 +177,12 @@ class DecisionMachine implements Decision {
     };
   }
 
+  /**
+   * Handles one input. The host makes `persist` durable before it carries out the other effects. A vote after
+   * the certificate is ignored.
+   * @throws `DecisionError` for an invalid input of the host, before anything changes; never for a
+   * message's contents
+   */
   step(input: DecisionInput): StepEffects<DecisionOutput> {
     // Discard the effects of replaying the log, which were carried out before the restart.
     this.#outbox.take();
@@ -498,7 +487,7 @@ class DecisionMachine implements Decision {
   }
 
   #setTimer(): void {
-    this.#outbox.timer(this.#context.terms.id, this.#resendMs);
+    this.#outbox.timer(this.#context.terms.id, this.resendMs);
   }
 
   #persist(parts: Partial<DecisionMessage>): void {

@@ -9,6 +9,7 @@ import {
   text,
   union,
 } from '../../../crypto/encoding/encoding.js';
+import { Allowances } from '../engine/allowances.js';
 import type { Decision } from './decision.js';
 import {
   Handover,
@@ -28,10 +29,7 @@ const MAX_ANSWERS = 4;
 export type QuestionMessage = Extract<Decoded<typeof messageCodec>, { type: 'question' }>;
 
 /** A request for the locks and certificates of some decisions, and possibly for the inventory of all. */
-interface HandoverRequest {
-  readonly ids: readonly string[];
-  readonly needsInventory: boolean;
-}
+type HandoverRequest = Omit<Extract<Decoded<typeof messageCodec>, { type: 'request' }>, 'type'>;
 
 /** The messages between the decision hosts of two banks. */
 export const messageCodec = union({
@@ -40,7 +38,7 @@ export const messageCodec = union({
     subject: text(4096, 'subject'),
     message: bytes(1 << 24, 'message'),
   }),
-  request: struct<HandoverRequest>({ ids: list(text(128, 'id'), MAX_FETCHED, 'ids'), needsInventory: bool }),
+  request: struct({ ids: list(text(128, 'id'), MAX_FETCHED, 'ids'), needsInventory: bool }),
   inventory: inventoryCodec,
 });
 
@@ -51,8 +49,7 @@ export const questionMessage = ({ id, subject }: DecisionTerms, message: Uint8Ar
 /** The requests and answers of a {@link Handover}, in the node and in the simulator. */
 export class HandoverExchange {
   readonly handover: Handover;
-  /** The number of each peer's requests that were answered in this interval. */
-  readonly #answers = new Map<number, number>();
+  readonly #allowances = new Allowances({ answers: MAX_ANSWERS });
 
   /** @param completed the positions that {@link HandoverExchange.poll} returned before a restart */
   constructor(
@@ -66,7 +63,7 @@ export class HandoverExchange {
 
   /** Begins a new interval of the limit on answers. */
   beginInterval(): void {
-    this.#answers.clear();
+    this.#allowances.renew();
   }
 
   /** Keeps a peer's inventory if it is needed, and returns whether it was. The decisions may then be able to advance. */
@@ -93,9 +90,7 @@ export class HandoverExchange {
 
   /** Answers a peer's request, unless that peer has had too many answers in this interval. */
   answer(to: number, { ids, needsInventory }: HandoverRequest): OutgoingMessage[] {
-    const answers = this.#answers.get(to) ?? 0;
-    if (answers >= MAX_ANSWERS) return [];
-    this.#answers.set(to, answers + 1);
+    if (!this.#allowances.spend(to, 'answers')) return [];
     const messages = this.questions()
       .filter(({ terms }) => ids.includes(terms.id))
       .flatMap(({ terms, decision }) =>

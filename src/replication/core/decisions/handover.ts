@@ -9,28 +9,24 @@
 
 import { quorum } from '../../../consortium/manifest/quorum.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { bool, fixed, list, struct, text, u32 } from '../../../crypto/encoding/encoding.js';
+import { bool, type Decoded, fixed, list, struct, text, u32 } from '../../../crypto/encoding/encoding.js';
 import type { DecisionCommittee, DecisionVoter, QuorumRank } from './terms.js';
 
 /** The rank of a bank's best quorum for each decision id. */
 export type QuorumRanks = ReadonlyMap<string, QuorumRank>;
 
 /** A bank's unsigned account of its certificates and inherited locks. The link authenticates it. */
-export interface Inventory {
-  /** The sender's manifest in force. The sender signs nothing more under earlier ones. */
-  readonly consortiumId: Uint8Array;
-  /** See {@link Handover.completed}. */
-  readonly completed: readonly number[];
-  readonly entries: readonly (QuorumRank & { readonly id: string })[];
-}
+export type Inventory = Decoded<typeof inventoryCodec>;
 
 /** The most ids in an inventory, which bounds the memory for each peer. */
 export const MAX_INVENTORY = 1 << 16;
 /** The most ids that are fetched at once. A host must remember that many questions until f + 1 banks have answered. */
 export const MAX_FETCHED = 32;
 
-export const inventoryCodec = struct<Inventory>({
+export const inventoryCodec = struct({
+  /** The sender's manifest in force. The sender signs nothing more under earlier ones. */
   consortiumId: fixed(32, 'consortium'),
+  /** See {@link Handover.completed}. */
   completed: list(u32, 1 << 16, 'completed'),
   entries: list(
     struct({ id: text(128, 'id'), position: u32, attempt: u32, isCertificate: bool }),

@@ -5,13 +5,19 @@
 
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import { expectTolerance, maxFaults } from '../../../consortium/manifest/quorum.js';
+import { defaultSuite } from '../../../consortium/signing/suite.js';
+import { loadBls } from '../../../crypto/bls/load.js';
 import { optionError } from '../../../data/option-error.js';
+import { createConsortium } from '../../../protocol/local/consortium.js';
 import { Random } from '../../../protocol/local/random.js';
 import type { Traffic } from '../../../protocol/local/traffic.js';
 import { type NetworkPreset, networkPreset } from '../../../sim/network/presets.js';
+import { DECISION_TIMEOUT_MS } from '../../core/decisions/decision.js';
+import { decisionVoter } from '../../core/decisions/terms.js';
 import type { DecisionOptions, DecisionOutcome, DecisionResult } from '../../core/decisions/types.js';
 import type { DecisionChoice } from '../../core/decisions/votes.js';
-import type { DecisionAdversary } from './adversaries.js';
+import { DECISION_ADVERSARIES, type DecisionAdversary } from './adversaries.js';
+import { DecisionSimulation } from './simulation.js';
 
 /** A bank in a simulated decision. */
 export interface SimulatedVoter {
@@ -65,14 +71,6 @@ export interface SimulatedDecision {
  * @throws `OPTION_INVALID`, a `DECISION_…` code, `TOO_MANY_FAULTS`
  */
 export async function simulateDecision(options: SimulateDecisionOptions): Promise<SimulatedDecision> {
-  // Loaded on demand, so that the command line starts fast.
-  const { defaultSuite } = await import('../../../consortium/signing/suite.js');
-  const { loadBls } = await import('../../../crypto/bls/load.js');
-  const { createConsortium } = await import('../../../protocol/local/consortium.js');
-  const { DECISION_TIMEOUT_MS } = await import('../../core/decisions/decision.js');
-  const { decisionVoter } = await import('../../core/decisions/terms.js');
-  const { DECISION_ADVERSARIES } = await import('./adversaries.js');
-  const { DecisionSimulation } = await import('./simulation.js');
   const { banks, faults = maxFaults(banks.length), network = 'synchronous', seed = 1, ...question } = options;
   if (banks.length > 100) optionError('banks', 'must be at most 100');
   expectTolerance(banks.length, faults);
