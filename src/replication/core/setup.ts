@@ -7,6 +7,7 @@ import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { DEFAULT_PARAMETERS } from '../../consortium/manifest/parameters.js';
 import type { Role } from '../../consortium/manifest/roles.js';
+import type { SignatureCounts } from '../../consortium/signing/counting-suite.js';
 import { countingSuite } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -95,7 +96,7 @@ const verifierFor = (keys: PublicKeys, purpose: string): Authenticator => signer
 const logPurpose = (engine: string): string => `operations/${engine}/1`;
 
 interface EngineKind {
-  create(options: SetupOptions, ms: (usual: number) => number): Pick<ReplicaSetup, 'engine' | 'engineWork'>;
+  create(options: SetupOptions, ms: (usual: number) => number, engineWork: SignatureCounts): EngineFactory;
   checkpointVerifier(keys: PublicKeys): AuditChecks['isProven'];
   /** Returns the index of the replica that the proof shows to be faulty, or null. */
   provenFaulty(keys: PublicKeys, proof: Uint8Array): number | null;
@@ -105,11 +106,10 @@ const PBFT_TIMEOUTS = ['request', 'prePrepare', 'prepare', 'commit', 'viewChange
 
 const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
   linear: {
-    create({ manifest, suite, secrets }, ms) {
-      const engineWork = { signatures: 0, verifications: 0 };
+    create({ manifest, suite, secrets }, ms, engineWork) {
       const { bls } = countingSuite(suite, engineWork);
       const sign = (digest: Uint8Array): Uint8Array => secrets.use('bls', (key) => bls.sign(key, digest));
-      return { engine: linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) }), engineWork };
+      return linear({ manifest, bls, sign, timeout: ms(5000), heartbeat: ms(1000) });
     },
     checkpointVerifier:
       ({ manifest, suite }) =>
@@ -118,21 +118,17 @@ const ENGINE_KINDS: Readonly<Record<EngineName, EngineKind>> = {
     provenFaulty: ({ manifest, suite }, proof) => verifyLinearProof({ manifest, bls: suite.bls }, proof),
   },
   pbft: {
-    create(options, ms) {
-      const engineWork = { signatures: 0, verifications: 0 };
+    create(options, ms, engineWork) {
       const authenticator = countingAuthenticator(signerFor(options, 'pbft/1', options.secrets), engineWork);
       const times = Object.fromEntries(PBFT_TIMEOUTS.map((name) => [name, ms(PBFT_DEFAULTS[name])]));
-      return { engine: pbft({ authenticator, ...times }), engineWork };
+      return pbft({ authenticator, ...times });
     },
     checkpointVerifier: (keys) => (checkpoint) =>
       isSignedByQuorum(new PbftCommittee(0, keys.manifest.size, verifierFor(keys, 'pbft/1')), checkpoint),
     provenFaulty: (keys, proof) => verifyPbftProof(proof, verifierFor(keys, 'pbft/1'))?.replica ?? null,
   },
   raft: {
-    create: (_, ms) => ({
-      engine: raft({ election: ms(5000), heartbeat: ms(2000) }),
-      engineWork: { signatures: 0, verifications: 0 },
-    }),
+    create: (_, ms) => raft({ election: ms(5000), heartbeat: ms(2000) }),
     checkpointVerifier: () => null,
     provenFaulty: () => null,
   },
@@ -165,8 +161,10 @@ export function replicaSetup(engine: EngineName, options: SetupOptions): Replica
       `the engine must be one of ${ENGINE_NAMES.join(', ')}`,
     );
   const { manifest, index, secrets, pace = 1 } = options;
+  const engineWork = { signatures: 0, verifications: 0 };
   return {
-    ...ENGINE_KINDS[engine].create(options, (usual) => Math.ceil(usual * pace)),
+    engine: ENGINE_KINDS[engine].create(options, (usual) => Math.ceil(usual * pace), engineWork),
+    engineWork,
     index,
     replicas: manifest.size,
     authenticator: signerFor(options, logPurpose(engine), secrets),

@@ -8,20 +8,17 @@ import type { Voters } from '../../../consortium/consensus/committee.js';
 import { EquivocationDetector } from '../../../consortium/signing/equivocation-detector.js';
 import type { Bls } from '../../../crypto/bls/bls.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
-import { type Codec, decode, encode, struct, varint } from '../../../crypto/encoding/encoding.js';
+import { decode, encode, struct, varint } from '../../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { type LinearContext, type LinearKeys, votersOf } from './context.js';
 
-/** Two votes of one replica for different blocks in the same phase and round. Each may be part of an aggregate. */
-interface Equivocation {
-  readonly replica: number;
-  readonly one: QuorumCertificate;
-  readonly other: QuorumCertificate;
-}
-
-export function equivocationCodec(replicas: number): Codec<Equivocation> {
+/**
+ * Returns the codec of an equivocation: two votes of one replica for different blocks in the same phase and round.
+ * Each may be part of an aggregate.
+ */
+export function equivocationCodec(replicas: number) {
   const votes = certificateCodec(replicas);
-  return struct<Equivocation>({ replica: varint, one: votes, other: votes });
+  return struct({ replica: varint, one: votes, other: votes });
 }
 
 /** Returns whether all listed signers signed the votes, even if they are fewer than a quorum. */

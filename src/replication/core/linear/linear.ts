@@ -18,6 +18,7 @@
 
 import { expectTolerance } from '../../../consortium/manifest/quorum.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../../data/maps.js';
 import {
   corruptLog,
   decodeOrCode,
@@ -493,8 +494,7 @@ class FutureMessageBuffer {
 
   /** Adds a message. Returns false if an older one had to be dropped. */
   add(received: ReceivedMessage): boolean {
-    const held = this.#held.get(received.from) ?? [];
-    this.#held.set(received.from, held);
+    const held = getOrInsert(this.#held, received.from, () => []);
     const count = held.push(received);
     while (held.length > MAX_BUFFERED || held.reduce((sum, { size }) => sum + size, 0) > MAX_MESSAGE)
       held.shift();

@@ -1,4 +1,5 @@
 import { decode, encode } from '../../../crypto/encoding/encoding.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { Checkpoint } from '../engine/engine.js';
 import type { PbftContext } from './context.js';
 import type { NormalCaseOrderer } from './ordering.js';
@@ -224,7 +225,6 @@ export class PbftCheckpoints {
   }
 
   #votesFor(index: number): Map<number, PbftVote> {
-    if (!this.#votes.has(index)) this.#votes.set(index, new Map());
-    return this.#votes.get(index)!;
+    return getOrInsert(this.#votes, index, () => new Map());
   }
 }

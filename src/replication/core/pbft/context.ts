@@ -9,46 +9,34 @@ import { PbftWal } from './wal.js';
  * The timeouts and sizes of PBFT. Times are in milliseconds, and all except `retransmit` double with every f
  * + 1 failed views. The "next index" is the first that is not committed yet.
  */
-export interface PbftSettings {
-  /**
-   * The time that pending operations may wait without progress at a backup before the backup complains about the primary.
-   * Default: 5,000.
-   */
-  readonly request: number;
-  /** The time that the next index may lack a pre-prepare while a later index has one. Default: 3,000. */
-  readonly prePrepare: number;
-  /** The time that the next index may take from pre-prepared to prepared. Default: 2,000. */
-  readonly prepare: number;
-  /** The time that the next index may take from prepared to committed. Default: 2,000. */
-  readonly commit: number;
-  /** The time that a view may take to start once a quorum has moved to it. Default: 10,000. */
-  readonly viewChange: number;
-  /** The time between checks for lost messages. Default: 500. */
-  readonly retransmit: number;
-  /**
-   * The number of indexes beyond the stable checkpoint that may be voted on: the distance between the
-   * watermarks. It must be equal at all replicas and at least the checkpoint interval. Default: 200.
-   */
-  readonly window: number;
-  /** The most uncommitted payloads that a primary may have proposed. Default: 32. */
-  readonly inflight: number;
-  /**
-   * The bytes of payloads before the stable checkpoint that stay in memory for slightly lagging replicas.
-   * Default: 1 MiB.
-   */
-  readonly kept: number;
-}
+export type PbftSettings = Readonly<typeof PBFT_DEFAULTS>;
 
 /** The default settings: timeouts for a wide-area network, and the paper's window. */
-export const PBFT_DEFAULTS: PbftSettings = {
+export const PBFT_DEFAULTS = {
+  /**
+   * The time that pending operations may wait without progress at a backup before the backup complains about the primary.
+   */
   request: 5000,
+  /** The time that the next index may lack a pre-prepare while a later index has one. */
   prePrepare: 3000,
+  /** The time that the next index may take from pre-prepared to prepared. */
   prepare: 2000,
+  /** The time that the next index may take from prepared to committed. */
   commit: 2000,
+  /** The time that a view may take to start once a quorum has moved to it. */
   viewChange: 10_000,
+  /** The time between checks for lost messages. */
   retransmit: 500,
+  /**
+   * The number of indexes beyond the stable checkpoint that may be voted on: the distance between the
+   * watermarks. It must be equal at all replicas and at least the checkpoint interval.
+   */
   window: 200,
+  /** The most uncommitted payloads that a primary may have proposed. */
   inflight: 32,
+  /**
+   * The bytes of payloads before the stable checkpoint that stay in memory for slightly lagging replicas.
+   */
   kept: 1 << 20,
 };
 

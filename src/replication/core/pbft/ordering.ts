@@ -1,4 +1,5 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { PbftContext } from './context.js';
 import { type NewViewPlan, NULL_REQUEST, planOf } from './new-view.js';
 import { digestOf, isSame, type PbftCertificate, type PbftVote } from './statements.js';
@@ -269,15 +270,13 @@ export class NormalCaseOrderer {
   }
 
   #tally(index: number): IndexVotes {
-    if (!this.#tallies.has(index))
-      this.#tallies.set(index, {
-        prepare: new Map(),
-        commit: new Map(),
-        decision: null,
-        asked: false,
-        rejectedView: -1,
-        offered: null,
-      });
-    return this.#tallies.get(index)!;
+    return getOrInsert(this.#tallies, index, () => ({
+      prepare: new Map(),
+      commit: new Map(),
+      decision: null,
+      asked: false,
+      rejectedView: -1,
+      offered: null,
+    }));
   }
 }

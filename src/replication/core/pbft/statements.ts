@@ -107,16 +107,9 @@ export class PbftCommittee {
     return view % this.replicas;
   }
 
-  sign(statement: PbftStatement): PbftVote {
-    const { kind, view, index, digest } = statement;
-    return {
-      kind,
-      view,
-      index,
-      digest,
-      replica: this.self,
-      signature: this.keys.sign(statementBytes(statement)),
-    };
+  sign({ kind, view, index, digest }: PbftStatement): PbftVote {
+    const statement = { kind, view, index, digest };
+    return { ...statement, replica: this.self, signature: this.keys.sign(statementBytes(statement)) };
   }
 
   isSigned(vote: PbftVote): boolean {

@@ -50,8 +50,7 @@ export class PhaseTimers {
 
   /** Whether a timeout has expired and its event is still outstanding. */
   get isOverdue(): boolean {
-    for (const { hasExpired: isOver } of this.#waits.values()) if (isOver) return true;
-    return false;
+    return [...this.#waits.values()].some(({ hasExpired }) => hasExpired);
   }
 
   /**

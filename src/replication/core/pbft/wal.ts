@@ -37,14 +37,8 @@ interface PbftSlot {
   decided?: WithPayload<PbftCertificate>;
 }
 
-/** A statement as logged. `payload` is null if the slot already has it, so each payload is written once. */
-interface StoredStatement<S> {
-  readonly statement: S;
-  readonly payload: Uint8Array | null;
-}
-
-const storedCodec = <S>(statement: Codec<S>) =>
-  struct<StoredStatement<S>>({ statement, payload: nullable(payloadCodec) });
+/** Encodes a logged statement. `payload` is null if the slot already has it, so each payload is written once. */
+const storedCodec = <S>(statement: Codec<S>) => struct({ statement, payload: nullable(payloadCodec) });
 export const recordCodec = union({
   /** The replica no longer votes in any view before this one. */
   left: struct({ view: varint }),

@@ -39,14 +39,28 @@ import type { FollowerProgress } from './progress.js';
 import { RaftWal } from './wal.js';
 
 /** The default settings. The timeouts suit a wide-area network. */
-const DEFAULTS: RaftSettings = {
+const DEFAULTS = {
+  /** The election timeout in milliseconds. Each actual wait is drawn between this and twice this. */
   election: 5000,
+  /** The milliseconds between heartbeats, well below `election`. */
   heartbeat: 2000,
+  /**
+   * Whether a replica runs a pre-vote before it raises its term, so that a rejoining replica does not disrupt
+   * the others.
+   */
   preVote: true,
+  /**
+   * Whether a leader steps down without a responsive majority, and followers that have recently heard from
+   * their leader refuse to vote for another.
+   */
   checkQuorum: true,
+  /** The most unacknowledged append messages to one follower. */
   inflight: 256,
+  /** The approximate bytes of payload in one message. A single entry may be longer. */
   message: 1 << 20,
+  /** The most uncommitted entries that a leader may have. */
   uncommitted: 256,
+  /** The bytes of entries before the last checkpoint that are kept for slightly lagging followers. */
   kept: 1 << 20,
 };
 
@@ -66,30 +80,7 @@ export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
 }
 
 /** The settings of Raft. They must be the same at all replicas. */
-export interface RaftSettings {
-  /** The election timeout in milliseconds. Each actual wait is drawn between this and twice this. */
-  readonly election: number;
-  /** The milliseconds between heartbeats, well below `election`. */
-  readonly heartbeat: number;
-  /**
-   * Whether a replica runs a pre-vote before it raises its term, so that a rejoining replica does not disrupt
-   * the others.
-   */
-  readonly preVote: boolean;
-  /**
-   * Whether a leader steps down without a responsive majority, and followers that have recently heard from
-   * their leader refuse to vote for another.
-   */
-  readonly checkQuorum: boolean;
-  /** The most unacknowledged append messages to one follower. */
-  readonly inflight: number;
-  /** The approximate bytes of payload in one message. A single entry may be longer. */
-  readonly message: number;
-  /** The most uncommitted entries that a leader may have. */
-  readonly uncommitted: number;
-  /** The bytes of entries before the last checkpoint that are kept for slightly lagging followers. */
-  readonly kept: number;
-}
+export type RaftSettings = Readonly<typeof DEFAULTS>;
 
 const ELECTION_TIMER = 'election';
 const HEARTBEAT_TIMER = 'heartbeat';
@@ -307,16 +298,10 @@ export class RaftEngine implements Engine {
    * their replicas, but committing this entry commits them too.
    */
   #becomeLeader(): void {
-    const { index, replicas } = this.options;
-    const { inflight, message } = this.settings;
-    this.#leadership = new RaftLeader(
-      { index, replicas, inflight, message },
-      this.#wal,
-      this.#delivery,
-      (to, sent) => this.#send(to, sent),
-    );
+    const options = { ...this.options, ...this.settings };
+    this.#leadership = new RaftLeader(options, this.#wal, this.#delivery, (to, sent) => this.#send(to, sent));
     this.#role = 'leader';
-    this.#leader = index;
+    this.#leader = options.index;
     this.#append(new Uint8Array(0));
     this.#leadership.broadcast();
     this.#outbox.timer(HEARTBEAT_TIMER, this.settings.heartbeat);
