@@ -4,6 +4,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
+import { getOrInsert } from '../../data/maps.js';
 import { optionError } from '../../data/option-error.js';
 import { type SharedTransport, shareTransport } from '../../host/transport/channels.js';
 import type { Transport } from '../../host/transport/transport.js';
@@ -58,8 +59,7 @@ const running = new WeakMap<
  * bank can have only one set of links under a manifest, so the first part to start creates it for both.
  */
 export function linksOf({ manifest, bank, secrets, transport }: MemberOptions, part: Part): Transport {
-  const sets = running.get(transport) ?? new Map<string, { shared: SharedTransport; parts: Set<Part> }>();
-  running.set(transport, sets);
+  const sets = getOrInsert(running, transport, () => new Map());
   const key = `${toHex(manifest.consortiumId)}/${bank}`;
   let channel: Transport | null = null;
   const stop = async (): Promise<void> => {

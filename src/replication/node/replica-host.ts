@@ -48,6 +48,9 @@ export interface SuccessorOptions extends ReplicaSetup, Pick<ReplicaHostOptions,
   readonly onSwitch?: () => void;
 }
 
+/** The options for one manifest: the first or a successor. */
+type ManifestOptions = ReplicaHostOptions | SuccessorOptions;
+
 /**
  * The most messages of one peer in a batch. The engines have many entries in flight, whose votes should share a
  * sync, so it is higher than for other machines.
@@ -204,13 +207,12 @@ export class ReplicaHost {
     const id = successor.consortiumId.slice();
     const banks = successor.banks.map((bank) => bank.id);
     const setup = next && { ...next, authenticator: this.#counted(next) };
-    const transport = next?.transport;
     try {
       if (next) await this.#listen(next);
       if (next) this.#successors.set(id, next);
       await this.#request((ticket) => ({ type: 'reconfigure', ticket, successor: { id, banks, setup } }));
     } catch (error) {
-      await transport?.stop();
+      await next?.transport.stop();
       throw error;
     } finally {
       this.#successors.delete(id);
@@ -241,19 +243,12 @@ export class ReplicaHost {
   }
 
   /** Returns a manifest's authenticator, and includes its work and the engine's in the metrics. */
-  #counted({
-    authenticator,
-    engineWork,
-  }: Pick<ReplicaHostOptions, 'authenticator' | 'engineWork'>): Authenticator {
+  #counted({ authenticator, engineWork }: ManifestOptions): Authenticator {
     if (engineWork) this.#work.push(engineWork);
     return countingAuthenticator(authenticator, this.#ownWork);
   }
 
-  async #listen({
-    transport,
-    configuration,
-    replicas,
-  }: Pick<ReplicaHostOptions, 'transport' | 'configuration' | 'replicas'>): Promise<void> {
+  async #listen({ transport, configuration, replicas }: ManifestOptions): Promise<void> {
     const manifest = configuration?.id;
     const receive = this.#host.connect(replicas, (from, bytes) => ({
       type: 'message',

@@ -75,10 +75,7 @@ export interface HostedReplicaOptions
 
 /** An event for a {@link HostedReplica}. */
 export type HostInput =
-  | Exclude<
-      ReplicaInput,
-      { readonly type: 'answer' | 'drained' | 'message' | 'nonce-ordered' | 'start' | 'submit' }
-    >
+  | { readonly type: 'timer'; readonly id: string }
   /** Starts the replica, once and before any other input. */
   | { readonly type: 'start' }
   /** Untrusted bytes from replica `from` of the manifest with this id, by default the one in force. */
@@ -409,8 +406,6 @@ export class HostedReplica {
         break;
       case 'abort':
         throw input.failure;
-      default:
-        if (this.#isStarted) this.#stepReplica(input);
     }
   }
 

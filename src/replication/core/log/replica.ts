@@ -18,9 +18,11 @@ import type {
 } from '../engine/engine.js';
 import { type LoggedEffects, LoggingOutbox } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
+import { encodeEntry } from '../operations/entry.js';
 import type { Executor } from '../operations/executor.js';
 import { BATCH_SIZE, type SignedBatch } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
+import { BatchPool } from './batch-pool.js';
 import { LeaderMonitor, TICKS_PER_TIMEOUT } from './leader-monitor.js';
 import {
   decodePeerFrame,
@@ -170,6 +172,7 @@ export class Replica {
     unavailable: () => this.#stepEngine({ type: 'unavailable' }),
   };
   readonly #engine: Engine;
+  readonly #pool = new BatchPool();
   readonly #admission: RequestAdmission;
   readonly #transfer: StateTransfer;
   readonly #snapshots = new SnapshotServer(this.#effects);
@@ -194,7 +197,7 @@ export class Replica {
     this.#committed = executor.applied;
     this.#successor = executor.successor ?? null;
     const accept = (payload: Uint8Array): boolean =>
-      isAdmissible(payload, options, (id) => this.#admission.get(id));
+      isAdmissible(payload, options, (id) => this.#pool.get(id)?.signed);
     this.#engine = options.engine.create({
       index,
       replicas,
@@ -207,7 +210,8 @@ export class Replica {
     });
     const { maxByzantine } = this.#engine;
     this.#monitor = new LeaderMonitor(replicas, maxByzantine);
-    this.#admission = new RequestAdmission(options, this.#effects, () => this.#engine.status, this.#monitor);
+    const status = (): EngineStatus => this.#engine.status;
+    this.#admission = new RequestAdmission(options, this.#pool, this.#effects, status, this.#monitor);
     this.#roots = new RootComparison(index, replicas, maxByzantine, this.#effects);
   }
 
@@ -217,8 +221,8 @@ export class Replica {
       ...this.#engine.status,
       applied: this.#applied,
       pending: {
-        batches: this.#admission.waiting,
-        ready: this.#admission.ready,
+        batches: this.#pool.size,
+        ready: this.#pool.ready,
         entries: this.#committed - this.#applied,
       },
       fetching: this.#transfer.checkpoint?.index ?? null,
@@ -472,20 +476,20 @@ export class Replica {
   #propose(): void {
     while (
       !this.#successor &&
-      this.#admission.ready > 0 &&
+      this.#pool.ready > 0 &&
       this.#engine.status.accepts &&
       this.#committed - this.#applied <= MAX_UNEXECUTED
     ) {
       const { last, committed } = this.#engine.status;
-      if (this.#admission.ready < BATCH_SIZE && last > committed) return;
-      const payload = this.#admission.takeEntry();
-      this.#stepEngine({ type: 'propose', payload, more: this.#admission.ready >= BATCH_SIZE });
+      if (this.#pool.ready < BATCH_SIZE && last > committed) return;
+      const payload = encodeEntry(this.#pool.take());
+      this.#stepEngine({ type: 'propose', payload, more: this.#pool.ready >= BATCH_SIZE });
     }
   }
 
   /** Tells the engine whenever the leader has made progress, or nothing is pending any more. */
   #reportProgress(): void {
-    this.#monitor.update(this.#admission.oldest);
+    this.#monitor.update(this.#pool.oldest);
     // A closed log orders nothing, so its leader must not be blamed for what waits.
     const turn = this.#successor ? null : this.#monitor.turn;
     if (turn === this.#turn) return;

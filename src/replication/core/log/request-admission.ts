@@ -1,10 +1,9 @@
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import type { EngineStatus } from '../engine/engine.js';
 import { type AdmissionOptions, isSameBatch, refusalOf } from '../operations/admission.js';
-import { encodeEntry } from '../operations/entry.js';
 import { BATCH_SIZE, type BatchIdentity, batchId, type SignedBatch } from '../operations/operation.js';
 import type { BatchResult, TaskAnswer } from '../operations/task.js';
-import { BatchPool, type PendingBatch } from './batch-pool.js';
+import type { BatchPool, PendingBatch } from './batch-pool.js';
 import { BatchWindows } from './batch-windows.js';
 import type { LeaderMonitor } from './leader-monitor.js';
 import type { LogEffects } from './messages.js';
@@ -19,40 +18,20 @@ const MAX_RESEND_TICKS = 8;
  * within its bank's window, pools it, and forwards it to the leader until it is executed.
  */
 export class RequestAdmission {
-  readonly #pool = new BatchPool();
   readonly #windows = new BatchWindows();
   readonly #allowances = new Allowances({ forgeries: MAX_FORGERIES });
 
   constructor(
     private readonly options: AdmissionOptions & { readonly index: number },
+    private readonly pool: BatchPool,
     private readonly effects: LogEffects,
     private readonly status: () => EngineStatus,
     private readonly monitor: LeaderMonitor,
   ) {}
 
-  /** The number of batches that wait for execution. */
-  get waiting(): number {
-    return this.#pool.size;
-  }
-
-  /** The number of operations that are ready to be proposed. */
-  get ready(): number {
-    return this.#pool.ready;
-  }
-
-  /** The batch that has been pending longest. */
-  get oldest(): PendingBatch | undefined {
-    return this.#pool.oldest;
-  }
-
-  /** Returns the pending batch with this id. */
-  get(id: string): SignedBatch | undefined {
-    return this.#pool.get(id)?.signed;
-  }
-
   /** Handles a batch of this replica's own bank. The client repeats one for which there is no room yet. */
   onSubmitted(signed: SignedBatch): void {
-    const pending = this.#pool.get(batchId(signed.batch));
+    const pending = this.pool.get(batchId(signed.batch));
     const refusal = isSameBatch(pending?.signed, signed) ? null : refusalOf(signed, this.options);
     if (refusal) this.effects.refused(null, refusal);
     else if (!pending) this.#admit(signed);
@@ -72,7 +51,7 @@ export class RequestAdmission {
    * peer can draw neither a message nor a verification by naming one that is pending or executed.
    */
   onRelayed(from: number, signed: SignedBatch): void {
-    if (this.#pool.get(batchId(signed.batch))) return;
+    if (this.pool.get(batchId(signed.batch))) return;
     const place = this.#windows.placeOf(signed.batch);
     if (place === 'used' || place === 'ahead') return;
     const isIgnored = this.#allowances.isExhausted(from, 'forgeries');
@@ -84,14 +63,14 @@ export class RequestAdmission {
 
   /** Pools a valid batch, unless its bank's quota is full. */
   #admit(signed: SignedBatch): void {
-    const pending = this.#pool.add(signed, this.monitor.now);
+    const pending = this.pool.add(signed, this.monitor.now);
     if (!pending) return;
     if (this.#windows.placeOf(signed.batch) === 'new') this.#makeReady(pending);
     else this.#lookUp(signed.batch);
   }
 
   #makeReady(pending: PendingBatch): void {
-    this.#pool.makeReady(pending);
+    this.pool.makeReady(pending);
     this.#forward([pending]);
     // The others can hold the leader only to batches that they know, and a client relays late.
     const { index, replicas } = this.options;
@@ -113,10 +92,10 @@ export class RequestAdmission {
       this.#settle(result);
       return;
     }
-    const pending = this.#pool.get(batchId({ bank, number }));
+    const pending = this.pool.get(batchId({ bank, number }));
     if (pending?.state !== 'asked') return;
     if (this.#windows.placeOf({ bank, number }) !== 'ahead') this.#makeReady(pending);
-    else this.#pool.delete(pending.id);
+    else this.pool.delete(pending.id);
   }
 
   /** Drops the batches of an executed entry, and those that it has made expire. */
@@ -125,7 +104,7 @@ export class RequestAdmission {
       const { bank, status } = result;
       if (status === 'executed') this.monitor.onServed(bank);
       for (const number of this.#windows.advance(result)) {
-        const state = this.#pool.get(batchId({ bank, number }))?.state;
+        const state = this.pool.get(batchId({ bank, number }))?.state;
         // The store will answer for a batch that is being looked up.
         if (state && state !== 'asked') this.#settle({ bank, number });
       }
@@ -153,7 +132,7 @@ export class RequestAdmission {
 
   /** The pending batches that are known to be unexecuted. */
   get #admitted(): PendingBatch[] {
-    return [...this.#pool.values()].filter(({ state }) => state !== 'asked');
+    return [...this.pool.values()].filter(({ state }) => state !== 'asked');
   }
 
   /**
@@ -161,9 +140,9 @@ export class RequestAdmission {
    * leader or view.
    */
   onLeaderChanged(): void {
-    this.#pool.makeAllReady();
+    this.pool.makeAllReady();
     this.monitor.onLeaderChanged();
-    for (const pending of this.#pool.values()) pending.since = this.monitor.now;
+    for (const pending of this.pool.values()) pending.since = this.monitor.now;
     this.#forward(this.#admitted);
   }
 
@@ -172,16 +151,11 @@ export class RequestAdmission {
    */
   onRestored(): void {
     this.#windows.clear();
-    for (const { signed } of this.#pool.values()) this.#lookUp(signed.batch);
-  }
-
-  /** Takes ready batches from the pool and encodes them as the next entry. At least one must be ready. */
-  takeEntry(): Uint8Array {
-    return encodeEntry(this.#pool.take());
+    for (const { signed } of this.pool.values()) this.#lookUp(signed.batch);
   }
 
   #settle(batch: BatchIdentity): void {
-    this.#pool.delete(batchId(batch));
+    this.pool.delete(batchId(batch));
     this.#windows.markUsed(batch);
   }
 
