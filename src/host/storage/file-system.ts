@@ -105,10 +105,6 @@ export const nodeFileSystem: FileSystem = {
     // Windows cannot sync a directory; its file system journal makes names durable.
     if (process.platform === 'win32') return;
     const directory = await asyncFiles().open(path, constants.O_RDONLY);
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await directory.sync().finally(() => directory.close());
   },
 };

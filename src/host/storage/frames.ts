@@ -34,7 +34,7 @@ export class FrameChain {
     frame.set(encode(u32, record.length));
     frame.set(this.#headCheck(record.length), 4);
     frame.set(record, HEAD);
-    frame.set(this.#next(record).subarray(0, TAIL), HEAD + record.length);
+    frame.set(digest(this.#state, record).subarray(0, TAIL), HEAD + record.length);
     return frame;
   }
 
@@ -46,16 +46,12 @@ export class FrameChain {
 
   /** Returns whether `tail` is the right checksum for the next record. */
   accepts(record: Uint8Array, tail: Uint8Array): boolean {
-    return equalBytes(tail, this.#next(record).subarray(0, TAIL));
+    return equalBytes(tail, digest(this.#state, record).subarray(0, TAIL));
   }
 
   /** Moves the chain past a record that was written or accepted. */
   advance(record: Uint8Array): void {
-    this.#state = this.#next(record);
-  }
-
-  #next(record: Uint8Array): Uint8Array {
-    return digest(this.#state, record);
+    this.#state = digest(this.#state, record);
   }
 
   #headCheck(length: number): Uint8Array {

@@ -8,7 +8,7 @@ import { nodeProcesses, type Processes, type ProcessIdentity } from './processes
 /** The maximum number of bytes read from a lock file. */
 const MAX_LOCK = 1024;
 /**
- * The maximum nesting of guard files (see `StaleLockRemover`). Each level means that a process died while
+ * The maximum nesting of guard files (see `removeStaleLock`). Each level means that a process died while
  * removing a stale lock.
  */
 const MAX_GUARDS = 16;
@@ -46,7 +46,7 @@ export class FileLock {
     });
     try {
       if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
-      await new StaleLockRemover(fs, own, path, processes).clear(path);
+      await removeStaleLock(fs, own, path, processes);
       if (await tryLink(fs, own, path)) return new FileLock(fs, path, text);
       return locked(path, 'another process');
     } finally {
@@ -75,21 +75,16 @@ export class FileLock {
  * then reads the lock again. Without the guard, two processes that found the same stale lock could each
  * remove the other's new one. A guard is itself a lock, so a stale guard is removed in the same way.
  */
-class StaleLockRemover {
-  constructor(
-    private readonly fs: FileSystem,
-    private readonly own: string,
-    private readonly base: string,
-    private readonly processes: Processes,
-  ) {}
-
-  async clear(path: string, guards = 0): Promise<void> {
-    const { fs, own } = this;
-    const text = await this.#readIfStale(path);
+function removeStaleLock(fs: FileSystem, own: string, lock: string, processes: Processes): Promise<void> {
+  async function clear(path: string, guards: number): Promise<void> {
+    const text = await read(fs, path);
     if (text === null) return;
-    const guard = `${this.base}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
+    const owner = ownerOf(text);
+    if (!owner || processes.isRunning(owner) !== false)
+      locked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
+    const guard = `${lock}.clearing-${createHash('sha256').update(text).digest('hex').slice(0, 32)}`;
     if (!(await tryLink(fs, own, guard))) {
-      if (guards < MAX_GUARDS) await this.clear(guard, guards + 1);
+      if (guards < MAX_GUARDS) await clear(guard, guards + 1);
       if (!(await tryLink(fs, own, guard))) locked(guard, 'a process that is removing a stale lock');
     }
     try {
@@ -99,34 +94,15 @@ class StaleLockRemover {
     }
   }
 
-  /**
-   * Returns the content of a dead process's lock, or null if the file is gone. Throws if the owner may be
-   * alive.
-   */
-  async #readIfStale(path: string): Promise<string | null> {
-    const text = await read(this.fs, path);
-    if (text === null) return null;
-    const owner = ownerOf(text);
-    if (!owner || this.processes.isRunning(owner) !== false)
-      locked(path, owner ? `process ${owner.pid} on ${owner.host}` : 'an unknown process');
-    return text;
-  }
+  return clear(lock, 0);
 }
 
 function ownerOf(text: string): ProcessIdentity | null {
   try {
-    const {
-      host,
-      pid,
-      started,
-      machine = '',
-      namespace = '',
-      flock = '',
-    } = JSON.parse(text) as Record<string, unknown>;
-    if (typeof machine !== 'string' || typeof namespace !== 'string' || typeof flock !== 'string')
-      return null;
-    if (typeof host !== 'string' || typeof started !== 'string' || !Number.isSafeInteger(pid)) return null;
-    return { host, pid: pid as number, started, machine, namespace, flock };
+    const { host, pid, started, machine = '', namespace = '', flock = '' } = JSON.parse(text);
+    const texts = { host, started, machine, namespace, flock };
+    const areTexts = Object.values(texts).every((each) => typeof each === 'string');
+    return areTexts && Number.isSafeInteger(pid) ? { ...texts, pid } : null;
   } catch {
     return null;
   }
@@ -160,13 +136,9 @@ async function write(fs: FileSystem, path: string, text: string): Promise<void> 
 async function read(fs: FileSystem, path: string): Promise<string | null> {
   try {
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
-    try {
-      const bytes = new Uint8Array(MAX_LOCK);
-      const got = await fileOperation(path, 'read', () => file.read(bytes, 0));
-      return Buffer.from(bytes.subarray(0, got)).toString();
-    } finally {
-      await file.close();
-    }
+    const bytes = Buffer.alloc(MAX_LOCK);
+    const got = await fileOperation(path, 'read', () => file.read(bytes, 0)).finally(() => file.close());
+    return bytes.toString('utf8', 0, got);
   } catch (error) {
     if (isConcordatError(error) && systemCode(error.cause) === 'ENOENT') return null;
     throw error;

@@ -70,3 +70,8 @@ export async function fileOperation<T>(
     );
   }
 }
+
+/** Throws `LOG_CORRUPT` with a description of the damage, followed by the advice on how to recover. */
+export function throwDamagedLog(path: string, offset: number, reason: string, damage: string): never {
+  throwLogError({ code: 'LOG_CORRUPT', path, offset, reason }, `${damage}; ${RECOVERY_ADVICE}`);
+}

@@ -4,7 +4,7 @@ import { decode, encode, fixed, struct, text, u8, u16 } from '../../crypto/encod
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { FrameChain, HEAD, isZero, MAX_FRAME, TAIL, wasNeverWritten } from './frames.js';
-import { fileOperation, type LogError, RECOVERY_ADVICE, throwLogError } from './log-error.js';
+import { fileOperation, type LogError, throwDamagedLog, throwLogError } from './log-error.js';
 
 /** The version of the file format. Other versions are refused. */
 const FORMAT_VERSION = 1;
@@ -128,10 +128,10 @@ export class LogFile {
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
       const size = await fileOperation(path, 'stat', () => file.size());
-      const chain = new FrameChain(MAGIC);
-      const first = await LogFile.#readHeader(path, file, size, chain, identity);
+      const reader = new LogReader(path, file, size);
+      await reader.readHeader(identity);
       await checkNotedLength(fs, path, size);
-      const end = await readFrames(path, file, size, chain, first, onRecord);
+      const end = await reader.readRecords(onRecord);
       const dropped = end < size ? { offset: end, bytes: size - end } : null;
       if (dropped) await fileOperation(path, 'truncate', () => file.truncate(end));
       await removeNotedLength(fs, path);
@@ -140,7 +140,7 @@ export class LogFile {
       await fileOperation(path, 'fsync', () => file.sync());
       // The same holds for the file's name, if that process was killed just after a rename.
       await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
-      return { log: new LogFile(fs, path, identity, file, chain, end), dropped };
+      return { log: new LogFile(fs, path, identity, file, reader.chain, end), dropped };
     } catch (error) {
       await file.close();
       throw error;
@@ -157,9 +157,9 @@ export class LogFile {
     const file = await fileOperation(path, 'open', () => fs.open(path, 'existing'));
     try {
       const size = await fileOperation(path, 'stat', () => file.size());
-      const chain = new FrameChain(MAGIC);
-      const first = await LogFile.#readHeader(path, file, size, chain, identity);
-      await readFrames(path, file, size, chain, first, onRecord);
+      const reader = new LogReader(path, file, size);
+      await reader.readHeader(identity);
+      await reader.readRecords(onRecord);
     } finally {
       await file.close();
     }
@@ -212,14 +212,11 @@ export class LogFile {
    * @throws {@link LogError} `LOG_CORRUPT` or `LOG_FAILED`
    */
   async *records(from: number): AsyncIterable<Uint8Array> {
-    const { path, file, end } = this;
-    const chain = new FrameChain(MAGIC);
-    for (let offset = await LogFile.#readHeader(path, file, end, chain, this.identity); offset < end; ) {
-      const record = await readFrame(path, file, end, chain, offset);
-      if (!record) throwNoRecord(path, offset);
+    const reader = new LogReader(this.path, this.file, this.end);
+    await reader.readHeader(this.identity);
+    for (let { offset } = reader; offset < reader.size; offset = reader.offset) {
+      const record = (await reader.next()) ?? throwNoRecord(this.path, offset);
       if (offset >= from) yield record;
-      chain.advance(record);
-      offset += HEAD + record.length + TAIL;
     }
   }
 
@@ -304,45 +301,72 @@ export class LogFile {
       throw error;
     }
   }
+}
 
-  /**
-   * Verifies the header against the identity, and returns the offset of the first record. A header is never
-   * torn, because files are created atomically.
-   */
-  static async #readHeader(
-    path: string,
-    file: OpenFile,
-    size: number,
-    chain: FrameChain,
-    identity: LogIdentity,
-  ): Promise<number> {
+/** Reads the frames in the first `size` bytes of a file in order, and verifies their checksums. */
+class LogReader {
+  readonly chain = new FrameChain(MAGIC);
+  /** The offset of the next frame. */
+  offset = MAGIC.length;
+
+  constructor(
+    private readonly path: string,
+    private readonly file: OpenFile,
+    readonly size: number,
+  ) {}
+
+  /** Verifies the header against the identity. A header is never torn, because files are created atomically. */
+  async readHeader(identity: LogIdentity): Promise<void> {
+    const { path, file, size } = this;
     const foreign = (what: string): never =>
       throwLogError({ code: 'LOG_FOREIGN', path, what }, `this is not the log of ${identity.bank}: ${what}`);
     const magic = new Uint8Array(MAGIC.length);
     await fileOperation(path, 'read', () => file.read(magic, 0));
     // A failed copy or a full disk can leave an empty file, whose owner is then unknown.
-    if (isZero(magic))
-      throwLogError(
-        { code: 'LOG_CORRUPT', path, offset: 0, reason: 'empty' },
-        `the file is empty; ${RECOVERY_ADVICE}`,
-      );
+    if (isZero(magic)) throwDamagedLog(path, 0, 'empty', 'the file is empty');
     if (size < MAGIC.length && equalBytes(magic.subarray(0, size), MAGIC.subarray(0, size)))
       throwTruncated(path, size, 'within its header');
     if (!equalBytes(magic, MAGIC)) foreign('wrong magic number');
-    const header = await readFrame(path, file, size, chain, MAGIC.length);
+    const header = await this.next();
     if (!header || header.length > MAX_HEADER)
-      return throwLogError(
-        { code: 'LOG_CORRUPT', path, offset: MAGIC.length, reason: 'header' },
-        `its header is incomplete; ${RECOVERY_ADVICE}`,
-      );
+      return throwDamagedLog(path, MAGIC.length, 'header', 'its header is incomplete');
     const version = (header[0]! << 8) | header[1]!;
     if (version !== FORMAT_VERSION) foreign(`format version ${version}`);
     const found = unlessRefused(() => decode(headerCodec, header)) ?? foreign('header');
     if (!equalBytes(found.consortiumId, identity.consortiumId)) foreign('it belongs to another consortium');
     if (found.bank !== identity.bank) foreign(`it belongs to ${JSON.stringify(found.bank)}`);
     if (!equalBytes(header, encodeHeader(identity))) foreign('it is another kind of file');
-    chain.advance(header);
-    return MAGIC.length + HEAD + header.length + TAIL;
+  }
+
+  /** Passes each remaining whole record to `onRecord`, and returns the offset after the last. */
+  async readRecords(onRecord: (record: Uint8Array, offset: number) => void): Promise<number> {
+    for (let { offset } = this; ; offset = this.offset) {
+      const record = await this.next();
+      if (!record) return offset;
+      onRecord(record, offset);
+    }
+  }
+
+  /** Returns the next record, or null at the end of the file or at a torn last frame. */
+  async next(): Promise<Uint8Array | null> {
+    const { path, file, size, chain, offset } = this;
+    const corrupt = (reason: string): never =>
+      throwDamagedLog(path, offset, reason, `the record at byte ${offset} is damaged`);
+    const read = async (position: number, length: number): Promise<Uint8Array> =>
+      (await readExactly(path, file, position, length)) ??
+      corrupt('the file became shorter while it was read');
+    if (size - offset < HEAD) return null;
+    const length = chain.lengthIn(await read(offset, HEAD));
+    if (length === null) return (await isZeroFrom(path, file, offset, size)) ? null : corrupt('length');
+    const after = offset + HEAD + length + TAIL;
+    if (after > size) return null;
+    const body = await read(offset + HEAD, length + TAIL);
+    const record = body.subarray(0, length);
+    if (!chain.accepts(record, body.subarray(length)))
+      return after === size && wasNeverWritten(body, offset + HEAD) ? null : corrupt('content');
+    chain.advance(record);
+    this.offset = after;
+    return record;
   }
 }
 
@@ -371,10 +395,7 @@ function removeNotedLength(fs: FileSystem, path: string): Promise<void> {
 
 /** Throws `LOG_CORRUPT` for a file that has lost durable records at its end. */
 export function throwTruncated(path: string, offset: number, how: string): never {
-  return throwLogError(
-    { code: 'LOG_CORRUPT', path, offset, reason: 'truncated' },
-    `the file was truncated ${how}; ${RECOVERY_ADVICE}`,
-  );
+  return throwDamagedLog(path, offset, 'truncated', `the file was truncated ${how}`);
 }
 
 function throwNoRecord(path: string, offset: number): never {
@@ -385,33 +406,6 @@ function throwNoRecord(path: string, offset: number): never {
 async function readExactly(path: string, file: OpenFile, position: number, length: number) {
   const bytes = new Uint8Array(length);
   return (await fileOperation(path, 'read', () => file.read(bytes, position))) === length ? bytes : null;
-}
-
-/** Returns the record in the frame at `offset`, or null at the end of the file or at a torn last frame. */
-async function readFrame(
-  path: string,
-  file: OpenFile,
-  size: number,
-  chain: FrameChain,
-  offset: number,
-): Promise<Uint8Array | null> {
-  const corrupt = (reason: string): never =>
-    throwLogError(
-      { code: 'LOG_CORRUPT', path, offset, reason },
-      `the record at byte ${offset} is damaged; ${RECOVERY_ADVICE}`,
-    );
-  const read = async (position: number, length: number): Promise<Uint8Array> =>
-    (await readExactly(path, file, position, length)) ?? corrupt('the file became shorter while it was read');
-  if (size - offset < HEAD) return null;
-  const length = chain.lengthIn(await read(offset, HEAD));
-  if (length === null) return (await isZeroFrom(path, file, offset, size)) ? null : corrupt('length');
-  const after = offset + HEAD + length + TAIL;
-  if (after > size) return null;
-  const body = await read(offset + HEAD, length + TAIL);
-  const record = body.subarray(0, length);
-  if (chain.accepts(record, body.subarray(length))) return record;
-  if (after === size && wasNeverWritten(body, offset + HEAD)) return null;
-  return corrupt('content');
 }
 
 async function isZeroFrom(path: string, file: OpenFile, offset: number, size: number): Promise<boolean> {
@@ -434,24 +428,5 @@ async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, positio
         'nothing was written',
       );
     written += count;
-  }
-}
-
-/** Passes each whole record from the offset `first` to `onRecord`, and returns the offset after the last. */
-async function readFrames(
-  path: string,
-  file: OpenFile,
-  size: number,
-  chain: FrameChain,
-  first: number,
-  onRecord: (record: Uint8Array, offset: number) => void,
-): Promise<number> {
-  let end = first;
-  for (;;) {
-    const record = await readFrame(path, file, size, chain, end);
-    if (!record) return end;
-    onRecord(record, end);
-    chain.advance(record);
-    end += HEAD + record.length + TAIL;
   }
 }

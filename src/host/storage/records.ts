@@ -1,7 +1,7 @@
 import { chainCodec, checkpointsCodec } from '../../consortium/manifest/chain.js';
 import { bytes, list, struct, u53, union } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { RECOVERY_ADVICE, throwLogError } from './log-error.js';
+import { throwDamagedLog } from './log-error.js';
 
 const MAX_ENTRY = 1 << 29;
 /** The maximum number of entries in a record. */
@@ -60,8 +60,5 @@ export function decodeOrCorrupt(path: string, offset: number, read: () => void):
 
 /** Throws `LOG_CORRUPT` for a record whose checksum is valid but whose content is not. */
 export function throwCorrupt(path: string, offset: number, reason: string): never {
-  return throwLogError(
-    { code: 'LOG_CORRUPT', path, offset, reason },
-    `the record at byte ${offset} is invalid (${reason}); ${RECOVERY_ADVICE}`,
-  );
+  return throwDamagedLog(path, offset, reason, `the record at byte ${offset} is invalid (${reason})`);
 }
