@@ -103,28 +103,19 @@ export function keystoreOpener(
     }
     const password = known.password ?? (await findPassword(passwordFile, terminal));
     if (!passwordFile) known.password = password;
-    return decryptSecrets(file, { password, maxKdfCost }, bls, terminal);
+    const json = readJson(file);
+    const clearProgress = terminal?.showProgress('opening the keystore');
+    try {
+      const limits = maxKdfCost === undefined ? {} : { maxCost: maxKdfCost };
+      return await openBankKeystoreWith(nodeKeyDerivation, json, password, bls, limits);
+    } catch (error) {
+      rethrowUnsupportedVersion(file, error);
+      if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
+      throw error;
+    } finally {
+      clearProgress?.();
+    }
   };
-}
-
-async function decryptSecrets(
-  file: string,
-  { password, maxKdfCost }: { readonly password: string; readonly maxKdfCost: number | undefined },
-  bls: Bls,
-  terminal?: KeystoreTerminal,
-): Promise<BankSecrets> {
-  const json = readJson(file);
-  const clearProgress = terminal?.showProgress('opening the keystore');
-  try {
-    const limits = maxKdfCost === undefined ? {} : { maxCost: maxKdfCost };
-    return await openBankKeystoreWith(nodeKeyDerivation, json, password, bls, limits);
-  } catch (error) {
-    rethrowUnsupportedVersion(file, error);
-    if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
-    throw error;
-  } finally {
-    clearProgress?.();
-  }
 }
 
 /**

@@ -8,6 +8,7 @@ import { eraseBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
+import { getOrInsert } from '../../data/maps.js';
 
 /** The errors of a {@link Token}. */
 export type TokenError =
@@ -142,17 +143,13 @@ function tokenOperation<T>(operation: string, action: () => T): T {
  */
 const libraries = new Map<string, Library>();
 
-function loadLibrary(module: string, create: () => Library): Library {
-  const known = libraries.get(module);
-  if (known) return known;
-  const library = create();
+function loadLibrary(module: string, library: Library): Library {
   library.load(module);
   try {
     library.C_Initialize({ flags: CKF.osLocking });
   } catch (error) {
     if (reasonOf(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error;
   }
-  libraries.set(module, library);
   return library;
 }
 
@@ -214,7 +211,8 @@ export class Token {
     const { default: binding } = (await import(PACKAGE).catch((cause) =>
       fail({ code: 'TOKEN_PACKAGE_MISSING', install: INSTALL }, `a token needs a package: ${INSTALL}`, cause),
     )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
-    const library = tokenOperation('load its library', () => loadLibrary(module, () => new binding.PKCS11()));
+    const load = () => loadLibrary(module, new binding.PKCS11());
+    const library = tokenOperation('load its library', () => getOrInsert(libraries, module, load));
     return tokenOperation('log in', () => {
       const slots = library
         .C_GetSlotList(true)

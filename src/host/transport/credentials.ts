@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Hello, helloFrame } from './link.js';
 import { endorseLink, verifyLinkEndorsement } from './link-endorsement.js';
 import { badOption, linkError } from './link-error.js';
@@ -71,11 +72,7 @@ export class Credentials {
     if (expected === undefined ? endorsed.bank === this.self : endorsed.bank !== expected)
       return 'wrong-bank';
     if (Date.now() >= endorsed.expires) return 'expired';
-    return {
-      bank: endorsed.bank,
-      expires: endorsed.expires,
-      incarnation: Buffer.from(incarnation).toString('hex'),
-    };
+    return { bank: endorsed.bank, expires: endorsed.expires, incarnation: toHex(incarnation) };
   }
 
   #endorse(key: Uint8Array): Uint8Array {

@@ -1,3 +1,4 @@
+import { countOccurrences } from '../../data/maps.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import type { Accept, Caller, ConnectionProvider, InboundConnection } from './connection-provider.js';
 import type { LinkLimits } from './limits.js';
@@ -124,8 +125,7 @@ export class SharedPort {
    * idle connections lock every bank out.
    */
   #evictOne(): void {
-    const counts = new Map<string, number>();
-    for (const { host } of this.#pending) counts.set(host, (counts.get(host) ?? 0) + 1);
+    const counts = countOccurrences(Array.from(this.#pending, ({ host }) => host));
     const more = (a: PendingHandshake, b: PendingHandshake) =>
       counts.get(b.host)! > counts.get(a.host)! ? b : a;
     [...this.#pending].reduce(more).refuse('crowded');
