@@ -87,18 +87,10 @@ export function parseTranscript(json: string, file: string): Transcript {
  * Returns the head of the transcript's hash chain after a step. The step's contributor signs this head, which
  * covers the terms and all steps so far.
  */
-export const headAfter = (head: Uint8Array, step: Step): Uint8Array =>
-  hash(
-    'ceremony',
-    head,
-    utf8(
-      JSON.stringify([
-        ...('bank' in step ? ['bank', step.bank] : ['beacon', step.beacon]),
-        step.file,
-        step.record,
-      ]),
-    ),
-  );
+export function headAfter(head: Uint8Array, step: Step): Uint8Array {
+  const origin = 'bank' in step ? ['bank', step.bank] : ['beacon', step.beacon];
+  return hash('ceremony', head, utf8(JSON.stringify([...origin, step.file, step.record])));
+}
 
 /** Derives the seed, in hex, of the public contribution that closes a phase. */
 export const beaconSeed = (head: Uint8Array, phase: 1 | 2, beacon: string): string =>
@@ -140,19 +132,9 @@ export function validateTranscript(transcript: Transcript): CeremonyState {
   for (const what of ['id', 'identity'] as const)
     if (new Set(banks.map((bank) => bank[what])).size < banks.length)
       invalid(0, `two banks have the same ${what}`);
-  const id = hash(
-    'ceremony',
-    utf8(
-      JSON.stringify([
-        version,
-        practice,
-        circuit,
-        nonce,
-        beaconSource,
-        banks.map((bank) => [bank.id, bank.identity]),
-      ]),
-    ),
-  );
+  const roster = banks.map((bank) => [bank.id, bank.identity]);
+  const terms = [version, practice, circuit, nonce, beaconSource, roster];
+  const id = hash('ceremony', utf8(JSON.stringify(terms)));
   const needed = Math.floor((banks.length - 1) / 3) + 1;
   const phases: Record<1 | 2, NumberedStep[]> = { 1: [], 2: [] };
   let open: CeremonyState['open'] = 1;
