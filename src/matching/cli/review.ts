@@ -190,20 +190,15 @@ function routesOf(state: StateFolder, onFinish: () => void): HttpRoute[] {
     setImmediate(onFinish);
   };
   const headers = { 'content-type': 'text/html; charset=utf-8', 'content-security-policy': policy };
+  const view = inTurn(queryShape, async (query) => ({
+    ...(await reviewOf(query.party)).view(query),
+    choices,
+  }));
+  const decide = inTurn(decisionShape, async (input) => (await reviewOf(input.party)).decide(input));
   return [
     ['GET', '/', 'loopback', () => ({ status: 200, headers, body })],
-    [
-      'POST',
-      '/view',
-      'token',
-      inTurn(queryShape, async (query) => ({ ...(await reviewOf(query.party)).view(query), choices })),
-    ],
-    [
-      'POST',
-      '/decide',
-      'token',
-      inTurn(decisionShape, async (input) => (await reviewOf(input.party)).decide(input)),
-    ],
+    ['POST', '/view', 'token', view],
+    ['POST', '/decide', 'token', decide],
     ['POST', '/finish', 'token', inTurn(v.object({}), finish)],
   ];
 }

@@ -11,6 +11,7 @@ import { compareValues } from '../../data/resolve/field-claims.js';
 import type { Value } from '../../data/schema/value.js';
 import type { ItemBreak } from './book/types.js';
 import { toleratedTotals } from './matcher/match-rows.js';
+import { valuesOf } from './rows.js';
 import type { PairOutcome, ReconciledTotal, SharedRow } from './types.js';
 
 /** The proof for one account: `ours − theirs = open.ours − open.theirs + accepted`. */
@@ -43,8 +44,7 @@ export function differenceOf(
   paired: Pick<ItemBreak, 'ours' | 'theirs' | 'differences'>,
 ): bigint | null {
   if (rules.currency !== null && paired.differences.includes(rules.currency)) return null;
-  const ours = paired.ours.map(({ values }) => values);
-  return totalOf(rules, ours) - totalOf(rules, paired.theirs);
+  return totalOf(rules, valuesOf(paired.ours)) - totalOf(rules, paired.theirs);
 }
 
 /** Returns the sum of the magnitudes of the differences that tolerances accepted in some results, by currency. */

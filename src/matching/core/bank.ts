@@ -61,8 +61,7 @@ export class MatchingBank {
 
   /** Whether some pair is still at work on the latest reading, so that it is too early to report on it. */
   get isBusy(): boolean {
-    for (const chain of this.#chains.values()) if (chain.isBusy) return true;
-    return false;
+    return [...this.#chains.values()].some(({ isBusy }) => isBusy);
   }
 
   /** Handles inputs in one transaction of the store. A peer cannot make it throw. */

@@ -85,7 +85,7 @@ export function actionRows(
 ): BothSides<SharedRow[]> {
   const shared = (rows: readonly SharedRow[]) =>
     rows.map((row) => sharedRow(rules, row, side)).sort(compareRows);
-  return bothSides(side, shared(ours.map(({ values }) => values)), shared(theirs));
+  return bothSides(side, shared(valuesOf(ours)), shared(theirs));
 }
 
 /** Looks up the rows of a match or a proposal, and turns them to this bank's orientation. */
@@ -131,7 +131,7 @@ export class RowLocator {
 
   /** Returns the index at which the next copy of a row would be, and counts that copy in `counts`. */
   #next(side: Side, row: SharedRow, counts: Map<number, number>): number {
-    const start = startOf(this.rows[side], row);
+    const start = partitionPoint(this.rows[side], (each) => compareRows(each, row) < 0);
     const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
     counts.set(start, before + 1);
     return start + before;
@@ -142,7 +142,5 @@ export class RowLocator {
   }
 }
 
-/** Returns the first index in a sorted list whose row is not below `row`. */
-function startOf(rows: readonly SharedRow[], row: SharedRow): number {
-  return partitionPoint(rows, (each) => compareRows(each, row) < 0);
-}
+/** Returns the values of each row. */
+export const valuesOf = (rows: readonly BookRow[]): SharedRow[] => rows.map(({ values }) => values);

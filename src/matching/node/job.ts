@@ -14,14 +14,14 @@ import type {
   StopCondition,
   Tick,
 } from '../../node/service/job.js';
-import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { cronSchedule } from '../../node/service/schedule.js';
 import { BankStore, type LogState } from '../../node/storage/store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { usageError } from '../../system/errors.js';
 import type { SqliteBookStore } from './book-store.js';
 import { ManifestChange } from './manifest-change.js';
-import type { PeriodSummary } from './period-folder.js';
+import { manifestsOf, type PeriodSummary } from './period-folder.js';
 import { NodePeriods } from './periods.js';
 import { periodsPanel } from './periods-panel.js';
 import { openBookStore } from './store.js';
@@ -156,11 +156,7 @@ export class MatchingJob implements MainJob {
   expectCanFollow(consortium: ConsortiumConfiguration, successor: Manifest): void {
     expectMatchingManifest(successor);
     // A result names its manifest by id alone, so an id must not come back with retired keys.
-    if (
-      configurationsUpTo(consortium).some(({ manifest }) =>
-        equalBytes(manifest.consortiumId, successor.consortiumId),
-      )
-    )
+    if (manifestsOf(consortium).some(({ consortiumId }) => equalBytes(consortiumId, successor.consortiumId)))
       usageError('the consortium has already run under this manifest');
   }
 

@@ -6,7 +6,7 @@ import { epochFolder, epochFolders } from '../../node/ledger/files.js';
 import { bankError } from '../../node/service/bank-error.js';
 import { expectNumberOf, type HandleContext } from '../../node/service/handle.js';
 import type { NodeSetup } from '../../node/service/job.js';
-import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { asInput, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readInput } from '../../system/input.js';
@@ -14,13 +14,10 @@ import { checkPairResult } from '../core/pair/document.js';
 import { issueMatchReceipt } from '../core/receipt.js';
 import { findMatch, MAX_PROOFS_BYTES, PROOFS_FILE } from '../report/proofs-file.js';
 import type { MatchingJob } from './job.js';
-import { configurationOf, readPeriodSummary } from './period-folder.js';
+import { configurationOf, manifestsOf, readPeriodSummary } from './period-folder.js';
 import type { PeriodCalls, PeriodResult } from './period-types.js';
 import { readRows } from './rows-file.js';
 import { confirmExport } from './store.js';
-
-const manifestsOf = (latest: ConsortiumConfiguration) =>
-  configurationsUpTo(latest).map(({ manifest }) => manifest);
 
 /** Returns the `periods` of a bank. */
 export function periodCalls(bank: HandleContext): PeriodCalls {

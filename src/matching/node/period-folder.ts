@@ -150,3 +150,7 @@ export function readingFiles(
     [PERIOD_FILE, jsonText(summary)],
   ]);
 }
+
+/** Returns all manifests up to that of a configuration, oldest first. */
+export const manifestsOf = (latest: ConsortiumConfiguration) =>
+  configurationsUpTo(latest).map(({ manifest }) => manifest);

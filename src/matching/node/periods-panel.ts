@@ -13,7 +13,7 @@ import {
 } from '../../node/operator/panel.js';
 import type { ResultReader } from '../../node/operator/result-reader.js';
 import { EPOCHS_PER_PAGE, pager, peersSection, tile } from '../../node/operator/view.js';
-import { type ConsortiumConfiguration, configurationsUpTo } from '../../node/service/reconfiguration.js';
+import type { ConsortiumConfiguration } from '../../node/service/reconfiguration.js';
 import { type Html, html } from '../../report/html/html.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { grouped } from '../../report/text/numbers.js';
@@ -21,7 +21,7 @@ import { existsSync } from '../../system/files.js';
 import { PAIR_PROBLEMS, type PairStatus } from '../core/pair/chain.js';
 import { PARTY_FILES } from '../report/party-files.js';
 import { VERDICT_WORDS } from '../report/verdict-words.js';
-import { readPeriodSummary } from './period-folder.js';
+import { manifestsOf, readPeriodSummary } from './period-folder.js';
 import type { NodePeriods } from './periods.js';
 
 /** The state of the matching job. */
@@ -59,7 +59,7 @@ export const periodFiles = (schemas: readonly Schema[]): string[] =>
   Object.keys(PARTY_FILES).filter((file) => !(UNMASKED.includes(file) && schemas.some(hasSensitive)));
 
 const servedFiles = ({ consortium }: JobStatus): string[] =>
-  periodFiles(configurationsUpTo(consortium).map(({ manifest }) => manifest.schema));
+  periodFiles(manifestsOf(consortium).map(({ schema }) => schema));
 
 /** Describes the current reading, in a sentence that changes only with its phase. */
 const describePeriod = ({ epoch, periods }: PeriodStatus): string =>

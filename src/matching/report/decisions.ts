@@ -3,7 +3,7 @@
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
 import { totalOf } from '../core/balance-proof.js';
 import type { Clearing, RowsOfPair, StandingMatch } from '../core/book/types.js';
-import { rowText } from '../core/rows.js';
+import { rowText, valuesOf } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
 import { maskedAmount, maskedCell } from './party-period.js';
 
@@ -11,13 +11,8 @@ import { maskedAmount, maskedCell } from './party-period.js';
 export type Closing = StandingMatch | Clearing;
 
 /** Returns the values of both banks' rows. */
-export const allRows = ({
-  ours,
-  theirs = [],
-}: Pick<RowsOfPair, 'ours'> & Partial<RowsOfPair>): SharedRow[] => [
-  ...ours.map(({ values }) => values),
-  ...theirs,
-];
+export const allRows = (rows: RowsOfPair | Clearing): SharedRow[] =>
+  valuesOf(rows.ours).concat('theirs' in rows ? rows.theirs : []);
 
 /** Returns whether a row shows a text, in either case. It searches the masked values, so it confirms no guess. */
 export function showsText(rules: MatchingRules, rows: readonly SharedRow[], text: string): boolean {
@@ -69,7 +64,7 @@ export function obstacleToMatch(rules: MatchingRules, rows: RowsOfPair): string 
 
 /** Describes the total amount of each bank's rows, and their difference. */
 export function totalsText(rules: MatchingRules, rows: RowsOfPair, names = ['ours', 'theirs']): string {
-  const own = totalOf(rules, allRows({ ours: rows.ours }));
+  const own = totalOf(rules, valuesOf(rows.ours));
   const other = totalOf(rules, rows.theirs);
   const currency = allRows(rows)[0]?.[rules.currency ?? -1] ?? null;
   const shown = (amount: bigint) => maskedAmount(rules, amount, currency);

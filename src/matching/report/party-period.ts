@@ -11,7 +11,7 @@ import { differenceOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import { BREAK_KINDS, type ItemBreak, type StatementGap } from '../core/book/types.js';
 import { judgeBook, type VerdictScope } from '../core/book/verdict.js';
-import { otherSide, sharedRow } from '../core/rows.js';
+import { otherSide, sharedRow, valuesOf } from '../core/rows.js';
 import type { MatchName, PairOutcome, SharedRow } from '../core/types.js';
 import { countParty, type RuledOutcome } from './counts.js';
 
@@ -83,11 +83,9 @@ function latestDay({ date }: MatchingRules, outcomes: PairOutcome[], breaks: rea
     day !== null && day >= (row[date] as bigint) ? day : (row[date] as bigint);
   const latestOf = (lists: (readonly SharedRow[])[]) =>
     lists.reduce<bigint | null>((day, rows) => rows.reduce(later, day), null);
-  const own = [breaks.flatMap(valuesOf), ...outcomes.map(({ rows, side }) => rows[side])];
+  const own = [breaks.flatMap(({ ours }) => valuesOf(ours)), ...outcomes.map(({ rows, side }) => rows[side])];
   return latestOf(own) ?? latestOf(breaks.map(({ theirs }) => theirs)) ?? 0n;
 }
-
-const valuesOf = ({ ours }: PairedRows): SharedRow[] => ours.map(({ values }) => values);
 
 /** Returns the names of the fields in which some rows differ. */
 export const differingFields = ({ fields }: MatchingRules, { differences }: PairedRows): string[] =>
@@ -118,7 +116,7 @@ export const hasAges = ({ date, fields }: MatchingRules): boolean =>
 function agedBreaks(rules: MatchingRules, breaks: readonly ShownBreak[], today: bigint) {
   const ageOf = (row: SharedRow): number => Number(today - (row[rules.date!] as bigint));
   const aged = breaks.map((each) => {
-    const rows = [...valuesOf(each), ...each.theirs];
+    const rows = [...valuesOf(each.ours), ...each.theirs];
     const age = hasAges(rules) ? rows.reduce((most, row) => Math.max(most, ageOf(row)), 0) : null;
     return { ...each, age, rank: SHOWN_KINDS.indexOf(each.kind), size: abs(differenceOf(rules, each) ?? 0n) };
   });

@@ -8,6 +8,7 @@ import { STYLE } from '../../report/html/style.js';
 import { counted, grouped } from '../../report/text/numbers.js';
 import { totalOf } from '../core/balance-proof.js';
 import type { RowsOfPair } from '../core/book/types.js';
+import { valuesOf } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
 import { allRows, matchGroup, totalsText } from './decisions.js';
 import { maskedCell, maskedRole } from './party-period.js';
@@ -144,7 +145,7 @@ const namesOf = ({ rules, party }: ReviewView, { counterparty }: Entry): string[
 function comparison(view: ReviewView, entry: Entry): Html {
   const { rules } = view;
   const names = namesOf(view, entry);
-  const sides = [allRows({ ours: entry.ours }), entry.theirs];
+  const sides = [valuesOf(entry.ours), entry.theirs];
   const lines = filledFields(rules, sides.flat()).map((field) => {
     const isMarked = differs(rules, sides, field);
     const cell = (rows: readonly SharedRow[]): Html => {

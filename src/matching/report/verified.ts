@@ -8,7 +8,7 @@ import { DRY_RUN_FACT, type Fact } from '../../report/text/facts.js';
 import { neutralise } from '../../report/text/formats.js';
 import { grouped } from '../../report/text/numbers.js';
 import { checkPairResult, type VerifiedPairResult } from '../core/pair/document.js';
-import { checkMatchReceipt, type MatchReceiptDocument } from '../core/receipt.js';
+import { checkMatchReceipt, type MatchReceiptDocument, type VerifiedMatchReceipt } from '../core/receipt.js';
 
 /** A verified document, as JSON and as facts for the terminal. */
 export interface Description {
@@ -19,10 +19,7 @@ export interface Description {
   readonly facts: readonly Fact[];
 }
 
-type Heading = Pick<
-  VerifiedPairResult,
-  'consortiumId' | 'period' | 'day' | 'days' | 'dryRun' | 'retiredKeys'
->;
+type Heading = VerifiedPairResult | VerifiedMatchReceipt;
 
 const manifestOf = (manifests: readonly Manifest[], { consortiumId }: Heading): Manifest =>
   manifests.find((each) => toHex(each.consortiumId) === consortiumId)!;

@@ -5,6 +5,7 @@
  */
 
 import { expectVersion } from '../../../crypto/encoding/versions.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { findMentions } from '../matcher/mentions.js';
 import { sideOf } from '../rows.js';
@@ -94,9 +95,8 @@ export class Book {
 
   pairWith(counterparty: string): PairBook {
     const { rules, bank, store } = this;
-    if (!this.#pairs.has(counterparty))
-      this.#pairs.set(counterparty, new PairBook(rules, counterparty, sideOf(bank, counterparty), store));
-    return this.#pairs.get(counterparty)!;
+    const side = sideOf(bank, counterparty);
+    return getOrInsert(this.#pairs, counterparty, () => new PairBook(rules, counterparty, side, store));
   }
 
   /** Like {@link pairWith}, for a caller that is about to change that part. */

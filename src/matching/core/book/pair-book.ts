@@ -14,6 +14,7 @@ import {
   RowLocator,
   rowText,
   type Side,
+  valuesOf,
 } from '../rows.js';
 import type {
   BookRow,
@@ -26,7 +27,6 @@ import type {
   PeriodTerms,
   ReconciledTotal,
   Restrictions,
-  SharedRow,
   Withdrawal,
 } from '../types.js';
 import { isSameRow } from './import.js';
@@ -85,7 +85,6 @@ const keyOf = ({ period, leaf }: MatchName): string => `${period}/${leaf}`;
 const nameOf = ({ period, leaf }: MatchName): MatchName => ({ period, leaf });
 const byName = (a: MatchName, b: MatchName): number => a.period - b.period || a.leaf - b.leaf;
 const byOrder = (a: Item, b: Item): number => a.order - b.order;
-const valuesOf = (rows: readonly BookRow[]): SharedRow[] => rows.map(({ values }) => values);
 
 function* standingMatches(rules: MatchingRules, outcome: PairOutcome): Generator<[string, StandingMatch]> {
   const { period, days, side } = outcome;

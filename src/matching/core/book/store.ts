@@ -1,5 +1,7 @@
 /** The storage of a bank's book and of its pairs' chains. It is the only part in which memory and disk differ. */
 
+import { getOrInsert } from '../../../data/maps.js';
+
 /** Values by key, in no particular order. A value is plain data, and nobody modifies one that was set or returned. */
 export interface Table<T> {
   get(key: string): T | undefined;
@@ -47,8 +49,7 @@ export class MemoryBookStore implements BookStore {
   readonly tables = new Map<string, MemoryTable<unknown>>();
 
   table<T>(name: string): Table<T> {
-    if (!this.tables.has(name)) this.tables.set(name, new MemoryTable());
-    return this.tables.get(name) as MemoryTable<T>;
+    return getOrInsert(this.tables, name, () => new MemoryTable()) as MemoryTable<T>;
   }
 
   transaction<T>(write: () => T): T {

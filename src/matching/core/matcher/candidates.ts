@@ -1,7 +1,7 @@
 /** The bookkeeping that all passes share: which rows are still open, and which of them are interchangeable. */
 
 import type { Pass } from '../../../data/matching-rules/rules.js';
-import { pick, type Side } from '../rows.js';
+import { mapSides, pick, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
 import type { BothSides, IndexedMatch, PairMatches, SharedRow } from '../types.js';
 
@@ -143,7 +143,5 @@ export const hasBothSides = (items: readonly { readonly side: Side }[]): boolean
   items.some(({ side }) => side !== items[0]!.side);
 
 /** Separates the items of the two parties. */
-export const bySide = <Item extends { readonly side: Side }>(items: readonly Item[]): BothSides<Item[]> => ({
-  first: items.filter(({ side }) => side === 'first'),
-  second: items.filter(({ side }) => side === 'second'),
-});
+export const bySide = <Item extends { readonly side: Side }>(items: readonly Item[]): BothSides<Item[]> =>
+  mapSides((side) => items.filter((item) => item.side === side));

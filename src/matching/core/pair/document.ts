@@ -102,11 +102,7 @@ interface OpenedResult {
 
 const name = nullable(text(2 ** 20, 'name'));
 const digits = restricted(text(128, 'total'), 'total', (each) => /^(0|-?[1-9]\d*)$/.test(each));
-const total = mapped(
-  digits,
-  (each: bigint) => `${each}`,
-  (each) => BigInt(each),
-);
+const total = mapped(digits, (each: bigint) => `${each}`, BigInt);
 const totals = list(
   struct<ReconciledTotal>({ account: name, currency: name, ours: total, theirs: total }),
   2 ** 24,

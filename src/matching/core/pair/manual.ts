@@ -6,7 +6,7 @@ import { hash } from '../../../crypto/hashes/hash.js';
 import { countOccurrences, takeOccurrence } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { sharedRowCodec } from '../exchange/row-codec.js';
-import { compareRows } from '../rows.js';
+import { compareRows, SIDES } from '../rows.js';
 import type { ManualMatch } from '../types.js';
 import { BODY_SIZE } from './body.js';
 
@@ -21,13 +21,9 @@ export interface ListedAction {
 
 /** Returns the actions to list, in the order of their digests. A digest does not depend on the order of the rows. */
 export function listActions(rules: MatchingRules, actions: readonly ManualMatch[]): ListedAction[] {
-  const digestOf = ({ first, second }: ManualMatch): Uint8Array => {
+  const digestOf = (action: ManualMatch): Uint8Array => {
     const rows = list(sharedRowCodec(rules), BODY_SIZE, 'rows');
-    return hash(
-      'pair-manual',
-      encode(rows, first.toSorted(compareRows)),
-      encode(rows, second.toSorted(compareRows)),
-    );
+    return hash('pair-manual', ...SIDES.map((side) => encode(rows, action[side].toSorted(compareRows))));
   };
   return actions
     .map((action) => ({ action, digest: digestOf(action) }))
