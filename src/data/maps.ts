@@ -11,6 +11,13 @@ export function getOrInsert<K, V>(map: KeyValueStore<K, V>, key: K, create: () =
   return map.get(key) as V;
 }
 
+/** Groups items by a key, in the order in which they occur. Node.js 20 lacks `Map.groupBy`. */
+export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
+  const groups = new Map<K, T[]>();
+  for (const item of items) getOrInsert(groups, keyOf(item), () => []).push(item);
+  return groups;
+}
+
 /** Counts how often each item occurs. The map lists the items in the order in which they first occur. */
 export function countOccurrences<T>(items: Iterable<T>): Map<T, number> {
   const counts = new Map<T, number>();

@@ -91,6 +91,14 @@ const rowMarks = (marks, row) => ({
   },
 });
 
+/** Returns an axis of a stacked bar chart, without grid lines. `ticks` has further options for its labels. */
+const stackedAxis = (ticks) => ({
+  stacked: true,
+  border: { display: false },
+  grid: { display: false },
+  ticks: { color: colour('soft'), ...ticks },
+});
+
 /** Returns an axis with faint grid lines. */
 const faintAxis = (callback, ticks) => gridAxis(callback, ticks, faded('line', 0.8));
 
@@ -255,19 +263,11 @@ function keys({ bars, parts }) {
       indexAxis: 'y',
       scales: {
         x: {
-          stacked: true,
+          ...stackedAxis({ callback: (value) => `${value} %`, maxRotation: 0, padding: 4 }),
           min: 0,
           max: 100,
-          border: { display: false },
-          grid: { display: false },
-          ticks: { color: colour('soft'), callback: (value) => `${value} %`, maxRotation: 0, padding: 4 },
         },
-        y: {
-          stacked: true,
-          border: { display: false },
-          grid: { display: false },
-          ticks: { color: colour('soft') },
-        },
+        y: stackedAxis(),
       },
       plugins: { tooltip: tooltip(({ texts }, i) => texts[i]) },
     },
@@ -292,18 +292,12 @@ function rows({ bars, series }) {
       indexAxis: 'y',
       scales: {
         x: { stacked: true, ...faintAxis((n) => decimal(n), { precision: 0 }) },
-        y: {
-          stacked: true,
-          border: { display: false },
-          grid: { display: false },
-          ticks: {
-            color: colour('soft'),
-            autoSkip: false,
-            callback(i) {
-              return shortened(bars[i], 2 * this.chart.width);
-            },
+        y: stackedAxis({
+          autoSkip: false,
+          callback(i) {
+            return shortened(bars[i], 2 * this.chart.width);
           },
-        },
+        }),
       },
       plugins: {
         tooltip: tooltip(({ label, data: counts }, i) => `${bars[i]}: ${decimal(counts[i])} ${label}`),

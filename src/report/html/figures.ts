@@ -94,19 +94,16 @@ export function stepsFigure(report: Report): Figure | null {
   const steps = Object.entries(bytes.byStep)
     .sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
     .map(([name, size]) => ({ name, size, count: messages.byStep[name] ?? 0, ...stepOf(name, protocol) }));
+  const naiveBytes = protocol === 'naive' ? 0 : (naive?.bytes ?? 0);
   const lines = [
-    { bytes: naive?.bytes ?? 0, colour: 'amber', name: 'naive broadcast' },
+    { bytes: naiveBytes, colour: 'amber', name: 'naive broadcast' },
     { bytes: lowerBoundBytes ?? 0, colour: 'green', name: 'lower bound' },
-  ].filter(({ bytes, name }) => bytes > 0 && (protocol !== 'naive' || name !== 'naive broadcast'));
-  const tooltipOf = (name: string, size: number, count: number): string =>
-    `${name}: ${byteSize(size)} in ${counted(count, 'message')}`;
+  ].filter(({ bytes }) => bytes > 0);
   const largest = steps[0];
   const compared = [
-    protocol === 'naive' || !agreement
-      ? null
-      : comparedWith(bytes.total, naive?.bytes ?? 0, 'naive broadcast'),
-    agreement ? (ratio(bytes.total, lowerBoundBytes ?? 0)?.concat(' the lower bound') ?? null) : null,
-  ].filter((part) => part !== null);
+    comparedWith(bytes.total, naiveBytes, 'naive broadcast'),
+    ratio(bytes.total, lowerBoundBytes ?? 0)?.concat(' the lower bound'),
+  ].filter((part) => agreement && part);
   return {
     name: 'steps',
     finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.size ?? 0)}.`,
@@ -119,7 +116,7 @@ export function stepsFigure(report: Report): Figure | null {
         bytes,
         colour,
         text: byteSize(bytes),
-        tooltip: tooltipOf(name, bytes, count),
+        tooltip: `${name}: ${byteSize(bytes)} in ${counted(count, 'message')}`,
       })),
       lines: lines.map(({ bytes, colour }) => ({ bytes, colour })),
     },

@@ -11,6 +11,10 @@ export interface Section {
   readonly content: Html;
 }
 
+/** Returns a list with one section, or an empty list if there is no content. */
+export const section = (id: string, title: string, content: Html | false | null | undefined): Section[] =>
+  content ? [{ id, title, content }] : [];
+
 /** The contents of a page. */
 export interface PageParts {
   readonly title: string;
@@ -48,7 +52,7 @@ ${first}
 <nav aria-label="Sections"><ul>${sections.map(({ id, title }) => html`<li><a href="#${id}">${title}</a></li>`)}</ul></nav>
 </header>
 <main id="content" tabindex="-1">
-${sections.map(section)}
+${sections.map(sectionElement)}
 </main>
 <script type="application/json" id="figures">${trusted(scriptJson(dataOf(figures)))}</script>
 ${scripts.map(scriptElement)}
@@ -67,17 +71,13 @@ function dataOf(figures: PageParts['figures']): unknown {
 }
 
 const scriptElement = ({ kind, text }: PageScript): Html =>
-  kind === 'module'
-    ? html`<script type="module">${trusted(text)}</script>
-`
-    : html`<script>${trusted(text)}</script>
-`;
+  html`<script${kind === 'module' ? html` type="module"` : ''}>${trusted(text)}</script>\n`;
 
 function policy(scripts: readonly PageScript[]): string {
   const sources = scripts.map(({ source }) => source).join(' ');
   return `default-src 'none'; script-src ${sources}; style-src ${hashSource(STYLE.markup)}; base-uri 'none'; form-action 'none'`;
 }
 
-const section = ({ id, title, content }: Section): Html =>
+const sectionElement = ({ id, title, content }: Section): Html =>
   html`<section id="${id}" aria-labelledby="${id}-title"><h2 id="${id}-title">${title}</h2>${content}</section>
 `;

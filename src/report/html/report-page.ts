@@ -19,7 +19,7 @@ import {
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
 import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
 import { bulletList, type Html, html } from './html.js';
-import { pageShell, type Section } from './page-shell.js';
+import { pageShell, type Section, section } from './page-shell.js';
 import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
 import { timelineFigure, timelineNote } from './timeline.js';
 
@@ -119,7 +119,7 @@ const SIMULATION_FIRST = ['banks', 'suspicions', 'cost', 'steps', 'traffic', 'ti
 function inSimulationOrder(sections: readonly Section[], result: Html): Section[] {
   return [
     ...SIMULATION_FIRST.flatMap((first) => sections.filter(({ id }) => id === first)),
-    ...(result.markup === '' ? [] : [{ id: 'result', title: 'Result', content: result }]),
+    ...section('result', 'Result', result.markup !== '' && result),
     ...sections.filter(({ id }) => !SIMULATION_FIRST.includes(id)),
   ];
 }
@@ -128,68 +128,31 @@ type Figures = Readonly<Record<Figure['name'], Figure | null>>;
 
 function sectionsOf(page: ReportPage, figures: Figures): Section[] {
   const { report, command, timeline, differences = null, notices } = page;
-  const found: (Section | null)[] = [
+  const { suspicions, byEpoch, network } = report;
+  const chart = (figure: Figure | null, note: Html) => figure && html`${figureMarkup(figure)}${note}`;
+  const stepsNote = report.protocol === 'naive' || !report.naive ? SCALE_NOTE : COMPARISON_NOTE;
+  const banks = html`${banksTable(report.perBank, differingKeysByBank({ differences }), page.skippedByBank ?? new Map())}${byzantineNote(report)}`;
+  const suspected = suspicions.map(suspicionInWords);
+  const parameters = { ...page.parameters, ...report.parameters, ...ownParameters(report) };
+  const again = html`<div id="command"><pre>${command}</pre></div><p><button type="button" data-copies="command" hidden>Copy the command</button></p>`;
+  return [
     ...resultSections(report, page),
-    figures.keys && {
-      id: 'keys',
-      title: 'Keys by class',
-      content: html`${figureMarkup(figures.keys)}${keysNote(report)}`,
-    },
-    {
-      id: 'banks',
-      title: 'Banks',
-      content: html`${banksTable(report.perBank, differingKeysByBank({ differences }), page.skippedByBank ?? new Map())}${byzantineNote(report)}`,
-    },
-    report.suspicions.length > 0
-      ? {
-          id: 'suspicions',
-          title: 'Unproven suspicions',
-          content: bulletList(report.suspicions.map(suspicionInWords)),
-        }
-      : null,
-    notices.length > 0 ? { id: 'notices', title: 'Reading the files', content: bulletList(notices) } : null,
+    ...section('keys', 'Keys by class', chart(figures.keys, keysNote(report))),
+    ...section('banks', 'Banks', banks),
+    ...section('suspicions', 'Unproven suspicions', suspected.length > 0 && bulletList(suspected)),
+    ...section('notices', 'Reading the files', notices.length > 0 && bulletList(notices)),
     ...statisticsSections(report),
-    report.proofs ? { id: 'proofs', title: 'Proofs of statistics', content: proofsTable(report) } : null,
-    report.oprf ? { id: 'oprf', title: 'OPRF and guesses', content: oprfTable(report) } : null,
-    { id: 'cost', title: 'Cost', content: costTiles(report) },
-    figures.timeline && {
-      id: 'timeline',
-      title: 'Messages over time',
-      content: html`${figureMarkup(figures.timeline)}${timelineNote(timeline!)}`,
-    },
-    figures.steps && {
-      id: 'steps',
-      title: 'Bytes by message type',
-      content: html`${figureMarkup(figures.steps)}${report.protocol === 'naive' || !report.naive ? SCALE_NOTE : COMPARISON_NOTE}`,
-    },
-    figures.banks && {
-      id: 'traffic',
-      title: 'Bytes by bank',
-      content: html`${figureMarkup(figures.banks)}${SCALE_NOTE}`,
-    },
-    report.byEpoch.length > 1
-      ? { id: 'epochs', title: 'Epochs', content: epochsTable(report.byEpoch) }
-      : null,
-    {
-      id: 'network',
-      title: 'Network',
-      content: parametersTable(report.network, 'Every parameter of the network model'),
-    },
-    {
-      id: 'parameters',
-      title: 'Parameters',
-      content: parametersTable(
-        { ...page.parameters, ...report.parameters, ...ownParameters(report) },
-        'Every other parameter of the run',
-      ),
-    },
-    {
-      id: 'again',
-      title: 'Run it again',
-      content: html`<div id="command"><pre>${command}</pre></div><p><button type="button" data-copies="command" hidden>Copy the command</button></p>`,
-    },
+    ...section('proofs', 'Proofs of statistics', report.proofs && proofsTable(report)),
+    ...section('oprf', 'OPRF and guesses', report.oprf && oprfTable(report)),
+    ...section('cost', 'Cost', costTiles(report)),
+    ...section('timeline', 'Messages over time', timeline && chart(figures.timeline, timelineNote(timeline))),
+    ...section('steps', 'Bytes by message type', chart(figures.steps, stepsNote)),
+    ...section('traffic', 'Bytes by bank', chart(figures.banks, SCALE_NOTE)),
+    ...section('epochs', 'Epochs', byEpoch.length > 1 && epochsTable(byEpoch)),
+    ...section('network', 'Network', parametersTable(network, 'Every parameter of the network model')),
+    ...section('parameters', 'Parameters', parametersTable(parameters, 'Every other parameter of the run')),
+    ...section('again', 'Run it again', again),
   ];
-  return found.filter((each) => each !== null);
 }
 
 const SCALE_NOTE = html`<p class="soft">The scale is logarithmic: each line is ten times the one before.</p>`;

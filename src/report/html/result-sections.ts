@@ -9,7 +9,7 @@ import { grouped } from '../text/numbers.js';
 import { breaksTable, decisionsTable, patternsList, type ShownBreak } from './breaks.js';
 import { statisticsTable } from './dry-run-tables.js';
 import { html } from './html.js';
-import type { Section } from './page-shell.js';
+import { type Section, section } from './page-shell.js';
 import { totalsTables } from './totals.js';
 
 /** The parts of a result that every result page shows, whether a dry run or a node computed it. */
@@ -53,37 +53,23 @@ export function statisticsSections({ statistics, statisticsWithheld }: ResultSum
 
 /** Returns the sections on totals, patterns, breaks and decisions. Sections without content are left out. */
 export function resultSections({ agreement, banks, keys }: ResultSummary, result: ShownResult): Section[] {
-  const { patterns, decided, differences, reportOf = null, hasFiles } = result;
+  const { patterns = [], decided, differences, reportOf = null, hasFiles } = result;
   // Without agreement there is no result for a bank to differ from.
   const breaks = agreement ? result.breaks : null;
   const breaksFile = hasFiles ? 'breaks.csv' : result.breaksFile;
   const rest = breaksFile ? ` in ${breaksFile}` : '; `--breaks FILE.csv` writes all';
   const isHeldByAll = keys.unanimous === keys.total;
   const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
+  const totals = differences?.byField.length ? totalsTables(differences) : null;
+  const decisions = decided?.length
+    ? decisionsTable(decided, banks, hasFiles ? ' in explain.jsonl' : '')
+    : null;
   return [
-    ...(differences && differences.byField.length > 0
-      ? [{ id: 'totals', title: 'Differences by bank and field', content: totalsTables(differences) }]
-      : []),
-    ...(patterns?.length
-      ? [{ id: 'patterns', title: 'Patterns in the breaks', content: patternsList(patterns) }]
-      : []),
+    ...section('totals', 'Differences by bank and field', totals),
+    ...section('patterns', 'Patterns in the breaks', patterns.length > 0 && patternsList(patterns)),
     ...(breaks
-      ? [
-          {
-            id: 'differences',
-            title: `Breaks (${grouped(breaks.length)})`,
-            content: breaksTable(breaks, context),
-          },
-        ]
+      ? section('differences', `Breaks (${grouped(breaks.length)})`, breaksTable(breaks, context))
       : []),
-    ...(decided && decided.length > 0
-      ? [
-          {
-            id: 'decided',
-            title: `Disputed fields, decided (${grouped(decided.length)})`,
-            content: decisionsTable(decided, banks, hasFiles ? ' in explain.jsonl' : ''),
-          },
-        ]
-      : []),
+    ...section('decided', `Disputed fields, decided (${grouped(decided?.length ?? 0)})`, decisions),
   ];
 }

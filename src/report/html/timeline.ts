@@ -1,8 +1,9 @@
+import { groupBy } from '../../data/maps.js';
 import type { Report, Timeline } from '../model/report.js';
 import { counted, grouped } from '../text/numbers.js';
 import { bankAxis, type Figure } from './figures.js';
 import { type Html, html } from './html.js';
-import { PHASES, type Phase, type StepInfo, stepOf } from './phases.js';
+import { PHASES, type Phase, stepOf } from './phases.js';
 import { bytesCell, dataTable, decimalCell, numberCell } from './table.js';
 
 /** Returns the chart of messages over time, or null if no message arrived. */
@@ -14,7 +15,7 @@ export function timelineFigure(timeline: Timeline, report: Report): Figure | nul
   const phases = (Object.keys(PHASES) as Phase[]).filter((phase) =>
     steps.some((step) => step.phase === phase),
   );
-  const messages = steps.reduce((sum, step) => sum + step.messages, 0);
+  const messages = sumOf(flows, 'messages');
   const last = steps.reduce((a, b) => (b.arrivedMs > a.arrivedMs ? b : a));
   return {
     name: 'timeline',
@@ -52,10 +53,9 @@ function stepTable(steps: readonly StepTimes[], deltaMs: number): Html {
 function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
   const rows = perBank.map(({ id }, bank) => {
     const own = flows.filter(({ from }) => from === bank);
-    const sum = (figure: 'messages' | 'bytes'): number => own.reduce((all, flow) => all + flow[figure], 0);
     const times = own.map(({ sentMs }) => sentMs);
     const timeCell = (ms: number): Html => decimalCell(own.length === 0 ? null : inDelta(ms, deltaMs));
-    return html`<tr><td><b>${id}</b></td>${timeCell(Math.min(...times))}${timeCell(Math.max(...times))}${numberCell(sum('messages'))}${bytesCell(sum('bytes'))}</tr>`;
+    return html`<tr><td><b>${id}</b></td>${timeCell(Math.min(...times))}${timeCell(Math.max(...times))}${numberCell(sumOf(own, 'messages'))}${bytesCell(sumOf(own, 'bytes'))}</tr>`;
   });
   return dataTable(
     ['Bank', ['First sent, Δ'], ['Last sent, Δ'], ['Messages'], ['Bytes']],
@@ -68,32 +68,23 @@ function senderTable({ flows, deltaMs }: Timeline, { perBank }: Report): Html {
 const phaseButton = (phase: Phase): Html =>
   html`<button type="button" data-phase="${phase}" aria-pressed="true"><span class="mark ${phase}" aria-hidden="true">●</span>${PHASES[phase]}</button>`;
 
-interface StepTimes extends StepInfo {
-  readonly name: string;
-  sentMs: number;
-  arrivedMs: number;
-  messages: number;
-  bytes: number;
-  readonly senders: Set<number>;
-}
+type StepTimes = ReturnType<typeof stepsOf>[number];
 
 /** Sums the flows by message type, in the order in which the types were first sent. */
-function stepsOf({ flows }: Timeline): StepTimes[] {
-  const steps = new Map<string, StepTimes>();
-  for (const { step, from, sentMs, arrivedMs, messages, bytes } of flows) {
-    let known = steps.get(step);
-    if (known === undefined) {
-      known = { name: step, ...stepOf(step), sentMs, arrivedMs, messages: 0, bytes: 0, senders: new Set() };
-      steps.set(step, known);
-    }
-    known.sentMs = Math.min(known.sentMs, sentMs);
-    known.arrivedMs = Math.max(known.arrivedMs, arrivedMs);
-    known.messages += messages;
-    known.bytes += bytes;
-    known.senders.add(from);
-  }
-  return [...steps.values()];
+function stepsOf({ flows }: Timeline) {
+  return [...groupBy(flows, ({ step }) => step)].map(([name, own]) => ({
+    name,
+    ...stepOf(name),
+    sentMs: own.reduce((first, { sentMs }) => Math.min(first, sentMs), Infinity),
+    arrivedMs: own.reduce((last, { arrivedMs }) => Math.max(last, arrivedMs), -Infinity),
+    messages: sumOf(own, 'messages'),
+    bytes: sumOf(own, 'bytes'),
+    senders: new Set(own.map(({ from }) => from)),
+  }));
 }
+
+const sumOf = (flows: Timeline['flows'], figure: 'messages' | 'bytes'): number =>
+  flows.reduce((sum, flow) => sum + flow[figure], 0);
 
 const inDelta = (ms: number, deltaMs: number): string => (ms / Math.max(1, deltaMs)).toFixed(2);
 

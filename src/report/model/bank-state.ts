@@ -49,10 +49,7 @@ export function divergentInputs(
     (_, i) =>
       table.rows.filter(({ classification: standing, column }) => {
         if (standing.class !== 'settled' || column[i] === standing.winner) return false;
-        return (
-          (column[i] !== 0 && !(isPartial && standing.winner !== 0)) ||
-          (column[i] === 0 && standing.voterCount === table.inputs)
-        );
+        return column[i] === 0 ? standing.voterCount === table.inputs : !isPartial || standing.winner === 0;
       }).length,
   );
   const middle = median(lost);

@@ -1,7 +1,7 @@
 import { certificateCodec } from '../../consortium/consensus/certificate.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
-import { getOrInsert } from '../../data/maps.js';
+import { getOrInsert, groupBy } from '../../data/maps.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
@@ -108,18 +108,10 @@ function suspicionsOf(
   honest: readonly number[],
   { banks }: ReportedManifest,
 ): SuspicionReport[] {
-  const byReason = new Map<
-    string,
-    { readonly bank: number; readonly reason: string; readonly by: Set<number> }
-  >();
-  for (const { by, bank, reason } of suspicions) {
-    if (!honest.includes(by)) continue;
-    const name = `${bank}/${reason}`;
-    const known = getOrInsert(byReason, name, () => ({ bank, reason, by: new Set<number>() }));
-    known.by.add(by);
-  }
+  const raised = suspicions.filter(({ by }) => honest.includes(by));
   const id = (bank: number): string => banks[bank]?.id ?? `#${bank}`;
-  return [...byReason.values()]
+  return [...groupBy(raised, ({ bank, reason }) => `${bank}/${reason}`).values()]
+    .map((group) => ({ ...group[0]!, by: new Set(group.map(({ by }) => by)) }))
     .sort((a, b) => a.bank - b.bank || (a.reason < b.reason ? -1 : 1))
     .map(({ bank, reason, by }) => ({
       bank: id(bank),

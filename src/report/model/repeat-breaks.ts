@@ -1,3 +1,4 @@
+import { groupBy } from '../../data/maps.js';
 import { redactKey } from '../../data/schema/redaction.js';
 import type { BankTables } from '../../sources/bank-tables.js';
 import type { NamedBreak, OutcomeDetails } from './outcome-details.js';
@@ -11,8 +12,7 @@ type Repeat = BankTables['repeats'][number];
 export function withRepeatBreaks<T extends OutcomeDetails>(outcome: T, repeats: readonly Repeat[]): T {
   if (repeats.length === 0) return outcome;
   const { schema, breaks, unmaskedBreaks } = outcome;
-  const byKey = new Map<string, Repeat[]>();
-  for (const repeat of repeats) byKey.set(repeat.key, [...(byKey.get(repeat.key) ?? []), repeat]);
+  const byKey = groupBy(repeats, ({ key }) => key);
   const known = new Map((unmaskedBreaks ?? breaks).map(({ keyText }, i) => [keyText, breaks[i]!]));
   const added = [...byKey].map(([key, copies], i): NamedBreak => {
     const shown = redactKey(schema, key);

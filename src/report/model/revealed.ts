@@ -7,23 +7,6 @@ import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 
 /**
- * Computes the breaks and explanations of a result from the datasets of all banks, which only a dry run has.
- * A real bank sees only the records that were opened to it. The result itself is unchanged.
- * @returns null if a custom reconcile function computed the whole result, or the bank's `ReconcileRequest`
- * was not recorded
- */
-function explainWithAllRecords(
-  record: Pick<EpochRecord, 'datasets' | 'requests'>,
-  bank: number,
-  outcome: Outcome,
-  ids: readonly string[],
-): ReturnType<typeof describeOutcome> | null {
-  const request = record.requests[bank];
-  if (!request || !outcome.decisions) return null;
-  return describeOutcome({ ...request, revealed: revealedRecords(record, request, ids) }, outcome.decisions);
-}
-
-/**
  * Returns each input's record for each row of the conflict table. A record that contradicts the table is left
  * out, because a Byzantine bank can claim a version that it does not hold.
  */
@@ -84,6 +67,10 @@ export function shownResult(
   const sealed = record.sealed[reader];
   if (!sealed?.outcome) return null;
   const { seal, outcome } = sealed;
-  const revealed = reportOf === null ? explainWithAllRecords(record, reader, outcome, ids) : null;
-  return { seal, outcome, shown: revealed ?? outcome };
+  const request = record.requests[reader];
+  // There are no decisions if a custom reconcile function computed the whole result.
+  if (reportOf !== null || !request || !outcome.decisions) return { seal, outcome, shown: outcome };
+  // Only a dry run has the datasets of all banks. A real bank sees only the records that were opened to it.
+  const revealed = revealedRecords(record, request, ids);
+  return { seal, outcome, shown: describeOutcome({ ...request, revealed }, outcome.decisions) };
 }

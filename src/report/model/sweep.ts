@@ -1,7 +1,7 @@
 // The result of a sweep, and the search for its break-even points.
 
 import type { Profile, StatisticsMode } from '../../consortium/manifest/parameters.js';
-import { getOrInsert } from '../../data/maps.js';
+import { groupBy } from '../../data/maps.js';
 
 /**
  * The settings of one run of a sweep. They mean the same as the options of `simulate`.
@@ -203,12 +203,8 @@ export const beats = (row: SweepRow, baseline: Baseline): boolean => row.bytes <
 
 /** Groups rows into series whose rows differ only in `axis`. The order of the rows is kept. */
 export function seriesAlong(rows: readonly SweepRow[], axis: SweepAxis | 'epoch'): SweepRow[][] {
-  const series = new Map<string, SweepRow[]>();
-  for (const row of rows) {
-    const name = JSON.stringify(SWEEP_AXES.map((other) => (other === axis ? null : row[other])));
-    getOrInsert(series, name, () => []).push(row);
-  }
-  return [...series.values()];
+  const otherSettings = (row: SweepRow) => SWEEP_AXES.map((other) => (other === axis ? null : row[other]));
+  return [...groupBy(rows, (row) => JSON.stringify(otherSettings(row))).values()];
 }
 
 function breakEvensAlong(rows: readonly SweepRow[], axis: NumericAxis, baseline: Baseline): BreakEven[] {

@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../data/maps.js';
+import { groupBy } from '../../data/maps.js';
 import {
   cumulative,
   hasLaterEpochs,
@@ -84,18 +84,12 @@ function tables(rows: readonly SweepRow[], paint: Paint): string[] {
   const varying = varyingAxes(rows);
   const inColumns: readonly SweepAxis[] = varying.filter(isNumeric).slice(-MAX_SETTING_COLUMNS);
   const inHeadings = varying.filter((axis) => !inColumns.includes(axis));
-  const groups = new Map<string, SweepRow[]>();
-  for (const row of rows) {
-    const heading = settingsInWords(row, inHeadings);
-    getOrInsert(groups, heading, () => []).push(row);
-  }
+  const groups = groupBy(rows, (row) => settingsInWords(row, inHeadings));
   const settings = inColumns.map((axis): Column => [axis, (row) => settingValue(row, axis)]);
-  return [...groups].flatMap(([heading, own]) => {
-    return [
-      ...headingLines(heading, paint),
-      ...table([...settings, ...MEASURES, ...oprfColumns(own)], own, paint),
-    ];
-  });
+  return [...groups].flatMap(([heading, own]) => [
+    ...headingLines(heading, paint),
+    ...table([...settings, ...MEASURES, ...oprfColumns(own)], own, paint),
+  ]);
 }
 
 /** Returns a table for each run, with a line for each epoch and their sum, and the run's break-even epochs. */

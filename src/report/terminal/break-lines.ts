@@ -1,7 +1,8 @@
+import { countOccurrences } from '../../data/maps.js';
 import { URGENCY } from '../model/break-order.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
-import { label } from '../text/layout.js';
+import { labelledLines, listed } from '../text/facts.js';
 import { counted, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 
@@ -9,22 +10,14 @@ import type { Paint } from '../text/paint.js';
  * Returns the terminal lines on breaks: their counts, why keys stayed unresolved, which banks' records are
  * shown, and any patterns.
  */
-export const breakLines = (outcome: OutcomeDetails, paint: Paint): string[] => [
-  ...label('Breaks', breaksInWords(outcome.breaks), paint),
-  ...reasonLines(outcome.breaks, paint),
-  ...(outcome.breaks.length > 0 ? label('', whoseInWords(outcome), paint) : []),
-  ...patternLines(outcome, paint),
-];
-
-/** Lists the systematic errors behind breaks. */
-function patternLines({ patterns = [] }: OutcomeDetails, paint: Paint): string[] {
+export function breakLines(outcome: OutcomeDetails, paint: Paint): string[] {
+  const { breaks, patterns = [] } = outcome;
+  const texts = [breaksInWords(breaks), ...reasonsInWords(breaks)];
+  if (breaks.length > 0) texts.push(whoseInWords(outcome));
+  const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;
-  return [
-    ...patterns
-      .slice(0, MAX_REASONS)
-      .flatMap((each, i) => label(i === 0 ? 'Patterns' : '', patternInWords(each), paint)),
-    ...(rest > 0 ? label('', `and ${grouped(rest)} more in report.html`, paint) : []),
-  ];
+  if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
+  return labelledLines([...listed('Breaks', texts), ...listed('Patterns', shown)], paint);
 }
 
 /** Counts the lines of breaks.csv by state. */
@@ -45,16 +38,10 @@ const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
 const MAX_REASONS = 5;
 
 /** Lists why keys or fields stayed open, with the most frequent reason first. */
-function reasonLines(breaks: OutcomeDetails['breaks'], paint: Paint): string[] {
-  const counts = new Map<string, number>();
-  for (const { state, reason } of breaks)
-    if (state === 'unresolved') counts.set(reason, (counts.get(reason) ?? 0) + 1);
-  const sorted = [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
+function reasonsInWords(breaks: OutcomeDetails['breaks']): string[] {
+  const reasons = breaks.filter(({ state }) => state === 'unresolved').map(({ reason }) => reason);
+  const sorted = [...countOccurrences(reasons)].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
+  const shown = sorted.slice(0, MAX_REASONS).map(([reason, count]) => `${grouped(count)} × ${reason}`);
   const rest = sorted.length - MAX_REASONS;
-  return [
-    ...sorted
-      .slice(0, MAX_REASONS)
-      .flatMap(([reason, count]) => label('', `${grouped(count)} × ${reason}`, paint)),
-    ...(rest > 0 ? label('', `and ${counted(rest, 'other reason')}`, paint) : []),
-  ];
+  return rest > 0 ? [...shown, `and ${counted(rest, 'other reason')}`] : shown;
 }

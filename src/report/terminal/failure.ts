@@ -29,14 +29,10 @@ function describe(error: ConcordatError): string {
   const detail = error.detail as
     | { readonly code: 'OPTION_INVALID'; readonly option: string; readonly reason: string }
     | { readonly code: 'ADVERSARY_UNKNOWN'; readonly name: string; readonly known: readonly string[] };
-  switch (detail.code) {
-    case 'OPTION_INVALID':
-      return `${flagOf(detail.option)} ${detail.reason}`;
-    case 'ADVERSARY_UNKNOWN':
-      return `no adversary is called "${detail.name}"; there are ${detail.known.join(', ')}`;
-    default:
-      return error.message;
-  }
+  if (detail.code === 'OPTION_INVALID') return `${flagOf(detail.option)} ${detail.reason}`;
+  if (detail.code === 'ADVERSARY_UNKNOWN')
+    return `no adversary is called "${detail.name}"; there are ${detail.known.join(', ')}`;
+  return error.message;
 }
 
 /** The library options that have another name on the command line. */

@@ -16,7 +16,7 @@ import {
   suspicionInWords,
   toleranceInWords,
 } from '../text/bank-words.js';
-import { type Fact, labelledLines } from '../text/facts.js';
+import { type Fact, labelledLines, listed } from '../text/facts.js';
 import {
   bankInWords,
   differingInWords,
@@ -106,10 +106,6 @@ function detailBlocks(report: Report, findings: Findings, command: DryRunCommand
     labelledLines([...costFacts(report), ...differenceFacts(report, findings)], paint),
   ];
 }
-
-/** Returns one fact for each text. Only the first carries the label. */
-const listed = (name: string, texts: readonly string[]): Fact[] =>
-  texts.map((text, i) => [i === 0 ? name : '', text]);
 
 /** The most banks whose differences are described. */
 const MAX_DIFFERING = 3;

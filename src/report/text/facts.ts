@@ -12,6 +12,10 @@ export const DRY_RUN_FACT: [string, string] = [
   'one process generated the keys of all banks, so this proves nothing to others',
 ];
 
+/** Returns one fact for each text. Only the first carries the label. */
+export const listed = (name: string, texts: readonly string[]): [string, string][] =>
+  texts.map((text, i) => [i === 0 ? name : '', text]);
+
 /** Formats facts as aligned, wrapped and escaped lines. */
 export const labelledLines = (facts: readonly Fact[], paint: Paint): string[] =>
   facts.flatMap(([name, text]) => (typeof text === 'string' ? label(name, text, paint) : []));

@@ -1,12 +1,7 @@
 /** Functions that colour text for a terminal. They return the text unchanged if colour is off. */
-export interface Paint {
-  readonly bold: (text: string) => string;
-  readonly dim: (text: string) => string;
-  readonly red: (text: string) => string;
-  readonly green: (text: string) => string;
-  readonly yellow: (text: string) => string;
-  readonly blue: (text: string) => string;
-}
+export type Paint = Readonly<Record<Style, (text: string) => string>>;
+
+type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'blue';
 
 /** The environment variables that control colour. */
 export interface PaintEnvironment {

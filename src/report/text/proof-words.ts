@@ -2,6 +2,7 @@ import { type ProofTerms, proofTermsSummary } from '../../consortium/manifest/pr
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { ProofReport } from '../model/proofs-report.js';
 import type { Report } from '../model/report.js';
+import { listed } from './facts.js';
 import { byteSize, counted, duration, groupedText } from './numbers.js';
 
 /** The description of each status of a bank's proof. */
@@ -34,18 +35,15 @@ export function uncheckedInWords({ unchecked, uncheckedSums }: ProofReport): str
 /** Returns label and text pairs on each bank's proof of its statistics. Empty if the run has no proofs. */
 export function proofFacts(report: Report): [string, string][] {
   if (!report.proofs) return [];
-  const lines = report.proofs.map((each): [string, string] => {
+  const lines = report.proofs.map((each) => {
     const { bank, state, summed, rows, unchecked, bytes, provingMs } = each;
     const rest =
       unchecked === 0
         ? ''
         : `; nobody else can check ${counted(unchecked, 'row')}: ${uncheckedInWords(each)}`;
-    return [
-      '',
-      `${bank}: ${PROOF_STATES[state]}${summed ? '' : ', not summed'}; ${counted(rows, 'row')}, ${duration(provingMs)}, ${byteSize(bytes)}${rest}`,
-    ];
+    return `${bank}: ${PROOF_STATES[state]}${summed ? '' : ', not summed'}; ${counted(rows, 'row')}, ${duration(provingMs)}, ${byteSize(bytes)}${rest}`;
   });
-  return [['Proofs', proverInWords(report)], ...lines];
+  return listed('Proofs', [proverInWords(report), ...lines]);
 }
 
 /**
