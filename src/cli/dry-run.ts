@@ -5,15 +5,7 @@ import type { Report } from '../report/model/report.js';
 import { excessInWords } from '../report/text/bank-words.js';
 import { isSound } from '../report/text/findings.js';
 import { counted } from '../report/text/numbers.js';
-import {
-  compressOption,
-  dryRunProofs,
-  profileOption,
-  proofsOption,
-  rateLimitOption,
-  statisticsOption,
-  wholeNumber,
-} from './options.js';
+import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 /** The parsed options of {@link addDryRunOptions}. */
 export interface DryRunFlags
@@ -34,27 +26,25 @@ export function addDryRunOptions(command: Command): Command {
     .addOption(proofsOption())
     .addOption(profileOption())
     .addOption(rateLimitOption())
-    .addOption(compressOption())
+    .option('--compress', 'also measure naive broadcast with compressed datasets')
     .option('--verbose', 'also print the tables of all banks and of the messages, and further costs');
 }
 
-/** Converts the flags into library options, and opens the prover if proofs are required. */
+/**
+ * Converts the flags into library options. If proofs are required, it opens a prover with the development keys.
+ * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`
+ */
 export async function dryRunOptionsOf(
   flags: DryRunFlags,
   onProgress: (text: string) => void,
 ): Promise<DryRunOptions> {
-  const { faults, statistics, profile, disclosureRateLimit } = flags;
-  const options = {
-    faults,
-    statistics,
-    profile,
-    disclosureRateLimit,
-    onProgress,
-  };
-  return {
-    ...Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)),
-    ...(await dryRunProofs(flags.proofs, onProgress)),
-  };
+  const { faults, statistics, profile, disclosureRateLimit, proofs } = flags;
+  const given = Object.entries({ faults, statistics, profile, disclosureRateLimit, onProgress });
+  const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
+  if (proofs !== 'required') return options;
+  onProgress('preparing the circuit');
+  const { openProver } = await import('../zk/index.js');
+  return { ...options, proofs, prover: await openProver({ keys: 'development' }) };
 }
 
 /**

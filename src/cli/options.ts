@@ -2,10 +2,8 @@
 // reports.
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { PROFILES, STATISTICS_MODES } from '../consortium/manifest/parameters.js';
-import type { ProofsMode } from '../consortium/manifest/proof-terms.js';
 import { PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
 import { parseDay } from '../data/schema/date.js';
-import type { ProofOptions } from '../protocol/local/options.js';
 import { CONDITION_FORM, parseCondition } from '../sources/dialects/condition.js';
 
 /** The choices of `--protocol`. */
@@ -143,11 +141,6 @@ export function shellQuoted(word: string): string {
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** `--compress`, for commands that measure naive broadcast. */
-export function compressOption(): Option {
-  return new Option('--compress', 'also measure naive broadcast with compressed datasets');
-}
-
 /** `--as-of`, for commands that read banks' files. */
 export const asOfOption = (): Option =>
   new Option(
@@ -229,17 +222,3 @@ export const lostShareOption = (): Option =>
 /** `--new-key`. */
 export const newKeyOption = (): Option =>
   new Option('--new-key', 'replace the OPRF key; every bank must then evaluate its whole dataset again');
-
-/**
- * Applies `--proofs` to a simulation or a dry run, which makes real proofs under the development keys.
- * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`
- */
-export async function dryRunProofs(
-  proofs: ProofsMode | undefined,
-  show: (text: string) => void,
-): Promise<ProofOptions> {
-  if (proofs !== 'required') return {};
-  show('preparing the circuit');
-  const { openProver } = await import('../zk/index.js');
-  return { proofs, prover: await openProver({ keys: 'development' }) };
-}

@@ -146,13 +146,10 @@ function page(readings: readonly Reading[], similarKeys: readonly SimilarKeys[],
   const lines = readings.flatMap((reading) => [...fileLines(reading, paint), '']);
   const failed = readings.filter(({ table }) => table === null).length;
   const bad = readings.reduce((sum, { table }) => sum + (table?.badRows.length ?? 0), 0);
+  const unread = [failed > 0 && counted(failed, 'file'), bad > 0 && counted(bad, 'row')].filter(Boolean);
   const verdict =
-    failed + bad === 0
-      ? `${counted(readings.length, 'file')} read without errors`
-      : [
-          ...(failed > 0 ? [`${counted(failed, 'file')} cannot be read`] : []),
-          ...(bad > 0 ? [`${counted(bad, 'row')} cannot be read`] : []),
-        ].join(', ');
+    unread.map((what) => `${what} cannot be read`).join(', ') ||
+    `${counted(readings.length, 'file')} read without errors`;
   const warnings = similarKeys.flatMap((each) => wrapped(printable(`${similarKeysInWords(each)}.`), WIDTH));
   return `${[...lines, verdict, ...warnings].join('\n')}\n`;
 }
@@ -189,14 +186,9 @@ function columnCells({ field, column, values, empty, bad, samples }: ColumnSumma
     const written = clipped(text, MAX_SAMPLE);
     return value === text ? written : `${written} → ${value === '' ? '(none)' : clipped(value, MAX_SAMPLE)}`;
   });
-  return [
-    { text: clipped(field, MAX_SAMPLE) },
-    { text: clipped(column ?? '(none)', MAX_SAMPLE) },
-    { text: grouped(values) },
-    { text: grouped(empty) },
-    { text: grouped(bad) },
-    { text: shown.join(', ') },
-  ];
+  const names = [field, column ?? '(none)'].map((name) => clipped(name, MAX_SAMPLE));
+  const counts = [values, empty, bad].map(grouped);
+  return [...names, ...counts, shown.join(', ')].map((text) => ({ text }));
 }
 
 /**

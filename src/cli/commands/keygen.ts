@@ -98,12 +98,11 @@ async function run(flags: KeygenFlags): Promise<void> {
     usageError('--max-kdf-cost requires --keystore');
   if (flags.keystore === undefined && flags.pinFile !== undefined)
     usageError('--pin-file requires --keystore; `concordat token enrol --new` generates keys for a token');
-  if (flags.keystore !== undefined)
-    for (const option of ['words', 'mnemonicFile', 'out', 'kdfCost'] as const)
-      if (flags[option] !== undefined)
-        usageError(
-          '--keystore uses existing keys, so it excludes --words, --mnemonic-file, --out and --kdf-cost',
-        );
+  const forNewKeys = [flags.words, flags.mnemonicFile, flags.out, flags.kdfCost];
+  if (flags.keystore !== undefined && forNewKeys.some((value) => value !== undefined))
+    usageError(
+      '--keystore uses existing keys, so it excludes --words, --mnemonic-file, --out and --kdf-cost',
+    );
   const keystore = flags.keystore ?? flags.out ?? `${expectName(flags.id ?? 'bank')}.keystore.json`;
   const id = expectName(flags.id ?? basename(keystore).replace(/(\.keystore)?(\.json)?$/, ''));
   const files = bankFiles(keystore);

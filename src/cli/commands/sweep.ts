@@ -6,8 +6,8 @@ import { sweepResult } from '../../report/model/sweep.js';
 import { sweepLines } from '../../report/sweep/lines.js';
 import { sweepPage } from '../../report/sweep/page.js';
 import { failureInWords, sweepCsv } from '../../report/sweep/words.js';
+import { labelledLines, listed } from '../../report/text/facts.js';
 import { isSound } from '../../report/text/findings.js';
-import { label } from '../../report/text/layout.js';
 import { planGrid, type SweepOptions } from '../../sim/sweep/grid.js';
 import { usageError } from '../../system/errors.js';
 import { expectFile, writeFiles } from '../../system/output.js';
@@ -114,9 +114,7 @@ async function run({ threads, csv, report, json = false, ...options }: SweepFlag
   if (files.size > 0) writeFiles(files);
   printPage({ json }, result, (paint) => [
     ...sweepLines(result, paint),
-    ...paths.flatMap((path, i) =>
-      i === 0 ? ['', ...label('Written', path, paint)] : label('', path, paint),
-    ),
+    ...(paths.length > 0 ? ['', ...labelledLines(listed('Written', paths), paint)] : []),
   ]);
   const failed = rows.find((row) => !isSound(row));
   if (!failed) return;
