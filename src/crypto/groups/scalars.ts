@@ -41,23 +41,6 @@ export function evaluate(coefficients: readonly bigint[], x: number): bigint {
 }
 
 /**
- * Returns the Lagrange coefficients at zero: the weights w with p(0) = Σ w[i]·p(xs[i]) for every polynomial p
- * of degree below `xs.length`. The caller must check that the xs are distinct and nonzero modulo
- * {@link ORDER}: equal ones would divide by zero, and a share at zero would dictate the result.
- */
-export function lagrangeAtZero(xs: readonly number[]): bigint[] {
-  const points = xs.map(BigInt);
-  const numerators = points.map((_, i) =>
-    points.reduce((product, x, j) => (j === i ? product : scalars.mul(product, x)), 1n),
-  );
-  const denominators = points.map((xi, i) =>
-    points.reduce((product, xj, j) => (j === i ? product : scalars.create(product * (xj - xi))), 1n),
-  );
-  const inverses = scalars.invertBatch(denominators);
-  return numerators.map((numerator, i) => scalars.mul(numerator, inverses[i]!));
-}
-
-/**
  * Barycentric Lagrange interpolation over fixed x-coordinates, for polynomials whose degree is below their
  * number. Everything that depends only on the coordinates is computed once.
  */

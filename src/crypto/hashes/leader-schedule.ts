@@ -9,10 +9,7 @@ import { hash } from './hash.js';
  * every order equally likely, without the bias of reducing a number modulo n.
  */
 function ordered(tickets: readonly Uint8Array[]): number[] {
-  return tickets
-    .map((ticket, party) => ({ ticket, party }))
-    .sort((a, b) => compareBytes(a.ticket, b.ticket) || a.party - b.party)
-    .map(({ party }) => party);
+  return [...tickets.keys()].sort((a, b) => compareBytes(tickets[a]!, tickets[b]!) || a - b);
 }
 
 /** Returns the first order of leaders. The VRF keys must have been fixed before the seed was known. */

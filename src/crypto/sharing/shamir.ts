@@ -1,7 +1,7 @@
 import { expectObject } from '../encoding/argument.js';
 import { expectBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { evaluate, isScalar, lagrangeAtZero, scalarFromBytes, WIDE_LENGTH } from '../groups/scalars.js';
+import { evaluate, Interpolation, isScalar, scalarFromBytes, WIDE_LENGTH } from '../groups/scalars.js';
 
 /** The errors of splitting or combining. They never contain a secret or a share. */
 export type ShamirError =
@@ -122,5 +122,5 @@ export function weightsAt(xs: readonly number[], threshold: number): bigint[] {
     if (seen.has(x)) shamirError({ code: 'SHAMIR_X_TWICE', x });
     seen.add(x);
   }
-  return lagrangeAtZero(xs);
+  return new Interpolation(xs).weightsAt(0);
 }
