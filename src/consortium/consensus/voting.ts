@@ -17,8 +17,7 @@ import type { ConsensusApplication, ConsensusSender } from './host.js';
 export interface VoteTally<V extends SignedBallot = SignedBallot> {
   /** Adds a bank's first vote for this ballot, and ignores any other. */
   add(bank: number, vote: V): void;
-  /** The members of the electorate that have not voted; empty if any quorum suffices. */
-  readonly missing: number[];
+
   /** Returns the certificate once enough banks have voted, and null before. */
   certify(): QuorumCertificate | null;
 }
@@ -40,10 +39,6 @@ export class VoteCollector implements VoteTally {
     const { ballot } = this;
     if (phase !== ballot.phase || compareSlots(slot, ballot.slot) !== 0) return;
     if (electorate === null && equalBytes(value, ballot.value)) this.#signatures.add(bank, signature);
-  }
-
-  get missing(): number[] {
-    return [];
   }
 
   certify(): QuorumCertificate | null {

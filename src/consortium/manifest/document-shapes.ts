@@ -3,10 +3,10 @@
 import * as v from 'valibot';
 import { fromHex } from '../../crypto/encoding/bytes.js';
 
-/** A schema that decodes exactly `bytes` bytes from lower-case hexadecimal. */
-export const hex = (bytes: number) =>
+/** A schema that decodes from `least` to `most` bytes from lower-case hexadecimal. */
+export const hex = (least: number, most = least) =>
   v.pipe(
-    hexOf(bytes),
+    hexOf(least, most),
     v.transform((text) => fromHex(text)),
   );
 
@@ -31,11 +31,7 @@ export const hexOf = (least: number, most = least): v.GenericSchema<string> =>
 export const header = <F extends string>(format: F) => ({ format: v.literal(format), version: v.literal(1) });
 
 /** A schema that decodes from 1 to the given number of bytes from lower-case hexadecimal. */
-export const hexUpTo = (most: number) =>
-  v.pipe(
-    hexOf(1, most),
-    v.transform((text) => fromHex(text)),
-  );
+export const hexUpTo = (most: number) => hex(1, most);
 
 /** Returns a schema for an integer between two inclusive bounds, with a message for the file's author. */
 export const integerIn = (least: number, most = 2 ** 31 - 1) =>

@@ -9,6 +9,9 @@ import { Manifest } from './manifest.js';
 import { type Profile, parameterValues } from './parameters.js';
 import { type ProofTermsSummary, proofTermsSummary } from './proof-terms.js';
 
+/** The kinds of document that consist of canonical bytes and a readable summary. */
+type DocumentKind = 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt';
+
 /**
  * The reasons to refuse the JSON document of a manifest, seal or decision, apart from a failed verification.
  */
@@ -16,19 +19,13 @@ export type DocumentError =
   /** The JSON is not a document of this kind, for the given reason. */
   | {
       readonly code: 'DOCUMENT_MALFORMED';
-      readonly document:
-        | 'manifest'
-        | 'seal'
-        | 'decision'
-        | 'pair-result'
-        | 'match-receipt'
-        | 'reconfiguration';
+      readonly document: DocumentKind | 'reconfiguration';
       readonly reason: string;
     }
   /** A member of the summary disagrees with the canonical bytes. */
   | {
       readonly code: 'DOCUMENT_SUMMARY_MISMATCH';
-      readonly document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt';
+      readonly document: DocumentKind;
       readonly field: string;
     };
 
@@ -167,10 +164,7 @@ export function formatProblem(document: string, json: unknown): string | null {
 }
 
 /** Checks a document's format and version, and returns its canonical bytes. */
-export function canonicalBytes(
-  document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt',
-  json: unknown,
-): Uint8Array {
+export function canonicalBytes(document: DocumentKind, json: unknown): Uint8Array {
   const malformed = (reason: string): never => {
     throw new ConcordatError<DocumentError>(
       { code: 'DOCUMENT_MALFORMED', document, reason },
@@ -200,11 +194,7 @@ export function namesOtherManifest(canonical: Uint8Array, manifests: readonly Ma
  * Checks that a document's summary is exactly the expected one. People read the summary, so a wrong or extra
  * member would mislead.
  */
-export function expectSummary(
-  document: 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt',
-  json: unknown,
-  expected: object,
-): void {
+export function expectSummary(document: DocumentKind, json: unknown, expected: object): void {
   for (const [field, value] of Object.entries(expected))
     if (!matchesJson((json as Record<string, unknown>)[field], value))
       throw new ConcordatError<DocumentError>(

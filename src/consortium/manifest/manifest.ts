@@ -28,7 +28,7 @@ import { expectSchema } from '../../data/option-error.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { isTable, optionalSchemaCodec, type Schema } from '../../data/schema/schema.js';
 import type { VoteRoute } from '../consensus/committee.js';
-import type { IdentityScheme } from '../signing/suite.js';
+import type { SignatureSuite } from '../signing/suite.js';
 import { type OprfTerms, oprfTermsCodec, oprfTermsFault } from './oprf-terms.js';
 import {
   MAX_BANKS_VOTING_TO_ALL,
@@ -309,11 +309,7 @@ export class Manifest {
    * @throws {@link ManifestError}, the errors of `expectSignedTerms`, or those of
    * `Bls.proveKey` with the name of the bank as `bank`.
    */
-  static assemble(
-    body: ManifestBody,
-    signatures: readonly Uint8Array[],
-    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
-  ): Manifest {
+  static assemble(body: ManifestBody, signatures: readonly Uint8Array[], suite: SignatureSuite): Manifest {
     expectBody(body);
     const digest = manifestDigest(body);
     if (signatures.length !== body.banks.length)
@@ -339,11 +335,7 @@ export class Manifest {
    * verifies all of them.
    * @throws {@link ManifestError}, or the errors of `expectSignedTerms`
    */
-  static ofDryRun(
-    terms: ManifestBody,
-    secrets: readonly BankSecrets[],
-    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
-  ): Manifest {
+  static ofDryRun(terms: ManifestBody, secrets: readonly BankSecrets[], suite: SignatureSuite): Manifest {
     const body = { ...terms, dryRun: true };
     expectBody(body);
     const digest = manifestDigest(body);
@@ -363,10 +355,7 @@ export class Manifest {
    * @internal Decodes and checks a manifest.
    * @throws as {@link Manifest.assemble}, an encoding error, or `VERSION_UNSUPPORTED`.
    */
-  static decode(
-    encoded: Uint8Array,
-    suite: { readonly bls: Bls; readonly identity: IdentityScheme },
-  ): Manifest {
+  static decode(encoded: Uint8Array, suite: SignatureSuite): Manifest {
     const { body, signatures } = decode(signedCodec, encoded);
     // Check the version first, because other versions encode the rest differently.
     expectVersion('protocol', decode(u16, body.subarray(0, 2)), OLDEST_VERIFIED_PROTOCOL, NEWEST_PROTOCOL);

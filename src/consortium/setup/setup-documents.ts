@@ -175,20 +175,14 @@ export function readSetupDocument(json: unknown): SetupDocument {
   expectDocumentVersion(json);
   const format = typeof json === 'object' && json !== null && 'format' in json ? json.format : undefined;
   switch (format) {
-    case SETUP_FORMATS.keys: {
-      const { format: _format, version: _version, ...keys } = checked(shapes.keys, json);
-      return { kind: 'keys', keys };
-    }
+    case SETUP_FORMATS.keys:
+      return { kind: 'keys', keys: checked(shapes.keys, json) };
     case SETUP_FORMATS.proposal:
       return { kind: 'proposal', proposal: readProposal(json) };
-    case SETUP_FORMATS.reveal: {
-      const { format: _format, version: _version, ...reveal } = checked(shapes.reveal, json);
-      return { kind: 'reveal', reveal };
-    }
-    case SETUP_FORMATS.signature: {
-      const { format: _format, version: _version, ...signature } = checked(shapes.signature, json);
-      return { kind: 'signature', signature };
-    }
+    case SETUP_FORMATS.reveal:
+      return { kind: 'reveal', reveal: checked(shapes.reveal, json) };
+    case SETUP_FORMATS.signature:
+      return { kind: 'signature', signature: checked(shapes.signature, json) };
     default:
       return malformed(`"format" is none of ${Object.values(SETUP_FORMATS).join(', ')}`);
   }
@@ -214,14 +208,7 @@ export function readSetupRound<K extends SetupDocument['kind']>(
 function readProposal(json: unknown): ManifestProposal {
   const { protocol } = json as { protocol?: unknown };
   expectVersion('protocol', protocol, OLDEST_VERIFIED_PROTOCOL, NEWEST_PROTOCOL);
-  const {
-    format: _format,
-    version: _version,
-    digest,
-    schema,
-    roles,
-    ...rest
-  } = checked(shapes.proposal, json);
+  const { digest, schema, roles, ...rest } = checked(shapes.proposal, json);
   let proposal: ManifestProposal;
   try {
     const named = roles && { roles: readRoles(roles, rest.banks) };
@@ -242,9 +229,16 @@ function readProposal(json: unknown): ManifestProposal {
   return proposal;
 }
 
-function checked<S extends v.GenericSchema>(shape: S, json: unknown): v.InferOutput<S> {
+/** Checks a document against its shape, and returns its members without `format` and `version`. */
+function checked<T extends Record<'format' | 'version', unknown>>(
+  shape: v.GenericSchema<unknown, T>,
+  json: unknown,
+) {
   const result = v.safeParse(shape, json, { abortEarly: true });
-  if (result.success) return result.output;
+  if (result.success) {
+    const { format: _format, version: _version, ...members } = result.output;
+    return members;
+  }
   const { path, message } = result.issues[0];
   const place = path?.map(({ key }) => String(key)).join('.') ?? '';
   return malformed(`"${place}" ${/^is /.test(message) ? message : 'is missing, unknown or out of bounds'}`);

@@ -74,7 +74,6 @@ describe('a collector of votes', () => {
     const votes = new VoteCollector(fixture.manifest, fixture.suite, ballot());
     for (const bank of everyone) votes.add(bank, voteOf(bank, { electorate: everyone }));
     expect(votes.certify()).toBeNull();
-    expect(votes.missing).toEqual([]);
   });
 
   it('keeps the first vote of a bank, and certifies without one whose signature is bad', () => {
