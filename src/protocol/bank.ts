@@ -22,6 +22,7 @@ import { optionError } from '../data/option-error.js';
 import { expectOprfKey } from '../data/records/dataset.js';
 import { FIRST_SYMBOLS } from '../data/sketch/sketch-estimate.js';
 import { OwnData, ownDataScope } from './commitment/own-data.js';
+import type { EpochContext } from './context.js';
 import type { DraftProposal } from './draft/draft.js';
 import { Epoch } from './epoch.js';
 import type { Evidence } from './evidence/format.js';
@@ -110,13 +111,6 @@ const isLargeAndFinished = (epoch: Epoch | null): boolean =>
 
 type StartInput = Extract<Input, { type: 'start' }>;
 
-/** A decoded message with its sender. `encoded` is null for a message that the bank sent to itself. */
-interface DecodedMessage {
-  readonly from: number;
-  readonly message: Message;
-  readonly encoded: Uint8Array | null;
-}
-
 /** Refuses what is easily passed in place of a required option: a JSON document, a bank's name, or a promise. */
 function expectBankOptions(options: BankCoreOptions): void {
   if (!Number.isInteger(options?.manifest?.size))
@@ -192,7 +186,7 @@ export class Bank {
   /** The previous epoch, kept to serve banks that are still in it. */
   #previous: Epoch | null = null;
   /** The draft of the previous epoch. It outlasts the release of that epoch, because it predicts the size of the next sketches. */
-  #lastAgreed: Epoch['agreed'];
+  #lastAgreed: EpochContext['lastAgreed'];
   /** The root of the base that the last epoch which this bank left has sealed. */
   #previousBase: Uint8Array | null = null;
 
@@ -240,8 +234,8 @@ export class Bank {
       {
         nextChain: () => this.next,
         runningEpoch: () => (this.#epoch && !this.#epoch.finished ? this.#epoch.chain.epoch : null),
-        isComputing: () => this.#epoch?.computing ?? false,
-        isResolving: () => this.#epoch?.resolving ?? false,
+        isComputing: () => this.#epoch?.finalizer.computing ?? false,
+        isResolving: () => this.#epoch?.finalizer.resolving ?? false,
         deliverSeal: (seal) => this.#guard(index, () => this.#epoch?.handle(index, { type: 'seal', seal })),
         adopt: (recalled) => this.#adopt(recalled),
       },
@@ -357,10 +351,10 @@ export class Bank {
         this.#onTimer(input.id);
         break;
       case 'reconciled':
-        if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.onReconciled(input.outcome);
+        if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.finalizer.onReconciled(input.outcome);
         break;
       case 'function-answer':
-        if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.onFunctionAnswer(input.answer);
+        if (this.#epoch?.chain.epoch === input.epoch) this.#epoch.finalizer.onFunctionAnswer(input.answer);
         break;
       case 'proved':
       case 'verified':
@@ -378,7 +372,7 @@ export class Bank {
         break;
     }
     this.#drain();
-    const needed = this.#epoch?.awaitedBase ?? this.next.base;
+    const needed = this.#epoch?.finalizer.awaitedBase ?? this.next.base;
     this.#baseFetcher.want(needed && !this.#bases.get(needed.root) ? needed : null);
     const isStalled = input.type === 'stalled' && input.epoch === this.next.epoch;
     this.#baseServer.onEpoch(this.next.epoch, isStalled || this.#epoch?.finished === false);
@@ -412,8 +406,8 @@ export class Bank {
   }
 
   /** @internal The state of the vote on the result, or null unless an epoch is started and has no seal. */
-  get resultVotes(): Epoch['resultVotes'] {
-    return this.#epoch?.resultVotes ?? null;
+  get resultVotes(): Epoch['finalizer']['resultVotes'] {
+    return this.#epoch?.finalizer.resultVotes ?? null;
   }
 
   #signReconfiguration(epoch: number, successor: Manifest): void {
@@ -503,7 +497,7 @@ export class Bank {
     if (this.#previousBase && !this.options.bases) this.#pruneBases(this.#previousBase);
     this.#previousBase = this.#epoch!.seal!.base.root;
     this.#previous = this.#epoch;
-    this.#lastAgreed = this.#epoch!.agreed;
+    this.#lastAgreed = this.#epoch!.finalizer.read;
     this.#epoch = null;
     this.#chain = next;
     this.#resetEpochState();
@@ -605,8 +599,7 @@ export class Bank {
       }
       const own = this.#sender.nextLoopback();
       if (own) {
-        const delivered = { from: this.options.index, message: own, encoded: null };
-        this.#guard(delivered.from, () => this.#deliver(delivered));
+        this.#guard(this.index, () => this.#deliver(this.index, own));
         continue;
       }
       // New evidence: the epoch may be waiting for the bank that was just proven faulty.
@@ -621,11 +614,11 @@ export class Bank {
   }
 
   #decodeAndDeliver({ from, encoded }: EncodedMessage): void {
-    this.#deliver({ from, message: this.#sender.decode(encoded), encoded });
+    this.#deliver(from, this.#sender.decode(encoded), encoded);
   }
 
-  /** Handles, buffers or drops a message, as the routing table says. */
-  #deliver({ from, message, encoded }: DecodedMessage): void {
+  /** Handles, buffers or drops a message, as the routing table says. A message to oneself has no `encoded`. */
+  #deliver(from: number, message: Message, encoded?: Uint8Array): void {
     const address = addressOf(message);
     const current = this.#chain.epoch;
     const { epoch } = address;
@@ -681,7 +674,7 @@ export class Bank {
       case 'base-part': {
         const verdict = this.#baseFetcher.onPart(from, message);
         if (verdict === 'invalid') refuse('base-part-invalid');
-        if (verdict === 'complete') this.#epoch?.onBaseFetched();
+        if (verdict === 'complete') this.#epoch?.finalizer.onBaseFetched();
         break;
       }
     }
@@ -695,7 +688,7 @@ export class Bank {
       this.#epochSync.onPeerFarAhead(from);
       return;
     }
-    this.#epoch?.onAhead(from);
+    this.#epoch?.finalizer.onPeerAhead(from);
     this.#epochSync.onPeerAhead();
   }
 

@@ -13,9 +13,6 @@ import { type ChainState, leaderOf } from '../consortium/manifest/chain.js';
 import { invariant } from '../consortium/signing/invariant.js';
 import { inRun, runOf } from '../consortium/signing/run.js';
 import { lastSlotIndex } from '../consortium/signing/slot.js';
-import type { BaseSummary } from '../data/base/base.js';
-import type { CallResult } from '../data/outcome/function-call.js';
-import type { Outcome } from '../data/outcome/outcome.js';
 import { commitmentStatement, type SignedCommitment } from './commitment/commitment.js';
 import type { OwnData } from './commitment/own-data.js';
 import type { EpochContext } from './context.js';
@@ -65,7 +62,8 @@ type EpochState =
  */
 export class Epoch implements ConsensusApplication {
   readonly #consensus: EpochConsensus;
-  readonly #finalizer: Finalizer;
+  /** Runs the epoch from its decision to its seal. The bank passes the results of its host here. */
+  readonly finalizer: Finalizer;
   readonly #drafts = new DraftStore();
   readonly #slices: SliceStore;
   readonly #proposals: ProposalTracker;
@@ -93,11 +91,11 @@ export class Epoch implements ConsensusApplication {
     this.#slices = new SliceStore(context);
     this.#proposals = new ProposalTracker(context);
     this.#leaderSketches = new LeaderSketchAudit(context);
-    this.#finalizer = new Finalizer(context, evidence);
+    this.finalizer = new Finalizer(context, evidence);
     this.#copies = new DraftFetcher(context, {
       drafts: this.#drafts,
       slices: this.#slices,
-      finalizer: this.#finalizer,
+      finalizer: this.finalizer,
       decision: () => this.#consensus.decision,
       onDraft: () => this.#onDraftStored(),
     });
@@ -137,13 +135,13 @@ export class Epoch implements ConsensusApplication {
   get phase(): EpochPhase {
     const state = this.#state;
     if (state.stage === 'rejoining') return 'rejoining';
-    if (state.stage === 'closing') return this.#finalizer.phase;
+    if (state.stage === 'closing') return this.finalizer.phase;
     return state.view.phase === 'active' ? 'active' : 'awaiting-new-view';
   }
 
   /** The seal, once this bank has verified it. */
   get seal(): Seal | null {
-    return this.#finalizer.seal;
+    return this.finalizer.seal;
   }
 
   /** Whether this bank has the seal, the sealed draft, and the result if it can compute it. */
@@ -151,34 +149,9 @@ export class Epoch implements ConsensusApplication {
     return this.phase === 'finished';
   }
 
-  /** Whether the host has been asked to compute the result and has not answered yet. */
-  get computing(): boolean {
-    return this.#finalizer.computing;
-  }
-
-  /** Whether the bank waits for a certified output of the reconcile function. */
-  get resolving(): boolean {
-    return this.#finalizer.resolving;
-  }
-
-  /** The base that this bank needs in order to sign a result that it cannot compute, or null. */
-  get awaitedBase(): BaseSummary | null {
-    return this.#finalizer.awaitedBase;
-  }
-
-  /** The state of the vote on the result, or null once there is a seal. */
-  get resultVotes(): Finalizer['resultVotes'] {
-    return this.#finalizer.resultVotes;
-  }
-
   /** The number of records that this bank claims, which determines how much memory the epoch holds. */
   get claimCount(): number {
     return this.context.own.claims.records.size;
-  }
-
-  /** The agreed draft, once this bank has it. */
-  get agreed(): EpochContext['lastAgreed'] {
-    return this.#finalizer.read;
   }
 
   /** Returns the draft with this digest, if this bank stores it. */
@@ -198,7 +171,7 @@ export class Epoch implements ConsensusApplication {
 
   /** Returns how many bytes from `bank` are buffered and not yet verified. */
   unverifiedBytes(bank: number): number {
-    return this.#slices.bufferedBytes(bank) + this.#finalizer.bufferedBytes(bank);
+    return this.#slices.bufferedBytes(bank) + this.finalizer.bufferedBytes(bank);
   }
 
   /** Restores this epoch's drafts and slices from the log after a restart, and starts consensus. */
@@ -217,7 +190,7 @@ export class Epoch implements ConsensusApplication {
     if (entry.type === 'draft-stored' && entry.contents.draft.header.epoch === epoch)
       this.#drafts.restore(entry.contents);
     if ((entry.type === 'function-called' || entry.type === 'resolution-stored') && entry.epoch === epoch)
-      this.#finalizer.logged.push(entry);
+      this.finalizer.logged.push(entry);
     if (entry.type !== 'slices-stored' || entry.epoch !== epoch) return;
     const draft = this.#drafts.draft(entry.draft);
     const newView = draft && verifyDraftProofs(this.context, draft);
@@ -256,7 +229,7 @@ export class Epoch implements ConsensusApplication {
   /** Buffers a `records` message until the decided draft has arrived. */
   bufferRecords(from: number, message: Message): void {
     invariant(message.type === 'records', 'only records are routed to the buffer for records');
-    this.#finalizer.bufferRecords(from, message);
+    this.finalizer.bufferRecords(from, message);
   }
 
   /**
@@ -286,34 +259,29 @@ export class Epoch implements ConsensusApplication {
       case 'release':
         // The commit certificate in a release tells the receiver that it may release its own slices too.
         if (!this.#consensus.onCertificate(message.certificate)) return 'certificate-invalid';
-        return this.phase === 'finalizing' ? this.#finalizer.handle(from, message) : null;
+        return this.phase === 'finalizing' ? this.finalizer.handle(from, message) : null;
       case 'fetch':
       case 'records':
       case 'release-request':
       case 'common-sketch-request':
       case 'common-sketch':
-        return this.#finalizer.handle(from, message);
+        return this.finalizer.handle(from, message);
       case 'result':
-        this.#finalizer.onResult(from, message);
+        this.finalizer.onResult(from, message);
         return null;
       case 'resolution-vote':
       case 'resolution-request':
       case 'resolution-output':
-        this.#finalizer.onResolution(from, message);
+        this.finalizer.onResolution(from, message);
         return null;
       case 'compact-seal':
-        return this.#onSeal(this.#finalizer.completeSeal(message));
+        return this.#onSeal(this.finalizer.completeSeal(message));
       case 'seal':
         return this.#onSeal(message.seal);
       default:
         invariant(this.#state.stage === 'agreeing', 'messages of a view are routed only to that view');
         return this.#state.view.handle(from, message);
     }
-  }
-
-  /** Reacts to the news that bank `from` is already in the next epoch. */
-  onAhead(from: number): void {
-    this.#finalizer.onPeerAhead(from);
   }
 
   /**
@@ -332,7 +300,7 @@ export class Epoch implements ConsensusApplication {
     if (VIEW_TIMERS.includes(id) && this.#isPaused) this.#consensus.startViewTimers();
     else if (this.#consensus.onTimer(id)) return;
     else if (id === WANT_TIMER) this.#copies.onTimer();
-    else if (!this.#current?.onTimer(id)) this.#finalizer.onTimer(id);
+    else if (!this.#current?.onTimer(id)) this.finalizer.onTimer(id);
   }
 
   /** Handles the host's answer to a `prove` or `verify` output. */
@@ -340,24 +308,9 @@ export class Epoch implements ConsensusApplication {
     this.#current?.onProofAnswer(answer);
   }
 
-  /** Handles the result that the host computed. */
-  onReconciled(outcome: Outcome): void {
-    this.#finalizer.onReconciled(outcome);
-  }
-
-  /** Handles the end of the host's call of the reconcile function. */
-  onFunctionAnswer(answer: CallResult['answer']): void {
-    this.#finalizer.onFunctionAnswer(answer);
-  }
-
-  /** Resumes after a base has arrived from other banks. */
-  onBaseFetched(): void {
-    this.#finalizer.onBaseFetched();
-  }
-
   /** Returns the chain state of the next epoch; null until {@link finished}. */
   next(): ChainState | null {
-    return this.#finalizer.next();
+    return this.finalizer.next();
   }
 
   // Callbacks of consensus
@@ -464,7 +417,7 @@ export class Epoch implements ConsensusApplication {
 
   #onTimeout(from: number, message: MessageOf<'timeout'>): string | null {
     if (this.seal) {
-      this.#finalizer.sendSeal(from);
+      this.finalizer.sendSeal(from);
       return null;
     }
     if (message.proposal && !this.#proposals.check(message.proposal, this.view))
@@ -479,9 +432,9 @@ export class Epoch implements ConsensusApplication {
   #onSeal(seal: Seal | null): string | null {
     // A second copy matters only if it brings the certificate of a resolution.
     if (!seal || (this.seal && (this.seal.resolution || !seal.resolution))) return null;
-    if (!this.#finalizer.isValidSeal(seal)) return 'seal-invalid';
+    if (!this.finalizer.isValidSeal(seal)) return 'seal-invalid';
     if (!this.#consensus.decision) this.#consensus.onCertificate(seal.commit);
-    this.#finalizer.adoptSeal(seal);
+    this.finalizer.adoptSeal(seal);
     return null;
   }
 
@@ -524,11 +477,11 @@ export class Epoch implements ConsensusApplication {
     if (this.#state.stage !== 'closing') return;
     const { decision, accepted } = this.#state;
     const contents = this.#drafts.get(decision.value);
-    if (!contents || this.#finalizer.read) return;
+    if (!contents || this.finalizer.read) return;
     const run = runOf(contents.draft.header);
     const isCommitted = this.context.wal.committedRuns(this.chain.epoch).includes(run);
     if (!this.runs.selectDecided(run, isCommitted)) return;
-    const decoded = this.#finalizer.begin(decision, contents, this.#slices, accepted);
+    const decoded = this.finalizer.begin(decision, contents, this.#slices, accepted);
     if (decoded) this.#leaderSketches.report(decoded);
   }
 }
