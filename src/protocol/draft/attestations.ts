@@ -186,7 +186,7 @@ export interface PackedAcknowledgement {
  */
 export function attestationsCodec(banks: number): Codec<Attestations> {
   const pairs = list(holdingCodec, banks * banks, 'pairs');
-  const listsOf = (size: number) => list(bitmapCodec(size, banks), banks, 'lists');
+  const listsOf = (size: number) => list<readonly number[]>(bitmapCodec(size, banks), banks, 'lists');
   const nonAttesters = list(nonAttesterCodec, banks, 'silent inputs');
   const signature = fixed(96, 'signature');
   const own = fixed(64, 'signature');
@@ -199,10 +199,7 @@ export function attestationsCodec(banks: number): Codec<Attestations> {
   return {
     write: (writer: Writer, value: Attestations) => {
       pairs.write(writer, [...value.pairs]);
-      listsOf(value.pairs.length).write(
-        writer,
-        value.lists.map((each) => [...each]),
-      );
+      listsOf(value.pairs.length).write(writer, [...value.lists]);
       nonAttesters.write(writer, [...value.nonAttesters]);
       acknowledgedOf(value.pairs.length).write(writer, [...value.acknowledged]);
       signature.write(writer, value.signature);

@@ -19,6 +19,7 @@ import { MAX_VALUES, scalar } from '../../crypto/groups/scalar-codec.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { TableRule } from '../../data/conflict/conflict.js';
 import { authoritiesOf, type ClassRule } from '../../data/conflict/key-class.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Entry } from '../../data/records/dataset.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import {
@@ -416,11 +417,8 @@ export function agreedFrom(
 ): AgreedSlices {
   const counts = new Map<string, { holding: Holding; count: number }>();
   for (const list of lists.values())
-    for (const holding of list) {
-      const entry = counts.get(holdingKey(holding)) ?? { holding, count: 0 };
-      entry.count++;
-      counts.set(holdingKey(holding), entry);
-    }
+    for (const holding of list)
+      getOrInsert(counts, holdingKey(holding), () => ({ holding, count: 0 })).count++;
   const holdings = [...counts.values()]
     .filter(({ count }) => count >= manifest.quorum)
     .map(({ holding }) => holding)

@@ -153,23 +153,11 @@ const dealerFields = {
   commitment: signedCommitmentCodec,
 };
 
-/** The canonical encoding of {@link BadShares}, without its kind. */
-const badSharesCodec: Codec<Omit<BadShares, 'kind'>> = struct<Omit<BadShares, 'kind'>>({
-  ...dealerFields,
-  delivery: nullable(struct<Delivery>({ receiver: u16, envelope: envelopeDigestCodec })),
-});
-
 /** The canonical encoding of {@link BadSlices} and {@link FalseAttestation}, without their kind. */
 const openedProofCodec: Codec<OpenedProof> = struct<OpenedProof>({
   ...dealerFields,
   claims: claimsCodec,
   opened: list(anySliceCodec, MAX_FRAGMENTS, 'slices'),
-});
-
-/** The canonical encoding of {@link BadProof}, without its kind. */
-const badProofCodec: Codec<Omit<BadProof, 'kind'>> = struct<Omit<BadProof, 'kind'>>({
-  accused: u16,
-  newView: signedStatementCodec,
 });
 
 const signal = mapped(fixed(32, 'signal'), (value: bigint) => numberToBytesBE(value, 32), bytesToNumberBE);
@@ -179,28 +167,7 @@ export const claimCodec = struct<Claim>({
   proof: fixed(PROOF_LENGTH, 'proof'),
 });
 
-/** The canonical encoding of {@link FalseProof}, without its kind. */
-const falseProofCodec: Codec<Omit<FalseProof, 'kind'>> = struct<Omit<FalseProof, 'kind'>>({
-  accused: u16,
-  epoch: u53,
-  claim: claimCodec,
-  signature: fixed(64, 'signature'),
-});
-
-/** Evidence is decoded without a manifest, so the certificate uses the widest bitmap of signers. */
-const contraryVoteCodec = struct<Omit<ContraryVote, 'kind'>>({
-  accused: u16,
-  certificate: certificateCodec(MAX_BANKS),
-  vote: signedStatementCodec,
-});
-
 type EvidenceKind = Evidence['kind'];
-
-const equivocationCodec = struct<Omit<Equivocation, 'kind'>>({
-  accused: u16,
-  first: signedStatementCodec,
-  second: signedStatementCodec,
-});
 
 const kindCodec = oneOf(
   [
@@ -216,13 +183,33 @@ const kindCodec = oneOf(
 );
 
 const codecs: { readonly [K in EvidenceKind]: Codec<Omit<Evidence & { kind: K }, 'kind'>> } = {
-  equivocation: equivocationCodec,
-  'bad-shares': badSharesCodec,
+  equivocation: struct<Omit<Equivocation, 'kind'>>({
+    accused: u16,
+    first: signedStatementCodec,
+    second: signedStatementCodec,
+  }),
+  'bad-shares': struct<Omit<BadShares, 'kind'>>({
+    ...dealerFields,
+    delivery: nullable(struct<Delivery>({ receiver: u16, envelope: envelopeDigestCodec })),
+  }),
   'bad-slices': openedProofCodec,
   'false-attestation': openedProofCodec,
-  'bad-proof': badProofCodec,
-  'contrary-vote': contraryVoteCodec,
-  'false-proof': falseProofCodec,
+  'bad-proof': struct<Omit<BadProof, 'kind'>>({
+    accused: u16,
+    newView: signedStatementCodec,
+  }),
+  // Evidence is decoded without a manifest, so the certificate uses the widest bitmap of signers.
+  'contrary-vote': struct<Omit<ContraryVote, 'kind'>>({
+    accused: u16,
+    certificate: certificateCodec(MAX_BANKS),
+    vote: signedStatementCodec,
+  }),
+  'false-proof': struct<Omit<FalseProof, 'kind'>>({
+    accused: u16,
+    epoch: u53,
+    claim: claimCodec,
+    signature: fixed(64, 'signature'),
+  }),
 };
 
 /**

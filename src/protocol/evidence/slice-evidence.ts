@@ -84,18 +84,10 @@ function faultOf(
   accepted: AcceptedSlices,
   claims: ClaimedVersions,
   slices: readonly Slice[],
-): 'bad-slices' | 'false-attestation' | 'incomplete' | 'none' {
+): 'bad-slices' | 'false-attestation' | 'incomplete' | 'opened' {
   const { verdict } = openSlices(accepted, slices, claims);
-  switch (verdict) {
-    case 'opened':
-      return 'none';
-    case 'incomplete':
-      return 'incomplete';
-    case 'contradicts-claims':
-      return 'false-attestation';
-    default:
-      return 'bad-slices';
-  }
+  if (verdict === 'opened' || verdict === 'incomplete') return verdict;
+  return verdict === 'contradicts-claims' ? 'false-attestation' : 'bad-slices';
 }
 
 /**

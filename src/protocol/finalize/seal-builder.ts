@@ -8,7 +8,7 @@ import type { EpochContext } from '../context.js';
 import type { AgreedSlices, DraftHeader } from '../draft/draft.js';
 import { type Evidence, evidenceForSeal } from '../evidence/format.js';
 import { executorsOf, type ResultClaim, resultStatement, type Seal } from '../seal/seal.js';
-import type { MessageOf } from '../wire/messages.js';
+import type { CompactSealMessage, MessageOf } from '../wire/messages.js';
 import { wantStatement } from '../wire/statements.js';
 
 /** The timer that fires when the current collector has not produced a seal in time. */
@@ -120,19 +120,9 @@ export class SealBuilder {
     for (const { claim, votes } of this.#tallies.values()) {
       const aggregate = votes.aggregate(manifest.sealQuorum);
       if (!aggregate) continue;
-      return {
-        consortiumId: manifest.consortiumId,
-        header: this.#decided.header,
-        agreed: this.#decided.agreed,
-        commit: this.#decided.decision,
-        root: claim.root,
-        base: claim.base,
-        totals: claim.totals,
-        unopened: claim.unopened,
-        executors: aggregate.signers,
-        signature: aggregate.signature,
-        evidence: evidenceForSeal(this.evidence()),
-      };
+      const { signers: executors, signature } = aggregate;
+      const seal = this.#sealOf(claim, { certificate: this.#decided.decision, executors, signature });
+      return { ...seal, evidence: evidenceForSeal(this.evidence()) };
     }
     return null;
   }
@@ -158,11 +148,15 @@ export class SealBuilder {
    * Expands a compact seal from this bank's own vote, without verifying it. Returns null if there is no vote,
    * as after a restart. The bank then requests the full seal when its timer fires.
    */
-  completeSeal({ certificate: commit, executors, signature }: MessageOf<'compact-seal'>): Seal | null {
-    if (!this.#decided || !this.#ownVote) return null;
+  completeSeal(message: MessageOf<'compact-seal'>): Seal | null {
+    return this.#decided && this.#ownVote && this.#sealOf(this.#ownVote, message);
+  }
+
+  /** Returns the seal of the decided draft with this result, without evidence. */
+  #sealOf(claim: ResultClaim, { certificate: commit, executors, signature }: CompactSealMessage): Seal {
     const { consortiumId } = this.context.manifest;
-    const { header, agreed } = this.#decided;
-    const { root, base, totals, unopened } = this.#ownVote;
+    const { header, agreed } = this.#decided!;
+    const { root, base, totals, unopened } = claim;
     return {
       consortiumId,
       header,

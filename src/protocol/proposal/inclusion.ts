@@ -13,7 +13,7 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { compareSlots } from '../../consortium/signing/slot.js';
-import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { claimIn } from '../../data/conflict/base-version.js';
 import type { ConflictRow } from '../../data/conflict/conflict.js';
@@ -371,9 +371,7 @@ export function differencesInRows(
   const differences = new Map<string, Uint8Array | null>();
   for (const id of decoded.rows.keys()) {
     const version = held.get(id) ?? null;
-    const mine = keyed.claim(id);
-    const alike = mine === null ? version === null : version !== null && equalBytes(mine, version);
-    if (!alike) differences.set(id, version);
+    if (!equalOrAbsent(keyed.claim(id), version)) differences.set(id, version);
   }
   return differences;
 }

@@ -20,7 +20,7 @@ import {
   struct,
   varint,
 } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
+import { refusalOf, unlessRefused } from '../../crypto/encoding/error.js';
 import { HASH_LENGTH, leafHash } from '../../crypto/merkle/layers.js';
 import { verifyMultiproof } from '../../crypto/merkle/verify.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
@@ -193,7 +193,7 @@ function isUnderRoot(
 ): boolean {
   if (records.length === 0) return proof.length === 0;
   const ascending = [...records].sort((a, b) => a.index - b.index);
-  const holds = unlessRefused(() => {
+  const refusal = refusalOf(() => {
     verifyMultiproof({
       indices: ascending.map(({ index }) => index),
       size,
@@ -203,7 +203,6 @@ function isUnderRoot(
       proof,
       root: dataRoot,
     });
-    return true;
   });
-  return holds ?? false;
+  return refusal === null;
 }

@@ -12,6 +12,7 @@ import {
   statisticsProofCodec,
 } from '../../crypto/proofs/statistics-proof.js';
 import type { ConflictRow } from '../../data/conflict/conflict-row.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Entry } from '../../data/records/record-store.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { baseEntry } from '../../data/sketch/numbered-claims.js';
@@ -142,11 +143,8 @@ export function proofStatuses(
 ): ProofStatus[] {
   const due = areProofsDue(manifest, read);
   const commitments = new Map<Entry, Uint8Array>();
-  const commitmentOf = (entry: Entry): Uint8Array => {
-    if (!commitments.has(entry))
-      commitments.set(entry, rowCommitment(namedRow(manifest.schema, read, entry)));
-    return commitments.get(entry)!;
-  };
+  const commitmentOf = (entry: Entry): Uint8Array =>
+    getOrInsert(commitments, entry, () => rowCommitment(namedRow(manifest.schema, read, entry)));
   const baseEntries = new Map(
     [...read.baseRows].map(([row, held]) => [row, baseEntry(manifest.schema, held)]),
   );

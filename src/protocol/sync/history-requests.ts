@@ -18,13 +18,11 @@ export class HistoryRequestQueue {
    * marked as {@link HistoryRequestQueue.answered}.
    */
   next(): HistoryRequest | null {
-    if (this.#answering) return null;
-    for (const request of this.#waiting.values()) {
-      this.#waiting.delete(request.to);
-      this.#answering = true;
-      return request;
-    }
-    return null;
+    const [request] = this.#waiting.values();
+    if (this.#answering || !request) return null;
+    this.#waiting.delete(request.to);
+    this.#answering = true;
+    return request;
   }
 
   /** Marks the current request as finished, whether or not a response was sent. */

@@ -61,7 +61,7 @@ export class EarlyMessages {
     const replaced = this.#buffered.get(name);
     const slot = message.type === 'forward' ? message.draft.draft.header.slot : null;
     if (replaced && isSuperseded({ address, slot }, replaced)) return;
-    const room = isProposal ? MAX_PROPOSAL_BYTES - this.#bytesOf(from, true) : this.bufferSpaceFor(from);
+    const room = isProposal ? MAX_PROPOSAL_BYTES - this.bytesOf(from, true) : this.bufferSpaceFor(from);
     if (encoded.length > room + (replaced?.encoded.length ?? 0)) return;
     // Copy the bytes: the host may reuse its buffer, and a subarray would keep all of that buffer alive.
     this.#buffered.set(name, { from, encoded: new Uint8Array(encoded), address, isProposal, slot });
@@ -69,15 +69,11 @@ export class EarlyMessages {
 
   /** Returns how many more unverified bytes from a sender may be buffered, here or elsewhere. */
   bufferSpaceFor(sender: number): number {
-    return MAX_EARLY_BYTES - this.#bytesOf(sender, false) - this.keptElsewhere(sender);
+    return MAX_EARLY_BYTES - this.bytesOf(sender) - this.keptElsewhere(sender);
   }
 
-  /** Returns the bytes from a sender that this buffer holds, not counting its proposals as a leader. */
-  bytesOf(sender: number): number {
-    return this.#bytesOf(sender, false);
-  }
-
-  #bytesOf(sender: number, proposals: boolean): number {
+  /** Returns the bytes from a sender that this buffer holds: either its proposals as a leader, or all the rest. */
+  bytesOf(sender: number, proposals = false): number {
     let total = 0;
     for (const { from, isProposal, encoded } of this.#buffered.values())
       if (from === sender && isProposal === proposals) total += encoded.length;

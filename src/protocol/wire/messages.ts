@@ -403,11 +403,7 @@ export interface HistoryRequestMessage {
  * Answers a {@link HistoryRequestMessage}. It is unsigned, because every sealed epoch can be verified on its
  * own.
  */
-export interface HistoryResponseMessage {
-  /** The epoch of the request. */
-  readonly epoch: number;
-  /** The nonce of the request, 16 bytes. */
-  readonly incarnation: Uint8Array;
+export interface HistoryResponseMessage extends HistoryRequestMessage {
   /** Consecutive encoded `SealedEpoch`s from `epoch` on; empty if the sender has none. */
   readonly epochs: readonly Uint8Array[];
 }
