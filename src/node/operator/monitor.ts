@@ -1,4 +1,5 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { getOrInsert } from '../../data/maps.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
@@ -130,9 +131,8 @@ export class Monitor {
 
   /** Returns the traffic counters for the bank with this name. */
   traffic(bank: string): PeerTraffic {
-    if (!this.#traffic.has(bank))
-      this.#traffic.set(bank, { sent: 0, received: 0, refused: 0, lastReceivedAt: null });
-    return this.#traffic.get(bank)!;
+    const none = () => ({ sent: 0, received: 0, refused: 0, lastReceivedAt: null });
+    return getOrInsert(this.#traffic, bank, none);
   }
 
   /** Counts a message to or from a bank. */

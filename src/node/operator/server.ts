@@ -68,7 +68,6 @@ export interface OperatorServer {
   close(): Promise<void>;
 }
 
-const HTML = 'text/html; charset=utf-8';
 const MAX_STATEMENT_BYTES = 2 ** 14;
 const MAX_CONNECTIONS = 128;
 const MAX_SORT_MS = 30 * 60_000;
@@ -77,6 +76,20 @@ const MAX_SORT_MS = 30 * 60_000;
  * other banks, so it runs in a separate origin, where it cannot read the token.
  */
 const REPORT_POLICY = "sandbox allow-scripts allow-modals; frame-ancestors 'none'";
+
+const htmlPage = (body: HttpResponse['body'], policy: string): HttpResponse => ({
+  status: 200,
+  headers: { 'content-type': 'text/html; charset=utf-8', 'content-security-policy': policy },
+  body,
+});
+
+function attachment(body: Readable, filename: string): HttpResponse {
+  const headers = {
+    'content-type': 'application/octet-stream',
+    'content-disposition': `attachment; filename="${filename}"`,
+  };
+  return { status: 200, headers, body };
+}
 
 /** Returns all routes of a node. */
 function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRoute[] {
@@ -91,11 +104,7 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
     headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' },
     body: await renderMetrics(),
   });
-  const page: HttpHandler = () => ({
-    status: 200,
-    headers: { 'content-type': HTML, 'content-security-policy': shell.policy },
-    body: shell.body,
-  });
+  const ready: HttpHandler = (call) => probe(call, monitor.notReadyReasons, monitor.status().pendingChange);
   const view: HttpHandler = async ({ query }) =>
     json(200, await operatorView(monitor, panels, results, query, ledger));
   const requestEpoch: HttpHandler = () => {
@@ -119,22 +128,23 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
         });
       return handle(call);
     };
-  const download: HttpHandler = ({ request, parameters: { epoch, name } }) => {
+  const download: HttpHandler = ({ request, parameters }) => {
+    const epoch = Number(parameters.epoch);
+    const name = parameters.name!;
     // No row is sent until all are sorted.
     if (name === TABLE_FILE) request.socket.setTimeout(MAX_SORT_MS);
-    return resultFile(results, Number(epoch), name!);
+    const file = results.open(epoch, name);
+    if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
+    return name === 'report.html'
+      ? htmlPage(file, REPORT_POLICY)
+      : attachment(file, `epoch-${epoch}-${name}`);
   };
 
   return [
     ['GET', '/metrics', 'anybody', metrics],
     ['GET', '/health', 'anybody', (call) => probe(call, [monitor.status().failure].filter(Boolean))],
-    [
-      'GET',
-      '/ready',
-      'anybody',
-      (call) => probe(call, monitor.notReadyReasons, monitor.status().pendingChange),
-    ],
-    ['GET', '/', 'loopback', page],
+    ['GET', '/ready', 'anybody', ready],
+    ['GET', '/', 'loopback', () => htmlPage(shell.body, shell.policy)],
     ['GET', '/view', 'token', view],
     ['POST', '/epochs', 'token', requestEpoch],
     ['GET', '/epochs/:epoch{[0-9]{1,15}}/:name', 'ticket', ifServed(download)],
@@ -162,14 +172,10 @@ function ledgerRoutes(ledger: Ledger, issueTicket: HttpHandler): HttpRoute[] {
     (await ledger.refresh()).append(signed);
     return json(201, { head: ledger.journal.head });
   };
-  const download = async (format: (typeof EXPORT_FORMATS)[number]): Promise<HttpResponse> => ({
-    status: 200,
-    headers: {
-      'content-type': 'application/octet-stream',
-      'content-disposition': `attachment; filename="ledger.${format}"`,
-    },
-    body: Readable.from([await exportBreaks((await ledger.refresh()).breaks(), format)]),
-  });
+  const download = async (format: (typeof EXPORT_FORMATS)[number]): Promise<HttpResponse> => {
+    const bytes = await exportBreaks((await ledger.refresh()).breaks(), format);
+    return attachment(Readable.from([bytes]), `ledger.${format}`);
+  };
   return [
     ['POST', '/ledger', 'token', orConflict(append)],
     ['GET', '/ledger/:id', 'token', orConflict(showBreak)],
@@ -178,21 +184,6 @@ function ledgerRoutes(ledger: Ledger, issueTicket: HttpHandler): HttpRoute[] {
       ['GET', `/ticket/ledger.${format}`, 'token', issueTicket],
     ]),
   ];
-}
-
-const downloadHeaders = (epoch: number, name: string): HttpResponse['headers'] => ({
-  'content-type': 'application/octet-stream',
-  'content-disposition': `attachment; filename="epoch-${epoch}-${name}"`,
-});
-
-function resultFile(results: ResultReader, epoch: number, name: string): HttpResponse {
-  const file = results.open(epoch, name);
-  if (!file) return json(404, { error: `epoch ${epoch} has no ${name}` });
-  const headers: HttpResponse['headers'] =
-    name === 'report.html'
-      ? { 'content-type': HTML, 'content-security-policy': REPORT_POLICY }
-      : downloadHeaders(epoch, name);
-  return { status: 200, headers, body: file };
 }
 
 /**
