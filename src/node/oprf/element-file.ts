@@ -5,6 +5,7 @@ import { type Claims, hasNumber } from '../../data/base/claims.js';
 import { OprfElementCache } from '../../data/oprf/element-cache.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { KeyIndex } from '../../data/records/key-order.js';
+import { keyDigestAt } from '../../data/records/merge.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
@@ -53,21 +54,14 @@ function fingerprintsOfRows(rows: Uint8Array): Float64Array {
   return fingerprintsOf(columns.subarray(0, columns.length / 3));
 }
 
-function keyDigestAt({ store }: Dataset, row: number): Uint8Array {
-  const { first, keyDigests } = store.digestsAround(row);
-  return keyDigests.slice(DIGEST * (row - first), DIGEST * (row - first + 1));
-}
-
-/** Returns the elements that the base has for the claimed keys, unless the cache has them too. */
-function elementsInBase({ base, records }: Claims, cache: OprfElementCache) {
-  if (base.summary.rows === 0) return [];
-  const known = [];
+/** Adds to the cache the elements that the base has for the claimed keys. */
+function recallFromBase({ base, records }: Claims, cache: OprfElementCache): void {
+  if (base.summary.rows === 0) return;
   for (const row of records.rows) {
-    const digest = keyDigestAt(records, row);
+    const digest = keyDigestAt(records.store, row).slice();
     const held = cache.get(digest) ? null : base.find(digest);
-    if (held?.oprfElement) known.push({ digest, oprfElement: held.oprfElement, output: held.keyDigest });
+    if (held?.oprfElement) cache.add(digest, held.oprfElement, held.keyDigest);
   }
-  return known;
 }
 
 /** Returns an index of concatenated digests. */
@@ -83,8 +77,7 @@ export async function countMissingElements(
   claims: Claims,
 ): Promise<number> {
   const cache = new OprfElementCache(oprfTermsOf(manifest).commitments[0]!);
-  for (const { digest, oprfElement, output } of elementsInBase(claims, cache))
-    cache.add(digest, oprfElement, output);
+  recallFromBase(claims, cache);
   const wanted = indexOf(cache.missing(claims.records).digests);
   const identity: LogIdentity = { kind: 'witnesses', consortiumId: cache.publicKey, bank: name };
   const scan = (file: string): Promise<boolean> =>
@@ -150,8 +143,7 @@ export class OprfElementFile {
     return this.#queue.run(async () => {
       const { cache } = this;
       const { size } = cache;
-      for (const { digest, oprfElement, output } of elementsInBase(claims, cache))
-        cache.add(digest, oprfElement, output);
+      recallFromBase(claims, cache);
       if (cache.size > size) await this.#append({ type: 'elements', rows: cache.toBytes(size) });
       await this.#readArchives(claims.records);
     });

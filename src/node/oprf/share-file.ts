@@ -118,7 +118,7 @@ export function eraseSecret(path: string): void {
  * Returns whether a secret's file is gone, or a crash has interrupted {@link eraseSecret} and left zeros in it. A
  * single zero is damage, because one flipped bit turns a space into it.
  */
-const isErased = (path: string): boolean =>
+export const isErased = (path: string): boolean =>
   !existsSync(path) || Buffer.from(readInput(path)).includes('\0\0');
 
 /**
@@ -155,14 +155,8 @@ export function readShare(
       'the share of the OPRF key is missing; if it is lost, `concordat rotate refresh --lost-share` gives another',
     );
   const share = readSecret(path, secrets);
-  if (
-    !isShareOf(
-      oprf,
-      banks.findIndex(({ id }) => id === bank),
-      share,
-    )
-  )
-    inputError(path, `it is not the share of ${bank} under this manifest`);
+  const index = banks.findIndex(({ id }) => id === bank);
+  if (!isShareOf(oprf, index, share)) inputError(path, `it is not the share of ${bank} under this manifest`);
   return share;
 }
 
@@ -194,24 +188,4 @@ export function eraseShare(folder: string, old: OprfTerms, bank: string, inForce
   // predecessor.
   const paths = [...dead].map(({ path }) => path).reverse();
   for (const path of paths) eraseSecret(path);
-}
-
-/**
- * Like {@link readShare}, but returns null if the file is missing. A bank that has lost its share must still
- * run, to take part in the reconfiguration that gives it a new one.
- */
-export function readShareIfPresent(
-  folder: string,
-  manifest: Parameters<typeof readShare>[1],
-  bank: string,
-  secrets: BankSecrets,
-  onMissing: (reason: string) => void,
-): Uint8Array | null {
-  try {
-    return readShare(folder, manifest, bank, secrets);
-  } catch (error) {
-    if (!manifest.oprf || !isErased(shareFile(folder, manifest.oprf, bank))) throw error;
-    onMissing((error as Error).message);
-    return null;
-  }
 }

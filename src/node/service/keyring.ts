@@ -4,7 +4,7 @@ import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../..
 import { expectPermissions } from '../../system/input.js';
 import { facility } from '../../system/platform.js';
 import { ownIndex } from '../epochs/own-keys.js';
-import { eraseShare, readShare, readShareIfPresent, sharesBeside } from '../oprf/share-file.js';
+import { eraseShare, isErased, readShare, shareFile, sharesBeside } from '../oprf/share-file.js';
 import type { NodeConfig } from './config.js';
 import { keystoreFile } from './config.js';
 import type { ConsortiumConfiguration } from './reconfiguration.js';
@@ -67,9 +67,14 @@ export class Keyring {
     const { manifest } = consortium;
     if (!manifest.oprf) return null;
     const folder = sharesBeside(keys.keystore);
-    return onMissing
-      ? readShareIfPresent(folder, manifest, bank, secrets, onMissing)
-      : readShare(folder, manifest, bank, secrets);
+    try {
+      return readShare(folder, manifest, bank, secrets);
+    } catch (error) {
+      // A bank that has lost its share must still run, to take part in the reconfiguration that gives it a new one.
+      if (!onMissing || !isErased(shareFile(folder, manifest.oprf, bank))) throw error;
+      onMissing((error as Error).message);
+      return null;
+    }
   }
 
   /**

@@ -18,12 +18,7 @@ import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
  * The paths of one bank's setup files. All are next to its keystore, so that each step finds what the earlier
  * ones published.
  */
-export interface BankFiles {
-  readonly keystore: string;
-  readonly keys: string;
-  readonly reveal: string;
-  readonly signature: string;
-}
+export type BankFiles = Readonly<Record<'keystore' | 'keys' | 'reveal' | 'signature', string>>;
 
 /** Returns the files that belong to a keystore: `bank-a.keystore.json` has `bank-a.pub.json`, and so on. */
 export function bankFiles(keystore: string): BankFiles {
@@ -77,12 +72,9 @@ export function writeOnce(path: string, document: object, conflict: string): voi
  * `INPUT_UNREADABLE`
  */
 export function readSetupFiles(files: readonly string[]): SetupDocument[] {
-  const fileOf = new Map<string, string>();
-  for (const file of files) {
-    const path = resolve(file);
-    if (fileOf.has(path)) usageError(`${file} is given twice`);
-    fileOf.set(path, file);
-  }
+  const paths = files.map((file) => resolve(file));
+  const repeated = paths.findIndex((path, i) => paths.indexOf(path) < i);
+  if (repeated >= 0) usageError(`${files[repeated]} is given twice`);
   const owners = new Map<string, string>();
   return files.map((file) => {
     const document = readDocument(file);
@@ -95,16 +87,9 @@ export function readSetupFiles(files: readonly string[]): SetupDocument[] {
 }
 
 function bankOf(document: SetupDocument): string | null {
-  switch (document.kind) {
-    case 'keys':
-      return document.keys.id;
-    case 'reveal':
-      return document.reveal.id;
-    case 'signature':
-      return document.signature.id;
-    case 'proposal':
-      return null;
-  }
+  if (document.kind === 'keys') return document.keys.id;
+  if (document.kind === 'reveal') return document.reveal.id;
+  return document.kind === 'signature' ? document.signature.id : null;
 }
 
 /** Checks that a file exists, and otherwise names the command that writes it. */

@@ -69,13 +69,9 @@ export class RotationFolder {
   writeRequest(): void {
     const { request } = this.rotation;
     makeFolder(this.paths.folder);
-    if (request.id !== null) writeOnce(this.requestFile, documentOf('request', request), OTHER_ROTATION);
-    else
-      writeOnce(
-        this.requestFile,
-        documentOf('refresh', request),
-        `${OTHER_ROTATION}, and either all banks give --new-key or none`,
-      );
+    const kind = request.id === null ? 'refresh' : 'request';
+    const advice = kind === 'refresh' ? ', and either all banks give --new-key or none' : '';
+    writeOnce(this.requestFile, documentOf(kind, request), `${OTHER_ROTATION}${advice}`);
   }
 
   /**

@@ -22,11 +22,10 @@ import type { Role } from '../../consortium/manifest/roles.js';
 import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
 import type { ManifestProposal, ProposedBank } from '../../consortium/setup/manifest-proposal.js';
 import { readRoles } from '../../consortium/setup/role-documents.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import { NO_TABLE, type Schema } from '../../data/schema/schema.js';
 import { readSchema } from '../../sources/schema-file.js';
-import { inputError, usageError } from '../../system/errors.js';
+import { asInput, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { expectCanSucceed, kindOf } from '../jobs/registry.js';
 import type { NewConsortium, Settings } from '../service/consortium-rules.js';
@@ -175,10 +174,6 @@ export async function proofTerms(
  * @throws `INPUT_UNREADABLE`
  */
 function readRolesFile(file: string, banks: readonly { readonly id: string }[]): readonly Role[] {
-  try {
-    return readRoles(readJson(file), banks);
-  } catch (error) {
-    if (!isConcordatError(error, 'ROLES_MALFORMED')) throw error;
-    return inputError(file, error.message, {}, { cause: error });
-  }
+  const json = readJson(file);
+  return asInput(file, () => readRoles(json, banks));
 }
