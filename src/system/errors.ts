@@ -36,21 +36,14 @@ export function inputError(
   options?: ErrorOptions,
 ): never {
   const { line = null, column = null } = position;
-  const message = `${formatPosition(file, line, column)}: ${reason}`;
-  throw new ConcordatError<InputOutputError>(
-    { code: 'INPUT_UNREADABLE', file, line, column, reason },
-    message,
-    options,
-  );
+  const detail: InputOutputError = { code: 'INPUT_UNREADABLE', file, line, column, reason };
+  throw new ConcordatError(detail, `${formatPosition(file, line, column)}: ${reason}`, options);
 }
 
 /** Throws `OUTPUT_FAILED`, for a path that could not be written. */
 export function outputError(path: string, reason: string, options?: ErrorOptions): never {
-  throw new ConcordatError<InputOutputError>(
-    { code: 'OUTPUT_FAILED', path, reason },
-    `${path}: ${reason}`,
-    options,
-  );
+  const detail: InputOutputError = { code: 'OUTPUT_FAILED', path, reason };
+  throw new ConcordatError(detail, `${path}: ${reason}`, options);
 }
 
 /** Rethrows `VERSION_UNSUPPORTED` with the member `file`, so that it is not reported as damage or forgery. Ignores other errors. */

@@ -1,6 +1,6 @@
 /** Reads a bank's results folder for the embedding program: whole epochs as objects, and receipts. */
 
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import * as v from 'valibot';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
@@ -23,7 +23,7 @@ import { outcomeFiles } from '../../report/outcome-files.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { epochFolder, epochFolders } from '../ledger/files.js';
+import { epochFolder, epochsIn } from '../ledger/files.js';
 import { typedDifferences } from '../reconciliation/differences.js';
 import {
   type ListFile,
@@ -81,7 +81,7 @@ export class ResultStore {
    * @throws `RESULT_PRUNED`, `SCHEMA_MISMATCH`, `INPUT_UNREADABLE`
    */
   next(wanted: number | null): EpochResult | null {
-    const epoch = wanted ?? this.#epochs()[0];
+    const epoch = wanted ?? epochsIn(this.#folder)[0];
     if (epoch === undefined) return null;
     if (isSkipped(this.latest(), epoch) && !existsSync(epochFolder(this.#folder, epoch)))
       return this.next(epoch + 1);
@@ -165,10 +165,6 @@ export class ResultStore {
     );
   }
 
-  #epochs(): number[] {
-    return epochFolders(this.#folder).map((path) => Number(basename(path)));
-  }
-
   /**
    * Returns whether an epoch's folder exists.
    * @throws `RESULT_PRUNED` if it never will, because a later one does; `RESULT_UNAVAILABLE` if a recovery has skipped it
@@ -177,7 +173,7 @@ export class ResultStore {
     if (existsSync(epochFolder(this.#folder, epoch))) return true;
     if (isSkipped(this.latest(), epoch))
       throw bankError({ code: 'RESULT_UNAVAILABLE', epoch }, `a recovery has skipped epoch ${epoch}`);
-    const next = this.#epochs().find((each) => each > epoch);
+    const next = epochsIn(this.#folder).find((each) => each > epoch);
     if (next === undefined) return false;
     throw bankError(
       { code: 'RESULT_PRUNED', epoch, next },

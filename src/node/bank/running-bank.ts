@@ -79,10 +79,7 @@ export class RunningBank implements BankHandle {
   ) {
     this.#log = new NodeLog(options.logger);
     this.#service = new NodeService(setup, this.#log, {
-      once: command.once,
-      until: command.until,
-      cut: command.cut,
-      awaitsAll: command.awaitsAll,
+      ...command,
       log: options.writeAheadLog,
       onError: (error) => this.#report(error),
       onChange: () => this.#events.emit('change'),
@@ -97,23 +94,14 @@ export class RunningBank implements BankHandle {
    */
   static async start(options: OpenBankOptions, command: CommandOptions = {}): Promise<RunningBank> {
     expectOptions(options);
-    const {
-      config,
-      records,
-      schema,
-      reconcileFunction,
-      transport,
-      password,
-      pin,
-      writeAheadLog: log,
-    } = options;
+    const { config, records, schema, reconcileFunction, transport, password, pin } = options;
     if (reconcileFunction !== undefined) [reconcileFunction].flat().forEach(termsOfFunction);
     const { setup, problems } = await inspectNode(
       typeof config === 'string' ? config : { value: config, folder: process.cwd() },
       {
         isStarting: true,
         onMigration: (from) => new NodeLog(options.logger).write('info', 'migrating state', { from }),
-        log,
+        log: options.writeAheadLog,
         transport,
         reconcileFunction,
         password,

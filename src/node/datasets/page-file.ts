@@ -100,12 +100,8 @@ export class PageFile implements Pages {
   }
 
   #put(page: number, bytes: Uint8Array): void {
-    this.#write(bytes);
-    this.#write(this.#tag(page, bytes));
-  }
-
-  #write(bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) done += writeSync(this.#descriptor!, bytes, done);
+    for (const part of [bytes, this.#tag(page, bytes)])
+      for (let done = 0; done < part.length; ) done += writeSync(this.#descriptor!, part, done);
   }
 
   #get(position: number, length: number): Buffer {

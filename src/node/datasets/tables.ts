@@ -158,9 +158,7 @@ export function collectTables(
     repeats: results.flatMap(({ bank, table }) => table!.repeats.map((repeat) => ({ bank, ...repeat }))),
     columns: results.map(({ bank, table }) => ({ bank, columns: table!.columns })),
     skippedByBank: new Map(
-      results.flatMap(({ bank, table }) =>
-        table!.badRows.length > 0 ? [[bank, table!.badRows.length] as const] : [],
-      ),
+      results.map(({ bank, table }) => [bank, table!.badRows.length] as const).filter(([, bad]) => bad > 0),
     ),
   };
 }

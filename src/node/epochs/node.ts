@@ -4,13 +4,12 @@
  * OPRF, and reads of history.
  */
 
-import type { OutgoingMessage } from '../../consortium/machine/effects.js';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { defaultSuite, type Suite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { expectBytes } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { BaseStore } from '../../data/base/base.js';
+import { getOrInsert } from '../../data/maps.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
 import { Host } from '../../host/host.js';
@@ -54,12 +53,8 @@ type TranscriptOutput = Extract<OprfOutput, { type: 'transcript' }>;
 /** Puts a step's messages on their channel. A broadcast names the same bytes for every receiver, and is copied once. */
 function framed(step: MachineStep): MachineStep {
   const frames = new Map<Uint8Array, Uint8Array>();
-  const send = step.send.map(({ to, bytes }): OutgoingMessage => {
-    const frame = frames.get(bytes) ?? encodeFrame(step.channel, bytes);
-    frames.set(bytes, frame);
-    return { to, bytes: frame };
-  });
-  return { ...step, send };
+  const frameOf = (bytes: Uint8Array) => getOrInsert(frames, bytes, () => encodeFrame(step.channel, bytes));
+  return { ...step, send: step.send.map(({ to, bytes }) => ({ to, bytes: frameOf(bytes) })) };
 }
 
 /**
@@ -84,7 +79,8 @@ export class Node {
   private constructor(
     private readonly options: NodeOptions,
     private readonly store: BankStore,
-    private readonly storedBases: StoredBases,
+    /** The bases that the bank holds. They are readable until the node is closed. */
+    readonly bases: StoredBases,
     /** The files and threads of the OPRF; null under the `shared` profile. */
     readonly oprf: OprfFolder | null,
     bank: Bank,
@@ -96,7 +92,7 @@ export class Node {
       bank,
       barrier,
       oprf: oprf?.createParticipant(suite, time()) ?? null,
-      loadRun: (run) => runs?.load(run, storedBases) ?? null,
+      loadRun: (run) => runs?.load(run, bases) ?? null,
     });
     this.#host = new Host<MachineInput, MachineStep>(
       {
@@ -155,11 +151,6 @@ export class Node {
   async start(): Promise<void> {
     await this.options.transport.start((from, bytes) => this.#receive(from, bytes));
     await this.call({ type: 'catch-up' });
-  }
-
-  /** The bases that the bank holds. They are readable until the node is closed. */
-  get bases(): BaseStore {
-    return this.storedBases;
   }
 
   /** The error that stopped the node; null while it runs. */
@@ -235,7 +226,7 @@ export class Node {
       // The listener has received the result of the finished epoch, so it must not be delivered again on reopening.
       if (isClean && bank.next.epoch > this.store.chain.epoch) await this.store.advance(bank.next, []);
     } finally {
-      this.storedBases.close();
+      this.bases.close();
       await Promise.all([this.oprf?.close(), this.store.close()]);
     }
   }

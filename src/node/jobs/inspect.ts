@@ -209,20 +209,16 @@ async function checkLog(
 ): Promise<void> {
   const { directory } = checked.valid;
   if (!directory || log === 'lost' || hasLog(directory, consortium.chain.epoch)) return;
+  const report = (problem: string): void => checked.report('directory', `${directory} ${problem}`);
   if (await checked.check('directory', () => hasJoinedEpoch(directory, consortium)))
-    checked.report(
-      'directory',
-      `${directory} has no log of the manifest in force, under which this bank has run: start once with --log lost`,
-    );
+    report('has no log of the manifest in force, under which this bank has run: start once with --log lost');
   else if (!log && consortium.link?.recovery)
-    checked.report(
-      'directory',
-      `${directory} has no log of the recovered manifest: finish \`concordat node recover --confirm\`; or, if that log is lost, start once with --log lost`,
+    report(
+      'has no log of the recovered manifest: finish `concordat node recover --confirm`; or, if that log is lost, start once with --log lost',
     );
   else if (!log && !earlierWithLog(directory, consortium))
-    checked.report(
-      'directory',
-      `${directory} has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost`,
+    report(
+      'has no log: mount it; or start once with --log new if this bank has never signed, else with --log lost',
     );
 }
 

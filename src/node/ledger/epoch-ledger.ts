@@ -6,7 +6,7 @@ import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import type { Seal, VerifiedSeal } from '../../protocol/seal/seal.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
-import { epochFolder, epochFolders, folderWithSeal, readJsonAs, sealsFolder } from './files.js';
+import { epochFolder, epochsIn, folderWithSeal, readJsonAs, sealsFolder } from './files.js';
 import { Ledger } from './ledger.js';
 import { LineHistory } from './line-history.js';
 import { observationsFolder, readObservations } from './observations.js';
@@ -36,7 +36,6 @@ export class EpochLedger extends Ledger<Manifest> {
   /** Lists the folders of all epochs, including those that were pruned before this ledger read them. */
   #epochFolders(): string[] {
     const { results } = this.options;
-    const epochsIn = (folder: string) => epochFolders(folder).map((each) => Number(basename(each)));
     const kept = epochsIn(results);
     const [oldest = Number.POSITIVE_INFINITY] = kept;
     const pruned = oldest > this.epoch + 1 ? epochsIn(sealsFolder(results)) : [];

@@ -35,10 +35,13 @@ export function folderWithSeal(results: string, epoch: number): string {
 /** Returns the result folders of all epochs, oldest first. */
 export const epochFolders = (results: string): string[] => pathsIn(results, /^\d{6,15}$/);
 
+/** Returns the epochs of {@link epochFolders}. */
+export const epochsIn = (results: string): number[] =>
+  epochFolders(results).map((folder) => Number(basename(folder)));
+
 /** Returns the epochs that have a folder, pruned or not, in ascending order. */
 export function sealedEpochs(results: string): number[] {
-  const folders = [sealsFolder(results), results].flatMap(epochFolders);
-  return [...new Set(folders.map((folder) => Number(basename(folder))))].sort((a, b) => a - b);
+  return [...new Set([sealsFolder(results), results].flatMap(epochsIn))].sort((a, b) => a - b);
 }
 
 /** The first member of the shape of a file that is written without a version. A later version will name itself. */

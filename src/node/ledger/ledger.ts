@@ -241,11 +241,8 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   row(id: string) {
-    const {
-      observation: { secret, ...shown },
-      since,
-      ...times
-    } = this.find(id);
+    const { observation, since, ...times } = this.find(id);
+    const { secret, ...shown } = observation;
     const work = this.journal.work.get(id);
     const facts = this.pseudonym(secret.facts);
     const own = work?.proposal;

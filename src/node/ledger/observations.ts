@@ -6,6 +6,7 @@ import * as v from 'valibot';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import type { Outcome } from '../../data/outcome/outcome.js';
 import type { DraftHeader } from '../../protocol/draft/draft.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
@@ -130,13 +131,12 @@ export function readObservations(folder: string, history: LineHistory): Observat
       join(folder, OBSERVATIONS_FILE),
       'its breaks in results/observations are missing, damaged or unreadable; restore that folder, or delete this file to go on without them',
     );
-  if (!parsedVersions.has(version)) {
+  return getOrInsert(parsedVersions, version, () => {
     const items = version.lines.map((line) => parseJsonAs(lineShape, line, folder));
     const unnamed = items.find((item) => typeof item === 'number') ?? 0;
     const breaks = items.filter((item) => typeof item !== 'number');
-    parsedVersions.set(version, { version: 1, unnamed, breaks });
-  }
-  return parsedVersions.get(version)!;
+    return { version: 1 as const, unnamed, breaks };
+  });
 }
 
 /** A break as observed in one epoch. */

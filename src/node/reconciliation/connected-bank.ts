@@ -64,7 +64,6 @@ export async function openConnectedBank(
   const { config } = dependencies;
   const { bank, keepEpochs } = config;
   const { manifest, chain } = consortium;
-  const history = (epoch: number): Promise<Uint8Array[] | null> => node.history(epoch);
   const index = manifest.indexOf(bank);
   const collector = new RootSignatureCollector({
     manifest,
@@ -73,7 +72,7 @@ export async function openConnectedBank(
     results: config.results,
     sign: (seal) => signRoot(manifest, seal, index, secrets, setup.suite),
     firstEpoch: chain.epoch,
-    history,
+    history: (epoch): Promise<Uint8Array[] | null> => node.history(epoch),
     linked: () => links.linked(),
     send: transport.send,
     wake: dependencies.wake,

@@ -99,11 +99,9 @@ const breaksOf = (keys: readonly IdentifiedKey[]): Break[] =>
 
 function groupByKey({ breaks, tolerated = [], decisions, list }: Outcome): IdentifiedKey[] {
   const keys = new Map<string, IdentifiedKey>();
-  const findingsOf = (id: Uint8Array): KeyFindings => {
-    const name = toHex(id);
-    if (!keys.has(name)) keys.set(name, { id, findings: { keyDigest: null, breaks: [], tolerated: [] } });
-    return keys.get(name)!.findings;
-  };
+  const findingsOf = (id: Uint8Array): KeyFindings =>
+    getOrInsert(keys, toHex(id), () => ({ id, findings: { keyDigest: null, breaks: [], tolerated: [] } }))
+      .findings;
   for (const { id, ...each } of breaks) {
     const findings = findingsOf(id);
     const sides = each.sides.map((side) => ({ ...side, entry: plainEntry(side.entry) }));
@@ -120,10 +118,6 @@ function groupByKey({ breaks, tolerated = [], decisions, list }: Outcome): Ident
   return [...keys.values()];
 }
 
-function append<T>(groups: Map<string, T[]>, name: string, item: T): void {
-  getOrInsert(groups, name, () => []).push(item);
-}
-
 /** An outcome as lines. */
 export class OutcomeLines {
   readonly lines: string[];
@@ -133,7 +127,7 @@ export class OutcomeLines {
   constructor(private readonly outcome: Outcome) {
     const { statistics, unopened = [], list, explanations } = outcome;
     const explained = new Map<string, ExplainedDecision[]>();
-    for (const each of explanations) append(explained, toHex(each.keyDigest), each);
+    for (const each of explanations) getOrInsert(explained, toHex(each.keyDigest), () => []).push(each);
     this.lines = [
       lineOf('summary', { statistics, unopened }),
       ...list.rows.map((row) => lineOf('listed', row)),
@@ -143,7 +137,7 @@ export class OutcomeLines {
     ];
     for (const key of groupByKey(outcome)) {
       const line = lineOf('unvouched' in key.findings ? 'undecided' : 'key', key.findings);
-      append(this.#keys, line, key);
+      getOrInsert(this.#keys, line, () => []).push(key);
       this.lines.push(line);
     }
   }

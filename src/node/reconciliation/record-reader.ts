@@ -148,15 +148,10 @@ export class RecordReader {
 
   #readWhole(epoch: number, run: number, signal: AbortSignal): Promise<EpochRecords> {
     const { records } = this.dependencies;
-    return records
-      ? this.#call(records, { epoch, run: timeOf(run), signal })
-      : this.#readExport(epoch, run, signal);
-  }
-
-  #readExport(epoch: number, due: number, signal: AbortSignal): Promise<EpochRecords> {
+    if (records) return this.#call(records, { epoch, run: timeOf(run), signal });
     return this.#exportReads.run(() => {
       signal.throwIfAborted();
-      return this.#exports.read({ ...this.dependencies.config, due }, epoch, () => this.#base!);
+      return this.#exports.read({ ...this.dependencies.config, due: run }, epoch, () => this.#base!);
     });
   }
 

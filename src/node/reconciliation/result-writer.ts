@@ -373,14 +373,5 @@ export function ledgerOptionsOf(
     latest = latestConfiguration(latest, config.successors, suite);
     return configurationAt(latest, epoch).manifest;
   };
-  const { bank, results, ledger, directory } = config;
-  return {
-    bank,
-    results,
-    ledger,
-    directory,
-    suite,
-    manifestAt,
-    isSkipped: (epoch) => isSkipped(latest, epoch),
-  };
+  return { ...config, suite, manifestAt, isSkipped: (epoch) => isSkipped(latest, epoch) };
 }

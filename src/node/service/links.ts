@@ -49,8 +49,8 @@ export class SessionLinks {
   #started: Promise<void> | null = null;
 
   constructor(private readonly options: LinksOptions) {
-    const { transport, config, manifest, secrets } = options;
-    this.linksFor = linkFactoryOf(transport, config, (event) => this.report(event));
+    const { manifest, secrets } = options;
+    this.linksFor = linkFactoryOf(options, (event) => this.report(event));
     this.#links = this.linksFor({ manifest, identity: secrets });
   }
 
@@ -82,14 +82,47 @@ export class SessionLinks {
     return this.#links.status().peers.flatMap(({ state, index }) => (state === 'up' ? [index] : []));
   }
 
-  /** Returns advice for the operator if f + 1 peers reject this bank's links, and otherwise null. */
+  /**
+   * Explains that f + 1 peers, and so an honest one, reject this bank's links. Returns null if fewer do. A peer
+   * gives no reason to a caller that it cannot authenticate, so the cause is only likely.
+   */
   rejection(): string | null {
-    return describeRejection(this.#links, this.options.manifest.faults);
+    const rejecting = this.#links.status().peers.filter(({ reason }) => reason === 'rejected');
+    if (rejecting.length <= this.options.manifest.faults) return null;
+    const names = rejecting.map(({ bank }) => bank).join(', ');
+    return (
+      `its links are rejected by ${names}, probably because they run another manifest. If this lasts, ask ` +
+      'their operators for the *.succession.json files that its successors folder lacks, as after a restored backup. ' +
+      'If this bank was removed, stop this node, and ask them what became of its last submissions'
+    );
   }
 
   /** Logs and counts an event of a link. */
   report(event: LinkEvent): void {
-    onLinkEvent(event, this.options);
+    const { log, monitor, resend } = this.options;
+    const peer = event.bank;
+    if (event.type === 'up') {
+      log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
+      resend();
+    } else if (event.type === 'down') {
+      log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
+      monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
+    } else {
+      const { reason: code, address, count, cause } = event;
+      if (code === 'queue-full') resend();
+      monitor.linkRefused(code, count);
+      if (code === 'second-copy' || code === 'own-second-copy') {
+        log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });
+        return;
+      }
+      monitor.notice(
+        code === 'unreachable' ? 'info' : 'warn',
+        `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
+      );
+      // The transport has already merged repeated refusals, so this is not throttled.
+      const reason = cause === undefined ? LINK_REFUSALS[code] : `${LINK_REFUSALS[code]}: ${cause}`;
+      log.write('warn', 'link refused', { peer, address, count, code, reason });
+    }
   }
 
   async stop(): Promise<void> {
@@ -115,11 +148,7 @@ export class SessionLinks {
  * Returns the function that creates a session's links, over the given transport if there is one, and
  * otherwise over TLS between the addresses in the settings.
  */
-function linkFactoryOf(
-  transport: TransportFactory | undefined,
-  config: NodeConfig,
-  onEvent: (event: LinkEvent) => void,
-): LinksFor {
+function linkFactoryOf({ transport, config }: LinksOptions, onEvent: (event: LinkEvent) => void): LinksFor {
   const { bank, listen } = config;
   if (transport) return (membership) => transport.links({ onEvent, ...membership, bank });
   const tcp = tlsTransport({ listen: listen!, peers: config.peers });
@@ -127,45 +156,4 @@ function linkFactoryOf(
     if (peers) tcp.setPeers({ ...config.peers, ...peers });
     return tcp.links({ onEvent, ...membership, bank });
   };
-}
-
-/**
- * Explains that f + 1 peers, and so an honest one, reject this bank's links. Returns null if fewer do. A peer
- * gives no reason to a caller that it cannot authenticate, so the cause is only likely.
- */
-function describeRejection(links: PeerTransport, faults: number): string | null {
-  const rejecting = links.status().peers.filter(({ reason }) => reason === 'rejected');
-  if (rejecting.length <= faults) return null;
-  const names = rejecting.map(({ bank }) => bank).join(', ');
-  return (
-    `its links are rejected by ${names}, probably because they run another manifest. If this lasts, ask ` +
-    'their operators for the *.succession.json files that its successors folder lacks, as after a restored backup. ' +
-    'If this bank was removed, stop this node, and ask them what became of its last submissions'
-  );
-}
-
-function onLinkEvent(event: LinkEvent, { log, monitor, resend }: LinksOptions): void {
-  const peer = event.bank;
-  if (event.type === 'up') {
-    log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
-    resend();
-  } else if (event.type === 'down') {
-    log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
-    monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
-  } else {
-    const { reason: code, address, count, cause } = event;
-    if (code === 'queue-full') resend();
-    monitor.linkRefused(code, count);
-    if (code === 'second-copy' || code === 'own-second-copy') {
-      log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });
-      return;
-    }
-    monitor.notice(
-      code === 'unreachable' ? 'info' : 'warn',
-      `No link with ${peer ?? 'an unknown caller'} (${code}): ${LINK_REFUSALS[code]}.`,
-    );
-    // The transport has already merged repeated refusals, so this is not throttled.
-    const reason = cause === undefined ? LINK_REFUSALS[code] : `${LINK_REFUSALS[code]}: ${cause}`;
-    log.write('warn', 'link refused', { peer, address, count, code, reason });
-  }
 }

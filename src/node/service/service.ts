@@ -471,10 +471,6 @@ export class NodeService {
     this.#isWoken = false;
   }
 
-  #describeTransport(): string {
-    return this.setup.transport ? 'the program’s own' : `TLS on ${this.#config.listen}`;
-  }
-
   #status(): NodeStatus {
     const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
@@ -491,7 +487,7 @@ export class NodeService {
       pendingChange: this.#pendingChange,
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
       quorum,
-      transport: this.#describeTransport(),
+      transport: this.setup.transport ? 'the program’s own' : `TLS on ${this.#config.listen}`,
       hasToken: this.#hasToken,
       isStoreLost: this.options.log === 'lost',
       nextAt: Number.isFinite(next) ? new Date(next) : null,

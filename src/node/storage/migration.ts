@@ -68,7 +68,11 @@ export async function migrateState(
     if (from < version) {
       onStart(from);
       if (migratingFrom) restoreFromCopy(copy, directory);
-      else makeCopy(directory, copy);
+      else {
+        // The copy is made afresh, because the old release may have run since an attempt that ended in step 1.
+        rmSync(copy, { recursive: true, force: true });
+        copyTree(directory, copy);
+      }
       writeStateLabel(directory, { ...label, version, migratingFrom: from });
       for (const migration of migrations.slice(from - 1)) await migration(directory);
       await syncTree(directory);
@@ -77,12 +81,6 @@ export async function migrateState(
     rmSync(copy, { recursive: true, force: true });
     await nodeFileSystem.syncDirectory(directory);
   });
-}
-
-/** Makes a fresh copy, because the old release may have run since an attempt that ended in step 1. */
-function makeCopy(directory: string, copy: string): void {
-  rmSync(copy, { recursive: true, force: true });
-  copyTree(directory, copy);
 }
 
 /** Undoes a migration that was interrupted. */
