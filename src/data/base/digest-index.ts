@@ -7,6 +7,7 @@
  */
 
 import { compareBytes } from '../../crypto/encoding/bytes.js';
+import { copyInto } from '../records/record-store.js';
 import { partitionIndex } from '../schema/integer.js';
 import { AT, digestAt, readUint32 } from './leaf.js';
 import type { ReadPage } from './versions.js';
@@ -41,11 +42,8 @@ export class IndexEntries {
 
   /** Adds an entry, given the first 32 bits of the digest. */
   push(prefix: number, number: number): void {
-    if (this.#length === this.#entries.length) {
-      const larger = new BigUint64Array(2 * this.#length);
-      larger.set(this.#entries);
-      this.#entries = larger;
-    }
+    if (this.#length === this.#entries.length)
+      this.#entries = copyInto(new BigUint64Array(2 * this.#length), this.#entries);
     this.#entries[this.#length++] = (BigInt(prefix) << 32n) | BigInt(number);
   }
 
@@ -61,11 +59,6 @@ export class IndexEntries {
     }
   }
 }
-
-const entriesOf = (bucket: Uint8Array): bigint[] => {
-  const view = new DataView(bucket.buffer, bucket.byteOffset, bucket.length);
-  return Array.from({ length: bucket.length / ENTRY }, (_, i) => view.getBigUint64(ENTRY * i));
-};
 
 /** The read side of an index whose node i is the page `firstPage` + i. */
 export class DigestIndex {
@@ -165,7 +158,9 @@ export class DigestIndexWriter extends DigestIndex {
   }
 
   #entries(node: number): bigint[] {
-    return entriesOf(this.read(this.firstPage + node));
+    const bucket = this.read(this.firstPage + node);
+    const view = new DataView(bucket.buffer, bucket.byteOffset, bucket.length);
+    return Array.from({ length: bucket.length / ENTRY }, (_, i) => view.getBigUint64(ENTRY * i));
   }
 
   #put(node: number, entries: ArrayLike<bigint>): void {

@@ -5,7 +5,7 @@
  * decides which digests the table shows. The construction is our own; see docs/reference/protocol.md.
  */
 
-import { compareBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import {
   type Codec,
   encode,
@@ -67,10 +67,7 @@ function numberVersions(holdings: Holdings): { column: number[]; versions: Uint8
 }
 
 /** Returns whether all inputs hold the same version of a key, or all lack it. */
-const isUnanimous = (held: Holdings): boolean => {
-  const first = held[0] ?? null;
-  return held.every((own) => (own === null || first === null ? own === first : equalBytes(own, first)));
-};
+const isUnanimous = (held: Holdings): boolean => held.every((own) => equalOrAbsent(own, held[0] ?? null));
 
 /** A row under construction, whose digests are filled in later. */
 type MutableRow = { -readonly [Part in keyof ConflictRow]: ConflictRow[Part] };

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../maps.js';
 import type { Break } from '../outcome/breaks.js';
 import { compareValues } from '../resolve/field-claims.js';
 import type { Schema } from '../schema/schema.js';
@@ -46,8 +47,7 @@ export function breakPatterns(schema: Schema, breaks: readonly Break[]): BreakPa
         each.explains(agreed, entry.values[f]!, schema.fields[f]!),
       );
       for (const bank of banks) {
-        const count = counts[f]!.get(bank) ?? { of: 0, rows: TRANSFORMATIONS.map(() => 0) };
-        counts[f]!.set(bank, count);
+        const count = getOrInsert(counts[f]!, bank, () => ({ of: 0, rows: TRANSFORMATIONS.map(() => 0) }));
         count.of++;
         if (fitting >= 0) count.rows[fitting]!++;
       }

@@ -29,6 +29,7 @@ import {
 
 type MatchingJson = v.InferOutput<typeof matchingShape>;
 type PassJson = v.InferOutput<typeof passShape>;
+type Layout = Pick<MatchingRules, 'fields' | 'shared'>;
 type ToleranceJson = v.InferOutput<typeof toleranceShape>;
 /** The rules without their passes, which is all that is needed to compile a pass. */
 type RulesHead = Omit<MatchingRules, 'passes' | 'needsReference'> & {
@@ -129,7 +130,7 @@ function indexOf(fields: readonly Field[], name: string, path: string): number {
   return refuse(path, `${JSON.stringify(name)} is not a field; the fields are ${known}`);
 }
 
-function sharedIndexOf(rules: Pick<RulesHead, 'fields' | 'shared'>, name: string, path: string): number {
+function sharedIndexOf(rules: Layout, name: string, path: string): number {
   const index = indexOf(rules.fields, name, path);
   if (!rules.shared.includes(index))
     refuse(path, `"${name}" is not sent to the other party, so it cannot be used here`);
@@ -242,10 +243,7 @@ function compileCalendar(json: MatchingJson): BusinessCalendar | null {
   return new BusinessCalendar(weekend, listedHolidays(json));
 }
 
-function compileMirrors(
-  layout: Pick<RulesHead, 'fields' | 'shared'>,
-  json: Record<string, unknown>,
-): (Mirror | null)[] {
+function compileMirrors(layout: Layout, json: Record<string, unknown>): (Mirror | null)[] {
   const mirrors: (Mirror | null)[] = layout.fields.map(() => null);
   for (const [name, each] of Object.entries(json)) {
     const path = `mirror.${name}`;
@@ -270,12 +268,7 @@ function rangeOf(field: Field): string {
   return JSON.stringify([type, detail, optional, `${min}`, `${max}`, sensitive]);
 }
 
-function compileMirror(
-  layout: Pick<RulesHead, 'fields' | 'shared'>,
-  field: Field,
-  json: unknown,
-  path: string,
-): Mirror {
+function compileMirror(layout: Layout, field: Field, json: unknown, path: string): Mirror {
   if (json === 'negate') {
     if (!isNumber(field)) refuse(path, `only a number can be negated, and "${field.name}" is not one`);
     if (field.min !== (field.max === undefined ? undefined : -field.max))
@@ -310,7 +303,7 @@ function compileMap(field: Field, json: Record<string, string>, path: string): M
 }
 
 function compilePayer(
-  layout: Pick<RulesHead, 'fields' | 'shared'>,
+  layout: Layout,
   mirrors: readonly (Mirror | null)[],
   json: { field: string; value: string },
 ): MatchingRules['payer'] {

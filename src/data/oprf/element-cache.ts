@@ -15,6 +15,7 @@ import {
 import { ConcordatError, messageOf } from '../../crypto/encoding/error.js';
 import { hashEach } from '../../crypto/hashes/hash.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
+import { getOrInsert } from '../maps.js';
 import { Dataset, expectPlain } from '../records/dataset.js';
 import { KeyIndex, searchKey, sortByKey } from '../records/key-order.js';
 import {
@@ -233,12 +234,10 @@ class OprfRecords implements RecordStorage {
   }
 
   entry(row: number): Entry {
-    if (!this.#entries.has(row))
-      this.#entries.set(row, {
-        ...entryAt(this.plain.schema, this, row),
-        oprfElements: this.oprfElements(row),
-      });
-    return this.#entries.get(row)!;
+    return getOrInsert(this.#entries, row, () => ({
+      ...entryAt(this.plain.schema, this, row),
+      oprfElements: this.oprfElements(row),
+    }));
   }
 
   oprfElements(row: number): Uint8Array {

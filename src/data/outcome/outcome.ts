@@ -241,14 +241,8 @@ export function describeOutcome(
 }
 
 function differencesOf(request: ReconcileRequest, decisions: ReadonlyMap<ConflictRow, RowDecision>) {
-  const breaks: Break[] = [];
-  const tolerated: ToleratedDifference[] = [];
-  for (const [row, result] of decisions) {
-    const found = differencesIn(request, row, result);
-    breaks.push(...found.breaks);
-    tolerated.push(...found.tolerated);
-  }
-  return { breaks, tolerated };
+  const found = [...decisions].map(([row, result]) => differencesIn(request, row, result));
+  return { breaks: found.flatMap((row) => row.breaks), tolerated: found.flatMap((row) => row.tolerated) };
 }
 
 function explanationsOf(

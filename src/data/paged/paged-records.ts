@@ -3,6 +3,7 @@
  * `record-sorter.ts` sorts incoming records onto such pages.
  */
 
+import { getOrInsert } from '../maps.js';
 import {
   copyInto,
   DIGEST,
@@ -104,8 +105,7 @@ export class PagedRecords implements RecordStorage {
   }
 
   entry(row: number): Entry {
-    if (!this.#entries.has(row)) this.#entries.set(row, entryAt(this.schema, this, row));
-    return this.#entries.get(row)!;
+    return getOrInsert(this.#entries, row, () => entryAt(this.schema, this, row));
   }
 
   bytes(row: number): Uint8Array {

@@ -158,28 +158,20 @@ export class Dataset<S extends Schema = any> {
    * @internal Builds a dataset from the records that `fill` adds. This suits readers that report bad rows themselves:
    * they may catch what `add` throws and continue without that row. Values are not normalised.
    *
-   * @param fill receives three functions. `add` adds a record, given as values in schema order; it throws
-   * `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or `DATASET_DUPLICATE_KEY`,
-   * whose row numbers count only added rows. `drop` removes an added row by its number and returns whether it
-   * was still present; its key stays taken. `find` returns the number of the row that has the key of the
-   * given values, or null.
+   * @param fill receives the `add` of {@link Dataset.builder}
    */
-  static build(
-    schema: Schema,
-    fill: (
-      add: (values: readonly Value[]) => void,
-      drop: (row: number) => boolean,
-      find: (values: readonly Value[]) => number | null,
-    ) => void,
-  ): Dataset {
-    const { add, drop, find, end } = Dataset.builder(schema);
-    fill(add, drop, find);
+  static build(schema: Schema, fill: (add: (values: readonly Value[]) => void) => void): Dataset {
+    const { add, end } = Dataset.builder(schema);
+    fill(add);
     return end();
   }
 
   /**
-   * @internal Returns the three functions that {@link Dataset.build} passes to `fill`, and `end`, which
-   * returns the dataset. This suits records that arrive asynchronously.
+   * @internal Returns the functions that build a dataset. `add` adds a record, given as values in schema order; it
+   * throws `ValueError`, `EncodingError` `ENCODING_TOO_LARGE`, or `DATASET_DUPLICATE_KEY`, whose row numbers count
+   * only added rows. `drop` removes an added row by its number and returns whether it was still present; its key
+   * stays taken. `find` returns the number of the row that has the key of the given values, or null. `end` returns
+   * the dataset.
    */
   static builder(schema: Schema) {
     expectNoMatching(schema);

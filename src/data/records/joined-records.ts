@@ -1,5 +1,5 @@
 import { compareBytes, joinBytes } from '../../crypto/encoding/bytes.js';
-import { Dataset } from './dataset.js';
+import { Dataset, mergeRows } from './dataset.js';
 import { searchKey } from './key-order.js';
 import type { DigestBlock, Entry, RecordStorage } from './record-store.js';
 
@@ -57,16 +57,10 @@ export function withEntries(dataset: Dataset, entries: readonly Entry[]): Datase
   if (entries.length === 0) return dataset;
   const { schema, store, rows, oprf } = dataset;
   const added = entries.toSorted((a, b) => compareBytes(a.keyDigest, b.keyDigest));
-  const merged = new Uint32Array(rows.length + added.length);
-  let copied = 0;
-  for (const [i, { keyDigest }] of added.entries()) {
-    const found = searchKey(store, rows, keyDigest);
-    const before = found < 0 ? -1 - found : found;
-    merged.set(rows.subarray(copied, before), copied + i);
-    merged[before + i] = store.size + i;
-    copied = before;
-  }
-  merged.set(rows.subarray(copied), copied + added.length);
+  const addedRows = added.map((_, i) => store.size + i);
+  const found = added.map(({ keyDigest }) => searchKey(store, rows, keyDigest));
+  const before = found.map((position) => (position < 0 ? -1 - position : position));
+  const merged = mergeRows(rows, new Uint8Array(rows.length), addedRows, before);
   const joined = new JoinedRecords(store, added);
-  return oprf ? Dataset.withOprfOutputs(joined, merged, oprf) : Dataset.sorted(schema, joined).subset(merged);
+  return oprf ? Dataset.withOprfOutputs(joined, merged, oprf) : Dataset.ofRows(schema, joined, merged);
 }

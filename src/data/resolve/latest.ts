@@ -1,4 +1,5 @@
 import {
+  compareValues,
   decided,
   electable,
   type FieldClaim,
@@ -16,11 +17,7 @@ interface Dated extends FieldClaim {
 
 /** Sorts the newest first, then by most supporters, then by most exact claimants. */
 const byNewest = (a: Dated, b: Dated): number =>
-  a.instant !== b.instant
-    ? a.instant > b.instant
-      ? -1
-      : 1
-    : b.support - a.support || b.banks.length - a.banks.length;
+  compareValues(b.instant, a.instant) || b.support - a.support || b.banks.length - a.banks.length;
 
 /**
  * Decides for the newest value that at least f + 1 banks vouch for, by claiming it (or a number within
@@ -53,7 +50,7 @@ export const latest: Resolver = (claims, context) => {
     const instants = supportersOf(claim, claims, context.tolerance)
       .map((bank) => context.instants?.(bank) ?? null)
       .filter((instant) => instant !== null)
-      .sort((a, b) => (a === b ? 0 : a > b ? -1 : 1));
+      .sort((a, b) => compareValues(b, a));
     const instant = instants[needed - 1];
     if (instant !== undefined) dated.push({ ...claim, instant, support: instants.length });
   }

@@ -59,15 +59,8 @@ function bestSupported(
   candidates: readonly FieldClaim[],
   claims: readonly FieldClaim[],
   tolerance: bigint | null,
-): { readonly claim: FieldClaim; readonly support: number } | null {
-  let best: { claim: FieldClaim; support: number } | null = null;
-  for (const claim of candidates) {
-    const support = supportersOf(claim, claims, tolerance).length;
-    const better =
-      !best ||
-      support > best.support ||
-      (support === best.support && claim.banks.length > best.claim.banks.length);
-    if (better) best = { claim, support };
-  }
-  return best;
+): { readonly claim: FieldClaim; readonly support: number } | undefined {
+  return candidates
+    .map((claim) => ({ claim, support: supportersOf(claim, claims, tolerance).length }))
+    .sort((a, b) => b.support - a.support || b.claim.banks.length - a.claim.banks.length)[0];
 }

@@ -101,10 +101,9 @@ function boundsIssue({ type, min, max }: Field): FieldIssue | null {
 }
 
 function formatsIssue(formats: readonly string[]): FieldIssue | null {
-  if (formats.length > 0) {
-    const problem = labelsIssue('formats', formats, MAX_FORMATS);
-    if (problem) return problem;
-  }
+  if (formats.length === 0) return null;
+  const problem = labelsIssue('formats', formats, MAX_FORMATS);
+  if (problem) return problem;
   for (const [i, format] of formats.entries()) {
     const refusal = refusalOf(() => compileDateFormat(format));
     if (refusal) return issue(`formats[${i}]`, refusal.message);

@@ -61,13 +61,13 @@ const stepCodec: Codec<NormaliseStep> = mapped(
   union<{
     named: { step: NamedStep };
     map: { map: ReadonlyMap<string, string> };
-    prefix: { prefix: string };
+    prefix: { dropPrefix: string };
     replace: { replace: string; with: string };
     pad: { pad: number; with: string };
   }>({
     named: struct({ step: oneOf(NAMED_STEPS, 'step') }),
     map: struct({ map: mapCodec }),
-    prefix: struct({ prefix: label }),
+    prefix: struct({ dropPrefix: label }),
     replace: struct({ replace: label, with: label }),
     pad: struct({ pad: u16, with: label }),
   }),
@@ -75,16 +75,9 @@ const stepCodec: Codec<NormaliseStep> = mapped(
     if (typeof step === 'string') return { type: 'named', step } as const;
     if ('replace' in step) return { type: 'replace', ...step } as const;
     if ('pad' in step) return { type: 'pad', ...step } as const;
-    return 'map' in step
-      ? ({ type: 'map', map: step.map } as const)
-      : ({ type: 'prefix', prefix: step.dropPrefix } as const);
+    return 'map' in step ? ({ type: 'map', ...step } as const) : ({ type: 'prefix', ...step } as const);
   },
-  (step) => {
-    if (step.type === 'named') return step.step;
-    if (step.type === 'replace') return { replace: step.replace, with: step.with };
-    if (step.type === 'pad') return { pad: step.pad, with: step.with };
-    return step.type === 'map' ? { map: step.map } : { dropPrefix: step.prefix };
-  },
+  ({ type: _, ...members }) => ('step' in members ? members.step : members),
 );
 
 type NamedRule = Extract<ResolveRule, string>;
@@ -106,11 +99,7 @@ const ruleCodec: Codec<ResolveRule> = mapped(
     if ('latest' in rule) return { type: 'latest', latest: rule.latest } as const;
     return { type: 'authority', authority: rule.authority } as const;
   },
-  (rule) => {
-    if (rule.type === 'named') return rule.rule;
-    if (rule.type === 'with') return { with: rule.with };
-    return rule.type === 'latest' ? { latest: rule.latest } : { authority: rule.authority };
-  },
+  ({ type: _, ...members }) => ('rule' in members ? members.rule : members),
 );
 
 /**

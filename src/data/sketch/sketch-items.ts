@@ -123,15 +123,12 @@ export interface DigestPair {
  * its key id and its version digest. The items are computed once and shared by the sketch and its decoders.
  */
 export class SketchItems {
-  /** The sketch key under which the items were computed. */
-  readonly key: SketchKey;
-  /** @internal The items, in insertion order. */
-  readonly table: ItemTable;
-
-  private constructor(key: SketchKey, table: ItemTable) {
-    this.key = key;
-    this.table = table;
-  }
+  private constructor(
+    /** The sketch key under which the items were computed. */
+    readonly key: SketchKey,
+    /** The items, in insertion order. */
+    readonly table: ItemTable,
+  ) {}
 
   /** The number of items. */
   get size(): number {

@@ -31,14 +31,10 @@ const BATCH = 128;
  * extension is a pass over all items. It at least doubles the symbols, and its time grows only with their logarithm.
  */
 export class Sketch {
-  /** The items that the sketch encodes. */
-  readonly items: SketchItems;
   readonly #symbols = new Symbols();
 
   /** Creates the sketch of these items, without copying them. */
-  constructor(items: SketchItems) {
-    this.items = items;
-  }
+  constructor(readonly items: SketchItems) {}
 
   /**
    * Returns the encoding of `count` symbols, starting at index `from`.
