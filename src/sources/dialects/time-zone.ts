@@ -3,6 +3,9 @@
  * `Intl` knows it. All times are milliseconds since 1970-01-01T00:00, in UTC or on the zone's clocks.
  */
 
+import { getOrInsert } from '../../data/maps.js';
+import { partitionIndex } from '../../data/schema/integer.js';
+
 const DAY = 86_400_000;
 const FIXED_OFFSET = /^(Z|UTC|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$/;
 /** The number of days whose offsets one zone keeps, which is about 180 years. */
@@ -55,15 +58,11 @@ export class TimeZone {
   }
 
   #load(day: number): DayOffsets {
-    let unchanged = day * DAY;
-    let change = unchanged + DAY;
-    const before = this.#lookUp(unchanged);
-    const after = this.#lookUp(change);
-    while (before !== after && change - unchanged > 1) {
-      const middle = Math.floor((unchanged + change) / 2);
-      if (this.#lookUp(middle) === before) unchanged = middle;
-      else change = middle;
-    }
+    const start = day * DAY;
+    const before = this.#lookUp(start);
+    const after = this.#lookUp(start + DAY);
+    const isUnchanged = (elapsed: number): boolean => this.#lookUp(start + elapsed) === before;
+    const change = start + (before === after ? DAY : partitionIndex(DAY, isUnchanged));
     if (this.#days.size === MAX_CACHED_DAYS) this.#days.clear();
     const offsets = { before, after, change };
     this.#days.set(day, offsets);
@@ -83,8 +82,7 @@ const zones = new Map<string, TimeZone>();
 
 /** Returns the zone with a name that {@link zoneProblem} accepts. */
 export function timeZone(name: string): TimeZone {
-  if (!zones.has(name)) zones.set(name, new TimeZone(name));
-  return zones.get(name)!;
+  return getOrInsert(zones, name, () => new TimeZone(name));
 }
 
 /**

@@ -37,7 +37,7 @@ export function fixedWidthSource(file: SourceBytes, dialect: Dialect, layout: La
   function* rows(): Generator<SourceRow> {
     const last: FixedRecord[] = [];
     const records = recordsOf(file, layout, dialect.skipLines);
-    for (const record of withoutFooter(records, dialect.footerRows, false, last)) {
+    for (const record of withoutFooter(records, dialect.footerRows, last)) {
       const row = reader.read(record);
       if (row) yield row;
     }

@@ -148,14 +148,12 @@ export class ColumnSummariser {
   }
 
   summary(column: string | null): ColumnSummary {
-    const { sensitive } = this.#field;
     const hide = ({ line, text, value }: CellSample): CellSample => ({
       line,
       text: redactValue(this.#field, text),
       value: redactValue(this.#field, value),
     });
-    const redacted = ({ summary: noted }: SampleCounter) =>
-      noted && sensitive ? { ...noted, first: hide(noted.first) } : noted;
+    const redacted = ({ summary: noted }: SampleCounter) => noted && { ...noted, first: hide(noted.first) };
     return {
       field: this.#field.name,
       column,
@@ -173,16 +171,11 @@ export class ColumnSummariser {
 
 /** Counts the cells that have some property, and keeps the first as a sample. */
 class SampleCounter {
-  #count = 0;
-  #first: CellSample | null = null;
+  summary: { count: number; readonly first: CellSample } | null = null;
 
   add(sample: () => CellSample): void {
-    this.#count++;
-    this.#first ??= sample();
-  }
-
-  get summary(): { readonly count: number; readonly first: CellSample } | null {
-    return this.#first === null ? null : { count: this.#count, first: this.#first };
+    this.summary ??= { count: 0, first: sample() };
+    this.summary.count++;
   }
 }
 

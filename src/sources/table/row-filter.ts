@@ -19,10 +19,9 @@ export const exclusionNotices = (where: readonly string[], excluded: readonly nu
 export class RowFilter {
   /** The indexes of the columns that the conditions read and that belong to no field. */
   readonly columns: number[] = [];
-  readonly #tests: readonly {
-    readonly holds: (row: SourceRow) => boolean;
-    left: number;
-  }[];
+  /** The number of rows that each condition excluded. A row counts for the first condition that it fails. */
+  readonly excluded: number[];
+  readonly #tests: readonly ((row: SourceRow) => boolean)[];
 
   /**
    * @param read parses the value of a field in a row, and may throw `ValueError`
@@ -35,14 +34,12 @@ export class RowFilter {
     private readonly dialect: Pick<Dialect, 'where' | 'nulls'>,
     private readonly read: (field: number, row: SourceRow) => Value,
   ) {
+    this.excluded = dialect.where.map(() => 0);
     this.#tests = dialect.where.map((text) => {
       const condition = parseCondition(text) ?? this.#refuse(`it is not ${CONDITION_FORM}`);
       const named = schema.fields.findIndex(({ name }) => name === condition.name);
       const f = named >= 0 ? named : fieldsByColumn(schema).get(columnKey(condition.name));
-      return {
-        holds: f === undefined ? this.#ofColumn(condition) : this.#ofField(f, condition),
-        left: 0,
-      };
+      return f === undefined ? this.#ofColumn(condition) : this.#ofField(f, condition);
     });
   }
 
@@ -52,17 +49,9 @@ export class RowFilter {
    */
   keeps(row: SourceRow): boolean {
     if (row.cells.length !== this.header.names.length) return true;
-    for (const test of this.#tests) {
-      if (test.holds(row)) continue;
-      test.left++;
-      return false;
-    }
-    return true;
-  }
-
-  /** The number of rows that each condition excluded. A row counts for the first condition that it fails. */
-  get excluded(): number[] {
-    return this.#tests.map(({ left }) => left);
+    const failed = this.#tests.findIndex((holds) => !holds(row));
+    if (failed >= 0) this.excluded[failed]!++;
+    return failed < 0;
   }
 
   get notices(): string[] {

@@ -1,3 +1,5 @@
+import { getOrInsert } from '../../data/maps.js';
+import { compareValues } from '../../data/resolve/field-claims.js';
 import { formatKey } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
@@ -56,8 +58,7 @@ export class RowNumberer {
     const key = formatKey(this.schema, values as Value[]);
     const row = { line, values: values as Value[] };
     if (values.includes(undefined)) this.#unreadable.set(key, line);
-    else if (this.#groups.has(key)) this.#groups.get(key)!.push(row);
-    else this.#groups.set(key, [row]);
+    else getOrInsert(this.#groups, key, () => []).push(row);
   }
 
   /** Returns the readable rows with their numbers, and releases them. */
@@ -82,8 +83,6 @@ export class RowNumberer {
 
   #compare(a: readonly Value[], b: readonly Value[]): number {
     const f = this.#order.find((each) => a[each] !== b[each]);
-    if (f === undefined) return 0;
-    if (a[f] === null || b[f] === null) return a[f] === null ? -1 : 1;
-    return a[f]! < b[f]! ? -1 : 1;
+    return f === undefined ? 0 : compareValues(a[f]!, b[f]!);
   }
 }

@@ -88,9 +88,7 @@ export class TableLoader<S extends Schema = Schema> {
     // `readCell` has a fast path for the object `PLAIN_DIALECT`.
     const ofCells = onlyFilters(dialect) ? PLAIN_DIALECT : dialect;
     this.#rows = new RowLoader(schema, this.#header, info.name, ofCells, target);
-    this.#filter = new RowFilter(schema, this.#header, info.name, dialect, (f, row) =>
-      this.#rows.peek(f, row),
-    );
+    this.#filter = new RowFilter(schema, this.#header, info.name, dialect, this.peekField.bind(this));
   }
 
   /** The indexes of the columns that are needed. */

@@ -1,4 +1,5 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { getOrInsert } from '../../../data/maps.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { formatDay } from '../../../data/schema/date.js';
 import { formatDecimal } from '../../../data/schema/value.js';
@@ -293,8 +294,7 @@ function checkRepeats(pages: readonly BankStatement[], ofSource: Diagnostics): v
     const diagnostics = ofSource.of(member);
     const again = entries.filter(({ booked, amount, bankReference, ownerReference }) => {
       const entry = [opening.currency, account, booked, amount, bankReference, ownerReference].join('\n');
-      if (!origins.has(entry)) origins.set(entry, statements[at]);
-      return origins.get(entry) !== statements[at];
+      return getOrInsert(origins, entry, () => statements[at]) !== statements[at];
     });
     if (!entries[0]) continue;
     const { booked, bankReference } = entries[0];

@@ -150,20 +150,17 @@ function amountOf(text: string, isDebit: boolean, line: number, diagnostics: Dia
 
 function entryOf(field: MessageField, period: Period, diagnostics: Diagnostics): Booking & Amount {
   const { line } = field;
-  const written = splitEntryLine(field, diagnostics);
-  const { mark, entryDate } = written;
+  const { mark, entryDate, amount, details, ...written } = splitEntryLine(field, diagnostics);
   const valueDate = valueDateOf(written.valueDate, line, diagnostics);
   return {
+    ...written,
     line,
     valueDate,
     booked: bookingDateOf({ line, entryDate, valueDate }, period, diagnostics),
     // The reversal of a credit is a debit.
-    ...amountOf(written.amount, mark === 'D' || mark === 'RC', line, diagnostics),
+    ...amountOf(amount, mark === 'D' || mark === 'RC', line, diagnostics),
     isReversal: mark.startsWith('R'),
-    ownerReference: written.ownerReference,
-    bankReference: written.bankReference,
-    code: written.code,
-    texts: { details: written.details },
+    texts: { details },
   };
 }
 

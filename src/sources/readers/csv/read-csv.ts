@@ -97,16 +97,14 @@ export function csvTable(
     [schema && hint(schema, text, dialect), ...notices].filter(Boolean).join('; ') || null;
   const all = rowsOf(file, source, dialect, hinted(malformedHint));
   const footer: CsvRow[] = [];
-  const rows =
-    dialect.footerRows === 0 ? all : withoutFooter(all, dialect.footerRows, dialect.columns === null, footer);
   return {
     name: file,
-    header: headerRow(rows, file, dialect),
+    header: headerRow(all, file, dialect),
     skippedHeader: skippedHeader(text, dialect),
     notices,
     footer,
     hint: hinted(missingHint),
-    rows,
+    rows: dialect.footerRows === 0 ? all : withoutFooter(all, dialect.footerRows, footer),
   };
 }
 
@@ -154,20 +152,9 @@ function* rowsOf(
   }
 }
 
-/** Yields all rows except the last `count`, which remain in `waiting`. The header is never held back. */
-export function* withoutFooter<Row>(
-  rows: Iterable<Row>,
-  count: number,
-  hasHeader: boolean,
-  waiting: Row[],
-): Generator<Row> {
-  let isHeader = hasHeader;
+/** Yields all rows except the last `count`, which remain in `waiting`. */
+export function* withoutFooter<Row>(rows: Iterable<Row>, count: number, waiting: Row[]): Generator<Row> {
   for (const row of rows) {
-    if (isHeader) {
-      isHeader = false;
-      yield row;
-      continue;
-    }
     waiting.push(row);
     if (waiting.length > count) yield waiting.shift()!;
   }
