@@ -43,10 +43,7 @@ export function dispersalStrategies() {
     name: 'long-share',
     attack: replaceDealing((read, context) => {
       const { header, fragments } = dealFrom(ownData(context), read, context);
-      return (receiver) => ({
-        header,
-        avidFragment: { ...fragments[receiver]!, share: new Array(4097).fill(1n) },
-      });
+      return { header, fragments: fragments.map((each) => ({ ...each, share: new Array(4097).fill(1n) })) };
     }),
   });
   return {

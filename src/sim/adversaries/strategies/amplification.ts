@@ -25,7 +25,7 @@ import {
 } from '../../../protocol/wire/statements.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { decidedValue, otherBanks, rewriteMessages, signAgain } from '../toolkit/attack-steps.js';
-import { type DealtFragment, dealFrom, replaceDealing } from '../toolkit/dealing.js';
+import { dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 
 /** The number of requests of each type that `beggar` sends to each bank at a time. */
@@ -39,17 +39,10 @@ export const beggar = defineAdversary({
   attack: (outgoing, context) => {
     const { bank, received, memory } = context;
     const { epoch } = bank.chain;
-    const decided =
-      received?.type === 'certificate' || received?.type === 'release' || received?.type === 'compact-seal'
-        ? received.certificate
-        : null;
     const sealed = received?.type === 'seal' || received?.type === 'compact-seal';
-    const value =
-      decided?.phase === 'commit'
-        ? decided.value
-        : received?.type === 'seal'
-          ? received.seal.commit.value
-          : null;
+    let value = received?.type === 'seal' ? received.seal.commit.value : decidedValue(context);
+    if (received?.type === 'compact-seal' && received.certificate?.phase === 'commit')
+      value = received.certificate.value;
     const name = `begged/${epoch}/${sealed}`;
     if (!value || memory.has(name)) return outgoing;
     memory.set(name, true);
@@ -146,10 +139,8 @@ export const heavySlices = defineAdversary({
   attack: replaceDealing((read, context) => {
     const { header, fragments } = dealFrom(ownData(context), read, context);
     const fragment = new Uint8Array(Math.min(LONG_FRAGMENT_BYTES, maxFragment(context.manifest.size)));
-    return (receiver) => {
-      const { slice, share } = fragments[receiver]!;
-      return { header, avidFragment: { slice: slice && { ...slice, fragment }, share } };
-    };
+    const heavy = fragments.map(({ slice, share }) => ({ slice: slice && { ...slice, fragment }, share }));
+    return { header, fragments: heavy };
   }),
 });
 
@@ -268,18 +259,17 @@ export const evidenceBomb = defineAdversary({
     const { manifest, index, protocol } = context;
     const own = ownData(context);
     const dealt = dealFrom(own, read, context);
-    if (!dealt.header.dispersal)
-      return (receiver) => ({ header: dealt.header, avidFragment: dealt.fragments[receiver]! });
+    if (!dealt.header.dispersal) return dealt;
     const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
     const payload = new Uint8Array(
       Math.min(MAX_JUNK_BYTES, protocol.payloadLimit(manifest, dealt.claims.items.length)),
     );
     const entropy = own.entropy('payload', place);
     const junk = protocol.deal({ ...protocol.dispersalShape(manifest), payload, context: place, entropy });
-    return (receiver): DealtFragment => ({
+    return {
       header: { ...dealt.header, dispersal: junk.header },
-      avidFragment: { slice: junk.slices[receiver]!, share: dealt.fragments[receiver]!.share },
-    });
+      fragments: dealt.fragments.map(({ share }, to) => ({ slice: junk.slices[to]!, share })),
+    };
   }),
 });
 

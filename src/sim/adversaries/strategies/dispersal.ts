@@ -3,15 +3,13 @@
  */
 
 import type { Slice } from '../../../crypto/slices/dispersal.js';
-import type { SignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
-import type { DealtSlices } from '../../../protocol/dispersal/avid-dealer.js';
-import { commitmentIn } from '../../../protocol/draft/decoded-draft.js';
+import { commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
 import { type AvidFragment, dispersalContext } from '../../../protocol/slices/slice-header.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
 import { flipBit, honestBanks, otherScalar } from '../toolkit/attack-steps.js';
-import { dealFrom, replaceDealing } from '../toolkit/dealing.js';
+import { type Dealing, dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { ownData, ownDataPlace } from '../toolkit/drafts.js';
 
 const WITHHELD: ReadonlySet<MessageType> = new Set(['slices', 'release']);
@@ -29,23 +27,17 @@ export const withholdSlices = defineAdversary({
 export const corruptSlices = defineAdversary({
   name: 'corrupt-slices',
   description: 'deals slices that every bank accepts, but that are inconsistent when they are reconstructed',
-  attack: replaceDealing((read, context) => {
-    const dealt = dealFrom(ownData(context), read, context);
-    const { header, fragments } = corruptFragment(dealt, context, commitmentIn(read, context.index));
-    return (receiver) => ({ header, avidFragment: fragments[receiver]! });
-  }),
+  attack: replaceDealing(corruptFragment),
 });
 
 /** Corrupts one fragment and rebuilds the Merkle tree, so that every slice still has a valid proof. */
-function corruptFragment(
-  dealt: DealtSlices,
-  { manifest, protocol }: AttackContext,
-  { dataRoot }: SignedCommitment,
-): Pick<DealtSlices, 'header' | 'fragments'> {
+function corruptFragment(read: DecodedDraft, context: AttackContext): Dealing {
+  const { manifest, protocol, index } = context;
+  const dealt = dealFrom(ownData(context), read, context);
   const { dispersal: dealing } = dealt.header;
   if (!dealing) return dealt;
-  const context = dispersalContext(manifest, dealt.header, dataRoot);
-  const binding = protocol.dispersalBinding(context, protocol.dispersalShape(manifest), dealing.length);
+  const place = dispersalContext(manifest, dealt.header, commitmentIn(read, index).dataRoot);
+  const binding = protocol.dispersalBinding(place, protocol.dispersalShape(manifest), dealing.length);
   const fragments = dealt.fragments.map(({ slice }, i) =>
     i === 0 ? flipBit(slice!.fragment) : slice!.fragment,
   );
@@ -76,10 +68,7 @@ export const splitSlices = defineAdversary({
     const other = new OtherEntropy(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
     const deals = [ownData(context), other].map((own) => dealFrom(own, read, context));
     const halves = drawHonestHalf(context);
-    return (receiver) => {
-      const { header, fragments } = deals[halves.has(receiver) ? 1 : 0]!;
-      return { header, avidFragment: fragments[receiver]! };
-    };
+    return (receiver) => deals[halves.has(receiver) ? 1 : 0]!;
   }),
 });
 
@@ -96,10 +85,7 @@ export const badShares = defineAdversary({
   attack: replaceDealing((read, context) => {
     const { header, fragments } = dealFrom(ownData(context), read, context);
     const victims = drawHonestHalf(context);
-    return (receiver) => {
-      const avidFragment = fragments[receiver]!;
-      return { header, avidFragment: victims.has(receiver) ? wrongShares(avidFragment) : avidFragment };
-    };
+    return { header, fragments: fragments.map((each, to) => (victims.has(to) ? wrongShares(each) : each)) };
   }),
 });
 

@@ -142,9 +142,7 @@ function leadWithoutOwnInput(
   const { memory, received, input, manifest, suite } = context;
   trackCommitments(context);
   const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
-  const drafted = messages.find(({ message }) => message.type === 'draft')?.message as
-    | MessageOf<'draft'>
-    | undefined;
+  const drafted = messages.map(({ message }) => message).find((message) => message.type === 'draft');
   let forged = memory.get('forged') as ForgedBallot | undefined;
   const broadcasts: Message[] = [];
   const slot = drafted?.draft.header.slot;
@@ -225,9 +223,10 @@ export const forkSchedule = defineAdversary({
     const sent = rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'draft') return message;
       const { epoch, slot } = message.draft.header;
-      return remember(context, `draft ${epoch}.${slot.view}.${slot.index}`, () =>
-        forkDraft(message, context),
-      );
+      return remember(context, `draft ${epoch}.${slot.view}.${slot.index}`, () => {
+        const header = forkHeader(message.draft.header, context);
+        return signAgain({ ...message, draft: { ...message.draft, header } }, context);
+      });
     });
     const view = received?.type === 'new-view' ? received.view : null;
     if (view === null || isLeader(context, view) || memory.has(`usurped ${view}`)) return sent;
@@ -235,11 +234,6 @@ export const forkSchedule = defineAdversary({
     return [...sent, ...usurpView(view, context)];
   },
 });
-
-function forkDraft(message: Extract<Message, { type: 'draft' }>, context: AttackContext): Message {
-  const header = forkHeader(message.draft.header, context);
-  return signAgain({ ...message, draft: { ...message.draft, header } }, context);
-}
 
 /** The state that a leader keeps secret about a view that it led. */
 interface HiddenView {

@@ -25,6 +25,9 @@ import { honestServers, signRequest } from '../toolkit/oprf-requests.js';
 
 type Answer = Extract<OprfMessageBody, { type: 'answer' }>;
 
+/** Returns the reply that replaces a true answer, or null to send none. */
+type ServerLie = (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null;
+
 /** The delay of a slow answer, in Δ. It is longer than a client waits before it retries. */
 const SLOW_ANSWER_DELTAS = 6;
 
@@ -69,16 +72,11 @@ const SERVER_LIES = {
     reason: random.chance(0.5) ? 'budget' : random.pick(OPRF_REFUSALS),
     sequence: Number.MAX_SAFE_INTEGER,
   }),
-} satisfies Record<
-  string,
-  (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null
->;
+} satisfies Record<string, ServerLie>;
 
 /** Creates an attack that changes the server's answers to honest banks. */
 const alterAnswers =
-  (
-    lie: (answer: Answer, blinded: Uint8Array, context: OprfAttackContext) => OprfMessageBody | null,
-  ): OprfAttack =>
+  (lie: ServerLie): OprfAttack =>
   (outgoing, context) =>
     outgoing.flatMap((send) => {
       const { received, shares, sign } = context;

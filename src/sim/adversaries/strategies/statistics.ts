@@ -147,12 +147,8 @@ const dealOtherFigures = replaceDealing((read, context) => {
     }
   }
 
-  const { header, fragments } = dealFrom(
-    new OtherFigures(ownData(context).claims, context.secrets.vault, ownDataPlace(context)),
-    read,
-    context,
-  );
-  return (receiver) => ({ header, avidFragment: fragments[receiver]! });
+  const other = new OtherFigures(ownData(context).claims, context.secrets.vault, ownDataPlace(context));
+  return dealFrom(other, read, context);
 });
 
 /**

@@ -10,7 +10,6 @@ import { claimsOf, commitmentIn, type DecodedDraft } from '../../../protocol/dra
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import { verifySignedStatement } from '../../../protocol/evidence/signed-statement.js';
 import {
-  type AvidFragment,
   digestAvidFragment,
   envelopeStatement,
   slicesRoot,
@@ -21,8 +20,8 @@ import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../adversary.js';
 import { decodeDraft, trackDrafts } from './drafts.js';
 
-/** The fragment that one receiver is sent, and the header that comes with it. */
-export type DealtFragment = Pick<DealtSlices, 'header'> & { readonly avidFragment: AvidFragment };
+/** A header, and the fragment for each bank. */
+export type Dealing = Pick<DealtSlices, 'header' | 'fragments'>;
 
 /** Finds the draft under which the core dealt these slices, by checking their signature. */
 function findDealtDraft(
@@ -60,12 +59,14 @@ export function dealFrom(own: OwnData, read: DecodedDraft, context: AttackContex
 }
 
 /**
- * Creates an attack that replaces the slices that a bank deals. `redeal` chooses each receiver's fragment,
- * and the attack signs it correctly. The core's own signed header is suppressed, because a second header
+ * Creates an attack that replaces the slices that a bank deals. `redeal` returns one dealing, or chooses one
+ * for each receiver, and the attack signs it correctly.
+ *
+ * The core's own signed header is suppressed, because a second header
  * would be evidence of equivocation.
  */
 export function replaceDealing(
-  redeal: (read: DecodedDraft, context: AttackContext) => (receiver: number) => DealtFragment,
+  redeal: (read: DecodedDraft, context: AttackContext) => Dealing | ((receiver: number) => Dealing),
 ): NonNullable<Adversary['attack']> {
   return (outgoing, context) => {
     const { index, sign, encode } = context;
@@ -78,8 +79,9 @@ export function replaceDealing(
       const { epoch, slot } = message;
       const read = findDealtDraft(message, drafts.values(), context);
       if (!read) return [send];
-      const name = toHex(read.digest);
-      const { header, avidFragment } = getOrInsert(deals, name, () => redeal(read, context))(send.to);
+      const dealt = getOrInsert(deals, toHex(read.digest), () => redeal(read, context));
+      const { header, fragments } = typeof dealt === 'function' ? dealt(send.to) : dealt;
+      const avidFragment = fragments[send.to]!;
       const { dispersal, statistics } = header;
       const place = { epoch, slot, root: slicesRoot(header) };
       const signed = envelopeStatement(place, send.to, digestAvidFragment(avidFragment));

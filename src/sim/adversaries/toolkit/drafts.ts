@@ -143,7 +143,7 @@ export function falsifyDraft(
   const truth = decode(codec, draft.table);
   const lie =
     truth.rows.length === 0
-      ? withFalseCommonRoot(draft, random)
+      ? { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } }
       : withTable(withSignedCommitments(draft, context), falseTable(truth, rule, random), rule);
   return { ...signDraft(lie, context), inclusionRequests };
 }
@@ -153,10 +153,6 @@ export function signDraft(draft: DraftProposal, { sign }: AttackContext): Messag
   const { epoch, slot } = draft.header;
   const signature = sign(proposalStatement(epoch, slot, draftDigest(draft.header)));
   return { type: 'draft', draft, inclusionRequests: [], signature };
-}
-
-function withFalseCommonRoot(draft: DraftProposal, random: Random): DraftProposal {
-  return { ...draft, header: { ...draft.header, commonRoot: random.bytes(32) } };
 }
 
 /** Returns a copy of a draft with another conflict table and the matching header. */
