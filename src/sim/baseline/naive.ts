@@ -92,7 +92,8 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });
   const active = nodes.filter((_, i) => !silent.has(i));
   const digest = active[0]?.agreedDigest ?? null;
-  const agreed = end === 'quiet' && digest !== null && active.every((node) => node.holds(digest));
+  const holdsDigest = ({ agreedDigest }: NaiveBank) => agreedDigest && equalBytes(agreedDigest, digest!);
+  const agreed = end === 'quiet' && digest !== null && active.every(holdsDigest);
   const { traffic } = world;
   return {
     agreed,
@@ -124,7 +125,8 @@ class NaiveBank implements SimNode {
   readonly #complete: boolean[];
   /** The latest digest of each bank. */
   readonly #digests: ({ readonly round: number; readonly digest: Uint8Array } | undefined)[];
-  #records: readonly Entry[] = [];
+  /** The union that this bank computed last. */
+  records: readonly Entry[] = [];
 
   constructor(private readonly options: NaiveBankOptions) {
     const { datasets, self } = options;
@@ -139,17 +141,6 @@ class NaiveBank implements SimNode {
     if (!own) return null;
     const holders = this.#digests.filter((held) => held && equalBytes(held.digest, own)).length;
     return holders >= this.options.quorum ? own : null;
-  }
-
-  /** Returns whether this bank and a quorum hold the given digest. */
-  holds(digest: Uint8Array): boolean {
-    const own = this.agreedDigest;
-    return own !== null && equalBytes(own, digest);
-  }
-
-  /** The union this bank computed last. */
-  get records(): readonly Entry[] {
-    return this.#records;
   }
 
   start(): NodeEffects {
@@ -189,7 +180,7 @@ class NaiveBank implements SimNode {
     const { digest, records } = union.of(this.#complete);
     const round = (this.#digests[self]?.round ?? 0) + 1;
     this.#digests[self] = { round, digest };
-    this.#records = records;
+    this.records = records;
     return this.#toAll(messages.digestMessage(round, digest));
   }
 

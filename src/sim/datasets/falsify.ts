@@ -35,9 +35,7 @@ export function restateField(
   field: number,
   random: Random,
 ): Value[] {
-  const out = [...values];
-  out[field] = otherValue(schema.fields[field]!, out[field]!, random);
-  return out;
+  return values.with(field, otherValue(schema.fields[field]!, values[field]!, random));
 }
 
 function alter(schema: Schema, values: readonly Value[], random: Random, another: number): Value[] {

@@ -171,7 +171,8 @@ export class TruthCache {
 }
 
 function drawTruth(options: GenerateOptions): Truth {
-  const rows = payments(options.records, options.random.fork('payments'));
+  const random = options.random.fork('payments');
+  const rows = Array.from({ length: options.records }, (_, place) => payment(place, random));
   const usual = options.absence === 'abstain' ? ABSTAINING : PAYMENTS;
   const schema = options.authority ? paymentsWith(usual.absence, options.authority) : usual;
   return { rows, truth: Dataset.fromRecords(schema, rows) };
@@ -225,10 +226,6 @@ function toChanges(
     records: [...errors.values()].filter((row) => row !== null),
     removed: missing.map((row) => keyDigest(schema, row)),
   };
-}
-
-function payments(count: number, random: Random): Value[][] {
-  return Array.from({ length: count }, (_, i) => payment(i, random));
 }
 
 const AMOUNT = PAYMENTS.fields.findIndex(({ name }) => name === 'amount');

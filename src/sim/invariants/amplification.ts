@@ -125,29 +125,16 @@ export class MessageSizeChecker {
 
   /** Checks a message that an honest bank sends. */
   onMessage(from: number, to: number, message: Message): void {
-    switch (message.type) {
-      case 'evidence':
-        this.#expect(
-          from,
-          'evidence',
-          encode(evidenceCodec, message.evidence).length,
-          message.evidence.kind === 'false-proof' ? PROOF_CLAIM_BYTES : this.#maxEvidenceBytes(),
-        );
-        break;
-      case 'refusal':
-      case 'draft':
-        for (const request of message.inclusionRequests) this.#onInclusionRequest(from, request);
-        break;
-      case 'forward':
-        for (const request of message.draft.inclusionRequests) this.#onInclusionRequest(from, request);
-        break;
-      case 'common-sketch':
-        this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#claims);
-        break;
-      case 'records':
-        this.#onRecords(from, to, message);
-        break;
+    if (message.type === 'evidence') {
+      const limit = message.evidence.kind === 'false-proof' ? PROOF_CLAIM_BYTES : this.#maxEvidenceBytes();
+      this.#expect(from, 'evidence', encode(evidenceCodec, message.evidence).length, limit);
     }
+    const shown = message.type === 'forward' ? message.draft : message;
+    if ('inclusionRequests' in shown)
+      for (const request of shown.inclusionRequests) this.#onInclusionRequest(from, request);
+    if (message.type === 'common-sketch')
+      this.#expect(from, 'the common records', message.symbols.length, ITEM_BYTES * this.#claims);
+    if (message.type === 'records') this.#onRecords(from, to, message);
   }
 
   /**

@@ -33,15 +33,13 @@ export function findOutliers(
 
 /** Counts the keys that one dataset lacks, or that the two hold in different versions. */
 function countDifferingKeys(a: Dataset, b: Dataset): number {
-  let common = 0;
-  let equal = 0;
+  let count = b.size;
   for (const entry of a.entries) {
     const other = b.get(entry.keyDigest);
-    if (!other) continue;
-    common++;
-    if (equalBytes(entry.digest, other.digest)) equal++;
+    if (!other) count++;
+    else if (equalBytes(entry.digest, other.digest)) count--;
   }
-  return a.size + b.size - common - equal;
+  return count;
 }
 
 /**
@@ -166,13 +164,6 @@ export class SlotChecker extends GuaranteeChecker {
 }
 
 function slotOf(message: Message): Slot | null {
-  switch (message.type) {
-    case 'draft':
-      return message.draft.header.slot;
-    case 'proposal':
-    case 'reproposal':
-      return message.slot;
-    default:
-      return null;
-  }
+  if (message.type === 'draft') return message.draft.header.slot;
+  return message.type === 'proposal' || message.type === 'reproposal' ? message.slot : null;
 }

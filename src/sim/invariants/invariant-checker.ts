@@ -392,11 +392,9 @@ export class InvariantChecker {
   }
 
   #onAgreed(bank: number, { value, slot }: Extract<Output, { type: 'agreed' }>): void {
-    for (const [other, earlier] of this.#values)
-      if (earlier !== toHex(value)) {
-        this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} agreed on different inputs`);
-        break;
-      }
+    const [other] = [...this.#values].find(([, earlier]) => earlier !== toHex(value)) ?? [];
+    if (other !== undefined)
+      this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} agreed on different inputs`);
     this.#values.set(bank, toHex(value));
     this.#noteDecided(this.#epoch, 'value', value);
     this.#slots.onSlot(slot);
@@ -405,11 +403,9 @@ export class InvariantChecker {
 
   #onSealed(bank: number, { seal, outcome, inputs }: Extract<Output, { type: 'sealed' }>): void {
     const root = toHex(seal.root);
-    for (const [other, earlier] of this.#sealed)
-      if (earlier.root !== root) {
-        this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} sealed different results`);
-        break;
-      }
+    const [other] = [...this.#sealed].find(([, earlier]) => earlier.root !== root) ?? [];
+    if (other !== undefined)
+      this.#alarm('agreement', `${this.#name(bank)} and ${this.#name(other)} sealed different results`);
     this.#checkSigners(bank, seal);
     this.#noteDecided(this.#epoch, 'root', seal.root);
     this.#sealed.set(bank, { root, outcome });

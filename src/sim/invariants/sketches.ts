@@ -76,10 +76,8 @@ export class SketchChecker extends GuaranteeChecker {
     const records = exchange.counts[0] ?? 0;
     const isList = symbols.length === ITEM_BYTES * records;
     const given = isList ? [] : (symbolCounts(symbols, false) ?? []);
-    const {
-      stated,
-      counts: { length: before },
-    } = exchange;
+    const { stated } = exchange;
+    const before = exchange.counts.length;
     exchange.counts.push(...given);
     const further = isList ? records : exchange.counts.length - exchange.first;
     const who = `${this.facts.ids[from]} shows ${this.facts.ids[to]}`;

@@ -80,16 +80,8 @@ export function networkPreset(
   const latencyMs = options.latencyMs ?? DEFAULT_LATENCY_MS[name];
   if (!Number.isInteger(latencyMs) || latencyMs < 0 || latencyMs > MAX_LATENCY_MS)
     networkError('latencyMs', `is ${latencyMs}, not a whole number from 0 to ${MAX_LATENCY_MS}`);
-  switch (name) {
-    case 'synchronous':
-      return synchronousNetwork(latencyMs);
-    case 'wan':
-      return wan(latencyMs);
-    case 'lossy':
-      return lossy(latencyMs);
-    case 'partition':
-      return partition(latencyMs, options.banks);
-  }
+  const models = { synchronous: synchronousNetwork, wan, lossy, partition };
+  return models[name](latencyMs, options.banks);
 }
 
 function wan(latencyMs: number): NetworkModel {

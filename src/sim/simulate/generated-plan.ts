@@ -91,7 +91,8 @@ export async function planOnGeneratedData(
     optionError('actualFaults', 'is above 0, but no adversary is named');
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
-  const { records, divergence, disputed, noise } = checkDataOptions(options, banks);
+  const shape = checkDataOptions(options, banks);
+  const { records, divergence, disputed, noise } = shape;
   const changing = options.change === undefined ? {} : { change: shareOption('change', options.change) };
   const network = networkOf(options, banks);
 
@@ -100,19 +101,7 @@ export async function planOnGeneratedData(
   const chosen = places.slice(0, byzantine).sort((a, b) => a - b);
   const adversaries = new Map(chosen.map((bank, i) => [bank, named[i % named.length]!]));
   const honest = places.filter((bank) => !adversaries.has(bank)).sort((a, b) => a - b);
-  const data = generateEpochs({
-    banks,
-    faults,
-    records,
-    divergence,
-    disputed,
-    noise,
-    random,
-    honest,
-    epochs,
-    truths,
-    ...changing,
-  });
+  const data = generateEpochs({ ...shape, ...changing, banks, faults, random, honest, epochs, truths });
   const epochDatasets = data.map(({ datasets }) => datasets);
   const setup = await setUpDryRun(options, { schema: data[0]!.schema, faults, seed, epochs: epochDatasets });
   return {

@@ -75,10 +75,8 @@ export function networkOf(
   }
   const preset = choiceOption('network', network, NETWORK_PRESETS);
   if (latencyMs === undefined) return networkPreset(preset, { banks });
-  return networkPreset(preset, {
-    banks,
-    latencyMs: integerOption('latencyMs', latencyMs, 0, MAX_LATENCY_MS),
-  });
+  integerOption('latencyMs', latencyMs, 0, MAX_LATENCY_MS);
+  return networkPreset(preset, { banks, latencyMs });
 }
 
 /** The validated options of a simulation. */
@@ -137,7 +135,7 @@ export class MeasuredConsortium {
 
   /** @throws `TOO_MANY_FAULTS` */
   constructor(private readonly options: SimulationPlan) {
-    const { schema, faults, adversaries, network, suite, outages, onProgress } = options;
+    const { adversaries, network, suite, onProgress } = options;
     const banks = options.epochs[0]!;
     onProgress?.(`setting up ${banks.length} banks`);
     this.#seed = options.seed ?? freshBytes();
@@ -146,19 +144,12 @@ export class MeasuredConsortium {
     this.#meter = new ProcessorMeter(banks.length, processorClock);
     this.call = options.reconcileFunction && new SharedCall(options.reconcileFunction);
     this.consortium = new SimulatedConsortium({
-      schema,
+      ...options,
       banks,
-      faults,
-      adversaries,
-      network,
-      suite,
       seed: this.#seed,
       meter: this.#meter,
       // The seeded generator is predictable, so an unseeded simulation must not derive its keys from it.
       ...(options.seed === null && { keys: banks.map(() => freshKeys(suite.bls)) }),
-      keyCache: options.keyCache,
-      skipsRecomputation: options.skipsRecomputation,
-      ...(outages && { outages }),
       parameters: options.manifestParameters,
       callFunction: this.call?.request,
       proofs: options.prover && { prover: options.prover, clock: wallClock, onProgress },

@@ -55,7 +55,6 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
     traffic = result.traffic;
     const total = new Set(datasets.flatMap(({ entries }) => entries.map(({ keyDigest }) => toHex(keyDigest))))
       .size;
-    const rows = result.records.map(({ keyDigest, values }) => ({ keyDigest, values }));
     disclosedBy = datasets.map(({ size }, bank) => (silent.includes(bank) ? 0 : size));
     return {
       epoch,
@@ -85,7 +84,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       statisticsWithheld: null,
       suspicions: [],
       tooDifferent: [],
-      ...accuracyOf(rows, options.truths[epoch] ?? null),
+      ...accuracyOf(result.records, options.truths[epoch] ?? null),
     };
   });
   const { epoch: _, ...last } = byEpoch[byEpoch.length - 1]!;
