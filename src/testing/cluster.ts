@@ -9,6 +9,7 @@ import { manifestDocument } from '../consortium/manifest/documents.js';
 import { maxFaults } from '../consortium/manifest/quorum.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { BankSecrets } from '../crypto/keys/keys.js';
+import { getOrInsert } from '../data/maps.js';
 import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import { Dataset } from '../data/records/dataset.js';
 import type { RowInput } from '../data/schema/row.js';
@@ -358,9 +359,8 @@ export class Cluster {
 
   keysOf(name: string): BankKeys {
     const { keysOf, suite, random } = this.options;
-    if (!this.#keys.has(name))
-      this.#keys.set(name, keysOf?.(name) ?? drawKeys(suite.bls, random.fork(`keys ${name}`)));
-    return this.#keys.get(name)!;
+    const create = () => keysOf?.(name) ?? drawKeys(suite.bls, random.fork(`keys ${name}`));
+    return getOrInsert(this.#keys, name, create);
   }
 
   /** Makes a successor of the latest manifest, sets up the joining banks, and gives out keys and shares. Nobody consents yet. */

@@ -5,6 +5,7 @@
  */
 
 import { basename, dirname, resolve, sep } from 'node:path';
+import { getOrInsert } from '../data/maps.js';
 import type { Random } from '../protocol/local/random.js';
 
 /** Throws an error as Node.js does for a failed system call. */
@@ -84,11 +85,8 @@ export type DiskEntry = DiskFile | DiskDirectory;
  */
 export function copyEntry<T extends DiskEntry>(top: T, powerFailure?: Random): T {
   const copies = new Map<DiskEntry, DiskEntry>();
-  const copyOf = (entry: DiskEntry): DiskEntry => {
-    if (!copies.has(entry))
-      copies.set(entry, entry instanceof DiskFile ? copyFile(entry) : copyDirectory(entry));
-    return copies.get(entry)!;
-  };
+  const copyOf = (entry: DiskEntry): DiskEntry =>
+    getOrInsert(copies, entry, () => (entry instanceof DiskFile ? copyFile(entry) : copyDirectory(entry)));
   const copyFile = (file: DiskFile): DiskFile => {
     const copy = new DiskFile(file.mode, file.number, file.modifiedAt);
     copy.content = powerFailure ? file.survivingContent(powerFailure) : file.content;

@@ -68,11 +68,10 @@ const POLL_MS = 50;
 export async function createTestConsortium<S extends Schema = Schema, const Name extends string = string>(
   options: TestConsortiumOptions<S, Name>,
 ): Promise<TestConsortium<S, Name>> {
-  const consortium = new RunningConsortium(
-    await clusterOptionsOf(options as unknown as TestConsortiumOptions),
-  );
+  const clusterOptions = await clusterOptionsOf(options as unknown as TestConsortiumOptions);
+  const consortium = new RunningConsortium(clusterOptions);
   try {
-    await consortium.start();
+    for (const bank of clusterOptions.banks) await consortium.restart(bank);
   } catch (error) {
     await consortium.close();
     throw error;
@@ -205,12 +204,6 @@ class RunningConsortium implements TestConsortium {
         for (const { computer } of cluster.nodes.values()) computer.clockOffset = cluster.clockOffset;
       },
     };
-  }
-
-  /** Starts all banks, and waits until they are linked. */
-  async start(): Promise<void> {
-    const { banks } = this.#cluster.options;
-    for (const bank of banks) await this.restart(bank);
   }
 
   async runEpoch(): Promise<CompleteEpoch> {

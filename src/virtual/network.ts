@@ -148,8 +148,6 @@ export class Network {
   readonly #uplinks: Float64Array;
   /** The latest in-order arrival time on each link, at index `from * banks + to`. */
   readonly #latestArrivals: Float64Array;
-  /** The group of each bank in each partition, or −1 if it is in none. */
-  readonly #groups: readonly Int32Array[];
 
   /** @throws {@link NetworkError} if a parameter of the model is invalid for this number of banks */
   constructor(
@@ -160,11 +158,6 @@ export class Network {
     checkModel(model, banks);
     this.#uplinks = new Float64Array(banks);
     this.#latestArrivals = new Float64Array(banks * banks);
-    this.#groups = model.partitions.map(({ groups }) => {
-      const groupOf = new Int32Array(banks).fill(-1);
-      for (const [group, members] of groups.entries()) for (const bank of members) groupOf[bank] = group;
-      return groupOf;
-    });
   }
 
   /** Puts `size` bytes on the uplink of `from` at time `now`, and draws the outcome. */
@@ -223,10 +216,10 @@ export class Network {
    */
   #healedAt(at: number, a: number, b: number): number | null {
     let healed: number | null = null;
-    for (const [i, { fromMs, untilMs }] of this.model.partitions.entries()) {
-      const groupOf = this.#groups[i]!;
-      const apart = groupOf[a]! >= 0 && groupOf[b]! >= 0 && groupOf[a] !== groupOf[b];
-      if (apart && at >= fromMs && at < untilMs) healed = Math.max(healed ?? 0, untilMs);
+    for (const { fromMs, untilMs, groups } of this.model.partitions) {
+      if (at < fromMs || at >= untilMs) continue;
+      const theirs = groups.filter((group) => group.includes(a) || group.includes(b));
+      if (theirs.length === 2) healed = Math.max(healed ?? 0, untilMs);
     }
     return healed;
   }

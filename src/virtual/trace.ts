@@ -3,12 +3,8 @@ import { hash } from '../crypto/hashes/hash.js';
 
 /** An event at node `to`. `at` is the simulated time in milliseconds. */
 export type TraceEvent =
-  /** A node starts. */
-  | { readonly at: number; readonly kind: 'start'; readonly to: number }
-  /** A node crashes. */
-  | { readonly at: number; readonly kind: 'crash'; readonly to: number }
-  /** A node restarts after a crash. */
-  | { readonly at: number; readonly kind: 'restart'; readonly to: number }
+  /** A node starts, crashes, or restarts after a crash. */
+  | { readonly at: number; readonly kind: 'start' | 'crash' | 'restart'; readonly to: number }
   /** One of the node's timers fires. */
   | { readonly at: number; readonly kind: 'timer'; readonly to: number; readonly id: string }
   /** A message arrives. `label` is the type under which it is counted. */
@@ -26,16 +22,8 @@ export type TraceEvent =
 /** Formats an event as one line of text, such as `123 deliver 0>2 draft 4096`. */
 export function formatTraceEvent(event: TraceEvent): string {
   const { at, kind, to } = event;
-  switch (kind) {
-    case 'start':
-    case 'crash':
-    case 'restart':
-      return `${at} ${kind} ${to}`;
-    case 'timer':
-      return `${at} timer ${to} ${event.id}`;
-    case 'deliver':
-      return `${at} deliver ${event.from}>${to} ${event.label} ${event.bytes.length}`;
-  }
+  if (kind === 'deliver') return `${at} deliver ${event.from}>${to} ${event.label} ${event.bytes.length}`;
+  return kind === 'timer' ? `${at} timer ${to} ${event.id}` : `${at} ${kind} ${to}`;
 }
 
 /**

@@ -24,9 +24,7 @@ export function memoisedSuite(suite: Suite, shared: SharedWork = (_, work) => wo
   };
   const { bls, vrf, identity, dispersal } = suite;
   const keyBytes = new WeakMap<ProvenKey, Uint8Array>();
-  const bytesOf = (key: ProvenKey): Uint8Array => {
-    return getOrInsert(keyBytes, key, () => key.bytes);
-  };
+  const bytesOf = (key: ProvenKey): Uint8Array => getOrInsert(keyBytes, key, () => key.bytes);
   return {
     ...suite,
     bls: {
@@ -71,9 +69,8 @@ function memoisedDispersal(
   };
   // Decoding is cached, so equal sharings are the same object and can be numbered by identity.
   const numbers = new Map<SharingCommitments, Uint8Array>();
-  const numberOf = (sharing: SharingCommitments): Uint8Array => {
-    return getOrInsert(numbers, sharing, () => uint64(numbers.size));
-  };
+  const numberOf = (sharing: SharingCommitments): Uint8Array =>
+    getOrInsert(numbers, sharing, () => uint64(numbers.size));
   return {
     addCommitments: (commitments) =>
       once('commitments', commitments, () => dispersal.addCommitments(commitments)),
