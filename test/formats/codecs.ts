@@ -117,8 +117,10 @@ const LINK: Codecs = {
   endorsement: endorsementCodec,
 };
 
-/** The messages of every channel, the encodings that they carry as bytes, and those of signed documents. */
-/** Returns the codecs of a protocol version. One that a version adds is listed only from that version on. */
+/**
+ * Returns the codecs of a protocol version: the messages of every channel, the encodings that they carry as bytes, and those
+ * of signed documents. One that a version adds is listed only from that version on.
+ */
 const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
   epochs: epochsCodec(BANKS, protocol),
   oprf: oprfMessageCodec,

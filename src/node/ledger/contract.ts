@@ -28,7 +28,7 @@ export interface LedgerOptions {
   readonly suite: Suite;
   /** Returns the manifest in force in an epoch. Matching numbers its manifests from 0 instead. */
   readonly manifestAt: (epoch: number) => Manifest;
-  /** Returns whether a recovery has skipped an epoch, so that the chain does not build on it. */
+  /** @internal Returns whether a recovery has skipped an epoch, so that the chain does not build on it. */
   readonly isSkipped?: (epoch: number) => boolean;
 }
 
