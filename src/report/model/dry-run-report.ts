@@ -68,7 +68,7 @@ export function dryRunReport(finished: FinishedDryRun, byEpoch?: readonly EpochR
   const epochs = byEpoch ?? [epochReport(last, manifest, honest)];
   const { epoch: _, ...figures } = epochs.at(-1)!;
   return {
-    version: 1,
+    version: 2,
     protocol: 'concordat',
     seed: setup.seed,
     epochs: epochs.length,

@@ -244,7 +244,7 @@ export interface NaiveReport {
  */
 export interface Report extends Omit<EpochReport, 'epoch'> {
   /** The version of the format. It rises when a member changes its meaning. */
-  readonly version: 1;
+  readonly version: 2;
   /** The protocol that ran: `concordat`, or the baseline `naive`. */
   readonly protocol: string;
   /** The seed of the keys, the order of messages and any generated data. Null if the run was random and cannot be repeated. */

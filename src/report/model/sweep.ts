@@ -112,7 +112,7 @@ export interface BreakEven {
  */
 export interface SweepResult {
   /** The version of this format. */
-  readonly version: 1;
+  readonly version: 2;
   /** The seed of every run. */
   readonly seed: number;
   /** The share of records that change from one epoch to the next. */
@@ -145,7 +145,7 @@ export function sweepResult(
     NUMERIC_AXES.flatMap((axis) => breakEvensAlong(comparableRows(totals, baseline), axis, baseline)),
   );
   return {
-    version: 1,
+    version: 2,
     seed,
     churn,
     rows,

@@ -89,7 +89,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
   });
   const { epoch: _, ...last } = byEpoch[byEpoch.length - 1]!;
   return {
-    version: 1,
+    version: 2,
     protocol: 'naive',
     seed,
     epochs: byEpoch.length,

@@ -78,7 +78,7 @@ describe('simulate', () => {
     };
     const report = await figures('3');
     expect(report).toMatchObject({
-      version: 1,
+      version: 2,
       protocol: 'concordat',
       seed: 3,
       banks: 4,

@@ -69,7 +69,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     truthCells: 8080,
   };
   return {
-    version: 1,
+    version: 2,
     protocol: 'concordat',
     seed: 1,
     epochs: 1,
