@@ -6,6 +6,7 @@
  * banks alone cannot make a node advise a recovery.
  */
 
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
 import type { StallDetector } from '../../protocol/barrier/stall.js';
 import type { BarrierStage, BarrierStatus, Losses } from '../../protocol/barrier/status.js';
@@ -48,14 +49,17 @@ type Finding = [cause: keyof typeof CAUSES, banks: readonly number[]];
 
 const RECOVER = '`concordat node recover` (see docs/guides/runbook.md)';
 
+const LAST_RESORT = `if the banks that have kept their logs and OPRF shares are no quorum, run ${RECOVER}`;
+
 const REMEDIES = {
   recover: `stop the nodes, and run ${RECOVER}`,
   'start-banks': `start their nodes or repair their links; ${REPLACE_ADVICE} or, if the others cannot seal without it, with ${RECOVER}`,
-  consent: 'a stop is final, so all operators must consent to one successor, best the withdrawn one',
+  consent: `a stop is final, so all operators must consent to one successor, best the withdrawn one; if they cannot, run ${RECOVER}`,
   'top-up': `read BANK and TOKENS in the problems of each of these nodes, and ${topUpAdvice('BANK', 'TOKENS')}`,
   'fix-records': 'correct the export, or whatever else the problems of each of these nodes name',
   request: 'request the epoch at these banks too, or give all banks one schedule and synchronised clocks',
-  inspect: `compare the problems of all nodes; if those that have kept their logs are no quorum, run ${RECOVER}`,
+  inspect:
+    'compare the problems of all nodes; if the epoch is only too heavy for Δ, wait without restarting them, and raise --delta afterwards',
 };
 
 /** Tells a halt of one epoch from a slow epoch, and finds its cause. */
@@ -73,7 +77,7 @@ export class HaltDetector {
 
   /** Returns the cause and the remedy of a halt, or null if the epoch may merely be slow. */
   diagnose(stall: Stall, machine: EpochMachine, { epochs }: NodeConfig, nameOf: NameOf): Halt | null {
-    const { proofs, parameters } = machine.parts.manifest;
+    const { proofs, parameters, protocol } = machine.parts.manifest;
     const workMs = (proofs?.provingTime ?? 0) + (parameters.reconcileFunction?.timeLimitMs ?? 0);
     const limitMs = PATIENCE_MS + (epochs.oprfWaitMs ?? 0) + (epochs.gatherMs ?? 0) + workMs;
     const isOverdue = stall.waitedMs - this.progress.waitedMs > limitMs || this.retries > TOLERATED_RETRIES;
@@ -82,7 +86,11 @@ export class HaltDetector {
     const [remedy, words] = CAUSES[cause];
     const banks = indices.map(nameOf).sort();
     const named = banks.length > 0 ? ` (${banks.join(', ')})` : '';
-    const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${REMEDIES[remedy]}. Details: ${describeStall(stall, nameOf)}`;
+    // Where banks do not announce their losses, any other cause may hide a dead end.
+    const mayBeDeadEnd =
+      remedy === 'inspect' || (remedy !== 'recover' && !protocolRules(protocol).announcesLosses);
+    const advice = mayBeDeadEnd ? `${REMEDIES[remedy]}; ${LAST_RESORT}` : REMEDIES[remedy];
+    const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${advice}. Details: ${describeStall(stall, nameOf)}`;
     return { epoch: stall.epoch, cause, banks, remedy, reason };
   }
 
@@ -112,7 +120,7 @@ export class HaltDetector {
     const absent = banks.flatMap(({ isPresent, status }, bank) => (isPresent && status ? [] : [bank]));
     const spareServers = size - without('share').length - (2 * faults + 1);
     const unserved = absent.length > spareServers ? inStage('evaluating') : [];
-    const spent = inStage('out-of-budget');
+    const spent = parts.manifest.oprf ? inStage('out-of-budget') : [];
     const unavailable = inStage('unavailable');
     const idle = claiming((each) => each.epoch === epoch && each.wish === 0);
     const isStopped = parts.barrier!.core.isStopped && !parts.barrier!.core.status.consent?.done;
@@ -124,10 +132,15 @@ export class HaltDetector {
     // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.
     if (this.isReplaced) return ['not-switched', []];
     if (isStopped) return ['stopped', claiming(({ pending }) => !pending)];
-    if (spent.length > 0) return ['budget-spent', spent];
-    if (unavailable.length > 0) return ['records-unavailable', unavailable];
-    if (idle.length > 0) return ['not-requested', idle];
-    return [absent.length > 0 ? 'unreachable' : 'unknown', absent];
+    // A top-up comes last, because a Byzantine bank would gain guesses from it.
+    const hindered: Finding[] = [
+      ['records-unavailable', unavailable],
+      ['not-requested', idle],
+      ['budget-spent', spent],
+      ['unreachable', absent],
+    ];
+    const sufficient = hindered.find(([, group]) => isBlocking([...group]));
+    return sufficient ?? hindered.find(([, group]) => isBlocked && group.length > 0) ?? ['unknown', []];
   }
 }
 

@@ -184,8 +184,13 @@ export class EpochReporter {
     const { epoch, isUnderWay } = stall;
     const waitedMs = Math.round(stall.waitedMs);
     const detector = this.#detector;
-    // The OPRF evaluations of a large table may take hours before the epoch begins.
-    const granted = isUnderWay ? [] : this.machine.parts.oprf?.usage.map(({ total }) => total);
+    // The OPRF evaluations of a large table may take hours before the epoch begins. They count as progress only while the
+    // epoch depends on them, or a Byzantine bank could hide a halt by asking for one now and then.
+    const awaited = stall.banks.filter(
+      ({ isPresent, status }) => !isPresent || status?.stage === 'evaluating',
+    );
+    const isEvaluating = !isUnderWay && awaited.length > this.consortium.manifest.faults;
+    const granted = isEvaluating ? this.machine.parts.oprf?.usage.map(({ total }) => total) : [];
     const sign = `${monitor.progress?.phase} ${granted}`;
     if (sign !== detector.progress.sign) detector.progress = { sign, waitedMs };
     detector.isReplaced = Math.max(...reconfigurationEpochs(config.successors)) > this.consortium.chain.epoch;

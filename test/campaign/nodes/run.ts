@@ -284,7 +284,7 @@ class NodeSimulation {
     this.#export(this.#roots.length);
   }
 
-  /** Follows a node's advice. Two remedies name a recovery under a condition, which the operators check. */
+  /** Follows a node's advice. Some remedies name a recovery under a condition, which the operators check. */
   #onHalt(bank: string, { remedy, banks, reason }: LogFields): void {
     const { victims = [], gone } = this.#struck ?? {};
     const { size, quorum } = this.cluster.generations.at(-1)!.manifest;
@@ -295,7 +295,8 @@ class NodeSimulation {
     const isAdvised =
       remedy === 'recover' ||
       (remedy === 'start-banks' && (banks as unknown[]).includes(gone)) ||
-      (remedy === 'inspect' && size - withoutLog.length < quorum);
+      (`${reason}`.includes('are no quorum, run `concordat node recover`') &&
+        size - withoutLog.length < quorum);
     if (!isAdvised) return;
     if (victims.length > 0 && !this.#recovered) this.#isRecoveryAdvised = true;
     else this.#violate(`advice: ${bank} advises a recovery after at most f faults: ${reason}`);

@@ -1,0 +1,49 @@
+import { describe, expect, it } from 'vitest';
+import { HaltDetector } from '../../../src/node/reconciliation/diagnosis.js';
+
+const bank = (status = {}) => ({
+  isPresent: true,
+  clockOffsetMs: 0,
+  status: { epoch: 1, wish: 5, run: 5, stage: 'ready', ...status },
+});
+const READY = bank();
+const SPENT = bank({ stage: 'out-of-budget' });
+const UNAVAILABLE = bank({ stage: 'unavailable' });
+const IDLE = bank({ wish: 0 });
+const ABSENT = { isPresent: false, status: null, clockOffsetMs: null };
+
+/** Diagnoses an overdue epoch among four banks with these statuses. */
+function diagnose(banks: readonly object[], { protocol = 9, isStopped = false } = {}) {
+  const manifest = { protocol, size: 4, quorum: 3, faults: 1, parameters: {}, oprf: {} };
+  const parts = { manifest, bank: { index: 0 }, barrier: { core: { isStopped, status: {} } } };
+  const machine = { parts, state: { base: { name: 'held' } } };
+  const stall = { epoch: 1, waitedMs: 3_600_000, banks };
+  return new HaltDetector().diagnose(stall as never, machine as never, { epochs: {} } as never, String)!;
+}
+
+describe('the diagnosis of a halt', () => {
+  it.each([
+    ['unknown', [READY, READY]],
+    ['records-unavailable', [READY, UNAVAILABLE]],
+    ['not-requested', [IDLE, IDLE]],
+  ])('stays %s if one Byzantine bank claims a spent budget', (cause, others) => {
+    expect(diagnose([READY, ...others, SPENT]).cause).toBe(cause);
+  });
+
+  it('names spent budgets that block the epoch by themselves, whatever a third bank claims', () => {
+    expect(diagnose([READY, SPENT, SPENT, UNAVAILABLE]).cause).toBe('budget-spent');
+  });
+
+  it('does not blame a slow epoch on a bank that it does not need', () => {
+    expect(diagnose([READY, READY, READY, ABSENT])).toMatchObject({
+      cause: 'unknown',
+      reason: expect.stringContaining('--delta'),
+    });
+  });
+
+  it('says under protocol 8 that lost logs may be behind another cause', () => {
+    const { cause, reason } = diagnose([READY, READY, READY, READY], { protocol: 8, isStopped: true });
+    expect(cause).toBe('stopped');
+    expect(reason).toContain('are no quorum, run `concordat node recover`');
+  });
+});
