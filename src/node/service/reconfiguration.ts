@@ -5,7 +5,9 @@
  */
 
 import { join } from 'node:path';
+import * as v from 'valibot';
 import type { ChainState } from '../../consortium/manifest/chain.js';
+import { hexOf } from '../../consortium/manifest/document-shapes.js';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
@@ -36,6 +38,7 @@ import { existsSync, readdirSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import type { Node } from '../epochs/node.js';
+import { readJsonAs } from '../ledger/files.js';
 
 /** One configuration of the consortium: a manifest and the chain state at its first epoch. */
 export interface ConsortiumConfiguration {
@@ -129,39 +132,59 @@ export function isSkipped({ chain, link, previous }: ConsortiumConfiguration, ep
   return isSkipped(previous, epoch);
 }
 
-/** Reads the reconfiguration files after an epoch, without verifying them. `retiredFor` is set for a {@link writeRetirement}. */
+/** Reads the reconfiguration files after an epoch, without verifying them. {@link writeRetirement} explains placeholders. */
 export function reconfigurationsAfter(folder: string, after: number) {
   return reconfigurationEpochs(folder)
     .filter((epoch) => epoch > after)
     .map((epoch) => {
       const file = reconfigurationFile(folder, epoch);
-      const json = readJson(file) as { retiredFor?: unknown } | null;
-      return { epoch, file, json, retiredFor: typeof json?.retiredFor === 'string' ? json.retiredFor : null };
+      const json = readJson(file) as { isPlaceholder?: unknown } | null;
+      return { epoch, file, json, isPlaceholder: json?.isPlaceholder === true };
     });
 }
 
-/**
- * Durably retires the manifest in force, for the recovery with this first epoch and code. The record takes the place of the
- * recovery's file until that is signed, so that every release refuses to run on the folder, including those that know no recovery.
- */
-export function writeRetirement(folder: string, epoch: number, code: string): void {
-  writeReconfiguration(folder, epoch, { version: RECOVERY_VERSION, retiredFor: code });
+const retirementFile = (folder: string, { chain }: ConsortiumConfiguration): string =>
+  join(folder, `after-${chain.epoch}.retired.json`);
+
+/** Returns the code of the recovery for which the bank has retired a configuration, or null. */
+export function retiredFor(consortium: ConsortiumConfiguration, folder: string): string | null {
+  const file = retirementFile(folder, consortium);
+  return existsSync(file) ? readJsonAs(v.object({ code: hexOf(32) }), file).code : null;
 }
 
 /**
- * Checks that no recovery has retired a configuration. A node does so while it holds the lock of its store, which a
- * confirmation needs too.
+ * Durably retires a configuration, for the recovery with this first epoch and code. It also writes a placeholder for the
+ * recovery's file, whose version makes releases without recoveries refuse the folder. Operators copy such files from each
+ * other, so this release never relies on a placeholder.
+ */
+export function writeRetirement(
+  consortium: ConsortiumConfiguration,
+  folder: string,
+  epoch: number,
+  code: string,
+): void {
+  replaceFile(retirementFile(folder, consortium), jsonText({ code }));
+  writeReconfiguration(folder, epoch, { version: RECOVERY_VERSION, isPlaceholder: true });
+}
+
+/**
+ * Checks that a configuration is neither retired nor an ordinary successor of a retired one. A node does so while it holds the
+ * lock of its store, which a confirmation needs too.
  * @throws `INPUT_UNREADABLE`
  */
-export function expectNotRetired({ chain }: ConsortiumConfiguration, folder: string): void {
-  for (const { epoch, file, json, retiredFor } of reconfigurationsAfter(folder, 0)) {
-    if (retiredFor)
+export function expectNotRetired(consortium: ConsortiumConfiguration, folder: string): void {
+  for (let each: typeof consortium.previous = consortium; each; each = continuedConfiguration(each)) {
+    const code = retiredFor(each, folder);
+    if (code)
       inputError(
-        file,
-        `this bank has retired its manifest for a recovery that is not complete: keep this file, and run \`concordat node recover --confirm ${retiredFor}\` again`,
+        retirementFile(folder, each),
+        `this bank has retired its manifest for a recovery that is not complete: keep this file, and run \`concordat node recover --confirm ${code}\` again`,
       );
-    if (epoch > chain.epoch && claimsRecovery(json))
-      inputError(file, 'a recovery has replaced the manifest: start the node again');
+  }
+  for (const { file, json, isPlaceholder } of reconfigurationsAfter(folder, consortium.chain.epoch)) {
+    if (isPlaceholder)
+      inputError(file, 'it is an unsigned placeholder that this bank does not need: delete it');
+    if (claimsRecovery(json)) inputError(file, 'a recovery has replaced the manifest: start the node again');
   }
 }
 
@@ -178,8 +201,8 @@ export function latestConfiguration(
   shown?: unknown,
 ): ConsortiumConfiguration {
   let latest = known;
-  for (const { epoch, file, json, retiredFor } of reconfigurationsAfter(folder, known.chain.epoch)) {
-    if (retiredFor) continue;
+  for (const { epoch, file, json, isPlaceholder } of reconfigurationsAfter(folder, known.chain.epoch)) {
+    if (isPlaceholder) continue;
     latest = extendHistory(latest, json, (previous) => nextConfiguration(previous, json, file, suite), shown);
     if (latest.chain.epoch !== epoch) inputError(file, `it is of epoch ${latest.chain.epoch}`);
   }

@@ -66,7 +66,7 @@ export interface Exchange {
   readonly progress: CeremonyProgress;
   /** The way to go on if a bank never answers. It is reported with the banks that are awaited. */
   readonly remedy?: string | undefined;
-  /** Is called with the manifest's id before the bank first signs it. */
+  /** Is called with the manifest's id before the bank signs it. */
   readonly beforeSigning?: (consortiumId: Uint8Array) => void;
 }
 
@@ -142,7 +142,7 @@ export async function exchangeSignatures(
   sign: () => ManifestSignature,
   suite: Suite,
 ): Promise<Manifest> {
-  if (!existsSync(among.files.signature)) among.beforeSigning?.(manifestDigest(body));
+  among.beforeSigning?.(manifestDigest(body));
   const signed = signatureDocument(sign());
   return assembleManifest(body, await round(among, 'signature', signed, ({ signature }) => signature), suite);
 }

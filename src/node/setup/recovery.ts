@@ -2,15 +2,15 @@
  * The files of `concordat node recover`. `consortium/reconfiguration/recovery.ts` has the rules.
  *
  * *Preparing* binds nobody. The old banks exchange their positions, all banks run the ordinary setup, and each old one keeps the
- * unsigned link. Before a bank signs the manifest, it creates an empty folder for its new store. That folder is never created
- * again, so it shows that the bank has not run under the successor.
+ * unsigned link. When an attempt begins, and so before its manifest can exist, a bank creates an empty folder for its new store.
+ * That folder is afterwards only renamed, or deleted with a lost log, so it shows that the bank has not run under the successor.
  *
  * *Confirming* is four ordered writes, after any of which the command can be run again:
  *
  * 1. The old manifest is retired.
  * 2. The bank publishes its signature, and waits for a quorum.
  * 3. The empty store gets its final name.
- * 4. The signed link replaces the record of the retirement.
+ * 4. The signed link replaces its placeholder.
  */
 
 import { dirname, join } from 'node:path';
@@ -56,8 +56,8 @@ import {
   expectNotRetired,
   nextConfiguration,
   readManifestFile,
-  reconfigurationFile,
   reconfigurationsAfter,
+  retiredFor,
   writeReconfiguration,
   writeRetirement,
 } from '../service/reconfiguration.js';
@@ -118,9 +118,18 @@ const exchangeOf = ({ exchange, consortium }: RecoveringNode, epoch: number): st
 const preparedFile = ({ config }: StoppedNode, code: string): string =>
   join(config.successors, `recovery-${code}.json`);
 
-/** Returns the record of the bank's retirement, while the recovery that it has confirmed is not complete. */
-const retirementOf = ({ config }: StoppedNode) =>
-  reconfigurationsAfter(config.successors, 0).find(({ retiredFor }) => retiredFor);
+/** Returns the folder of an old bank's own setup files. */
+const attemptFolder = ({ successors }: StoppedNode['config'], epoch: number): string =>
+  join(successors, recoveryName(epoch));
+
+/** Durably renames a folder, if it exists. */
+function moveFolder(from: string, to: string): void {
+  asOutput(to, () => {
+    if (existsSync(from)) renameSync(from, to);
+    // An earlier command may have been killed before the new name was durable.
+    if (existsSync(to)) makeDirectory(to);
+  });
+}
 
 /**
  * Returns a bank's own setup files for an attempt. Unless the exchange folder has the bank's first file, the attempt is a
@@ -161,20 +170,23 @@ export function prepareRecovery(
     const secrets = await node.keyring.secretsOf(consortium);
 
     const exchange = exchangeOf(node, epoch);
-    const own = join(config.successors, recoveryName(epoch));
+    const own = attemptFolder(config, epoch);
+    const published = fileOfBank(exchange, bank, 'position');
+    const files = attemptFiles(own, bank, published);
+    const reserved = emptyStoreFolder(config.directory, epoch);
+    if (!existsSync(published)) asOutput(reserved, () => makeDirectory(reserved, 0o700));
     const among: Exchange = {
       ...node,
       bank,
       ids,
       exchange,
-      files: attemptFiles(own, bank, fileOfBank(exchange, bank, 'position')),
+      files,
       shares: sharesBeside(config.keys.keystore),
       // The key is new, so the old share is not needed.
       lostShare: true,
       remedy:
         'every bank gives the same options; to go on without a bank, all start again in an empty --exchange with --remove BANK',
-      beforeSigning: (id) =>
-        asOutput(config.directory, () => makeDirectory(emptyStoreFolder(config.directory, epoch, id), 0o700)),
+      beforeSigning: (id) => moveFolder(reserved, emptyStoreFolder(config.directory, epoch, id)),
     };
     const { recovery, seal } = await exchangePositions(node, among, position, digest);
     const fault = confirmationFault(position, epoch, recovery, chain.epoch);
@@ -202,8 +214,7 @@ function partitionBody({ config, consortium, suite }: StoppedNode, change: Recov
   if (!partition?.index) return null;
   const first = partitionConfig(dirname(config.keys.keystore), 0);
   const file = join(
-    readConfig(first).orThrow().successors,
-    recoveryName(change.recoverFrom),
+    attemptFolder(readConfig(first).orThrow(), change.recoverFrom),
     `${digest}.manifest.json`,
   );
   if (!existsSync(file)) usageError(`first run this command, with the same options, for ${first}`);
@@ -310,14 +321,14 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
 
 /** Checks that the bank may sign a recovery, and durably retires its manifest. */
 async function retire(node: StoppedNode, { epoch, recovery }: Reconfiguration, code: string): Promise<void> {
-  const confirmed = retirementOf(node)?.retiredFor;
+  const confirmed = retiredFor(node.consortium, node.config.successors);
   if (confirmed && confirmed !== code)
     usageError(`this bank has confirmed the recovery ${confirmed}, and never signs a second one`);
   const fault =
     !confirmed && confirmationFault(await readPosition(node), epoch, recovery!, node.consortium.chain.epoch);
   if (fault) usageError(`${fault}: all banks must prepare a new recovery, in an empty --exchange`);
   // An earlier command may have been killed before its record was durable.
-  writeRetirement(node.config.successors, epoch, code);
+  writeRetirement(node.consortium, node.config.successors, epoch, code);
 }
 
 /** Gives the empty store its name, and then stores the signed link. A bank whose empty store is gone has lost its log. */
@@ -329,23 +340,18 @@ async function install(
   const { config } = node;
   const directory = emptyStoreFolder(config.directory, chain.epoch, manifest.consortiumId);
   const named = storeFolder(config.directory, chain.epoch);
-  const isFirst = existsSync(directory) && !existsSync(named);
-  if (isFirst) {
+  if (existsSync(named)) asOutput(directory, () => rmSync(directory, { recursive: true, force: true }));
+  if (existsSync(directory)) {
     await (await BankStore.open({ directory, manifest, bank: config.bank, chain, log: 'init' })).close();
     for (const job of await sideJobs()) job.createState(directory, config);
     // These logs end with the old manifest. The decisions' log goes on, so its loss stays.
     clearLostLogs(config.directory, [...lostLogsUpTo(config.directory, chain.epoch), 'replica']);
   }
-  const retirement = retirementOf(node);
-  asOutput(config.directory, () => {
-    if (isFirst) renameSync(directory, named);
-    rmSync(directory, { recursive: true, force: true });
-    // This makes the new name durable.
-    if (existsSync(named)) makeDirectory(named);
-    if (retirement && retirement.epoch !== chain.epoch)
-      renameSync(retirement.file, reconfigurationFile(config.successors, chain.epoch));
-  });
+  moveFolder(directory, named);
   writeReconfiguration(config.successors, chain.epoch, document);
+  // The bank may have confirmed another recovery than the one that it follows.
+  for (const { file, isPlaceholder } of reconfigurationsAfter(config.successors, 0))
+    if (isPlaceholder) asOutput(file, () => rmSync(file));
 }
 
 /**

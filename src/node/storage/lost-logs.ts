@@ -48,8 +48,8 @@ export const lostLogsUpTo = (directory: string, firstEpoch: number): LogName[] =
   readLostLogs(directory).filter((log) => typeof log === 'number' && log <= firstEpoch);
 
 /** Returns the folder of a new store until its recovery is complete. An abandoned attempt thus takes no epoch's name. */
-export const emptyStoreFolder = (directory: string, epoch: number, successor: Uint8Array): string =>
-  join(directory, `recovery-${epoch}-${toHex(successor)}`);
+export const emptyStoreFolder = (directory: string, epoch: number, successor?: Uint8Array): string =>
+  join(directory, `recovery-${epoch}-${successor ? toHex(successor) : 'reserved'}`);
 
 /**
  * Lists all logs as lost, from the manifest with this first epoch on. A restored folder may have the store of a later

@@ -160,6 +160,8 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     const first = start(confirm);
     await said([first], 'no valid confirmation yet from east, south, west');
     expect(await outputOf(start(runUntil(2)), 2)).toContain('has retired its manifest');
+    cpSync(folder.at('north/successors/3.succession.json'), folder.at('south/successors/3.succession.json'));
+    expect(await outputOf(start(runUntil(2), 'south'), 2)).toContain('unsigned placeholder');
     await Promise.all([outputOf(first), atEach(['east', 'south', 'west'], confirm)]);
 
     folder.write('export.csv', 'account,balance\n1,10\n2,25\n');
@@ -239,6 +241,15 @@ describe('node recover', () => {
     expect(await outputOf(start(`${line} 9`), 2)).toContain('give --end-log');
     expect(await outputOf(start(`${line} 1001 --end-log`), 2)).toContain('from 1 to 1000');
     expect(await outputOf(start(`${line} 9 --end-log`))).toContain('the replicated log ends');
+  });
+
+  it('gives no second empty store to a bank that repeats a setup', async () => {
+    const line = 'npx concordat node recover --config r/node.json --from 9 --end-log';
+    const stores = () => readdirSync(folder.at('r/state')).filter((name) => name.startsWith('recovery-9-'));
+    for (const name of [`state/${stores()[0]}`, 'successors/recover-from-9/r.signature.json'])
+      rmSync(folder.at(`r/${name}`), { recursive: true });
+    await outputOf(start(line));
+    expect(stores()).toEqual([]);
   });
 
   it('refuses matching, and names the remedy', async () => {

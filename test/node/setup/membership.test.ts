@@ -110,7 +110,12 @@ describe('a change of terms', () => {
   const secret = manifestWith({ parameters, oprf: { ...oprf, version: 1 } as never });
 
   it('keeps whatever it does not name', () => {
-    const kept = { name: 'Seven', faults: 1, roles: [], proofs: { maxRows: 5, contributors: [['a']] } as never };
+    const kept = {
+      name: 'Seven',
+      faults: 1,
+      roles: [],
+      proofs: { maxRows: 5, contributors: [['a']] } as never,
+    };
     const inForce = manifestWith({ ...secret.body, ...kept, banks: banksNamed('abcdefg') });
     expect(successorTerms(inForce, change({ delta: 500 }))).toMatchObject({
       newKey: false,
