@@ -1,5 +1,4 @@
 import { hashEach } from '../../crypto/hashes/hash.js';
-import { getOrInsert } from '../maps.js';
 import { decodeRecord } from '../schema/record.js';
 import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
@@ -142,7 +141,11 @@ export class RecordStore implements RecordStorage {
   }
 
   entry(row: number): Entry {
-    return getOrInsert(this.#entries, row, () => entryAt(this.schema, this, row));
+    const known = this.#entries.get(row);
+    if (known) return known;
+    const entry = entryAt(this.schema, this, row);
+    this.#entries.set(row, entry);
+    return entry;
   }
 
   /** Copies the given rows, in this order, into a new store. */

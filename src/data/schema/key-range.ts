@@ -2,7 +2,6 @@ import { compareBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { type Codec, list, struct, text, u16 } from '../../crypto/encoding/encoding.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
-import { getOrInsert } from '../maps.js';
 import { type Field, MAX_LABEL_BYTES } from './field.js';
 import { partitionPoint } from './integer.js';
 import { formatValue, parseValue, type Value, valueError } from './value.js';
@@ -88,8 +87,12 @@ export function rangeOf(
     return Math.floor((point * partition.count) / 2 ** 32);
   }
   const f = keyIndexes[0]!;
-  const parse = () => partition.bounds.map((bound) => parseValue(fields[f]!, bound, false));
-  return partitionPoint(getOrInsert(parsedBounds, partition, parse), (bound) => !isBelow(values[f]!, bound));
+  if (!parsedBounds.has(partition))
+    parsedBounds.set(
+      partition,
+      partition.bounds.map((bound) => parseValue(fields[f]!, bound, false)),
+    );
+  return partitionPoint(parsedBounds.get(partition)!, (bound) => !isBelow(values[f]!, bound));
 }
 
 /**
