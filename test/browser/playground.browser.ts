@@ -79,7 +79,7 @@ describe('the playground, in one visit by keyboard', () => {
   it('steps forth and back, plays and pauses', async () => {
     const first = await picture();
     await page.press('#step', 'Enter');
-    await shows('#moment', '“new-view”');
+    await shows('#moment', '“start-barrier”');
     expect(await picture()).not.toBe(first);
     await page.press('#back', 'Enter');
     await shows('#moment', /^0 ms/);
