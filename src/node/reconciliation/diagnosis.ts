@@ -126,7 +126,8 @@ export class HaltDetector {
     const isStopped = parts.barrier!.core.isStopped && !parts.barrier!.core.status.consent?.done;
     const isBlocked = isBlocking(absent, without('log'), lostVotes, unserved, spent, unavailable, idle);
     if (!isBlocked && !isStopped && !isOverdue) return null;
-    if (spareServers < 0 && unserved.length > 0) return ['shares-lost', without('share')];
+    // A bank cannot consent to a successor without its share of that successor's key, which lay in the same folder.
+    if (spareServers < 0 && (unserved.length > 0 || isStopped)) return ['shares-lost', without('share')];
     if (isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
       return ['unreachable', absent];
     // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.

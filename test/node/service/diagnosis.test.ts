@@ -41,6 +41,11 @@ describe('the diagnosis of a halt', () => {
     });
   });
 
+  it('names lost shares if the banks have stopped for a successor to which they can no longer consent', () => {
+    const lost = bank({ losses: { share: true } });
+    expect(diagnose([READY, READY, lost, lost], { isStopped: true }).cause).toBe('shares-lost');
+  });
+
   it('says under protocol 8 that lost logs may be behind another cause', () => {
     const { cause, reason } = diagnose([READY, READY, READY, READY], { protocol: 8, isStopped: true });
     expect(cause).toBe('stopped');
