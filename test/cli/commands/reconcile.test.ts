@@ -118,7 +118,7 @@ describe('reconcile', () => {
     expect([code, stderr]).toEqual([0, '']);
     const report = JSON.parse(stdout);
     expect(report).toMatchObject({
-      version: 1,
+      version: 2,
       banks: 4,
       faults: 1,
       quorum: 3,
