@@ -91,7 +91,7 @@ describe('the checks notice', () => {
       code,
     ) {
       const node = this.cluster.nodes.get(bank)!;
-      await confirm.call(this, bank, code).catch(() => loseFiles(node, /.*succession\.json/));
+      await confirm.call(this, bank, code).catch(() => loseFiles(node, /.*(succession|retired)\.json/));
       await node.start();
       await this.cluster.scheduler.advance(PERIOD_MS);
       node.computer.crash('kill');

@@ -264,7 +264,7 @@ describe('the new store counts as a lost log', () => {
       await cluster.start();
       await cluster.seal(from);
       cluster.node('d').replaceDisk(backup);
-      loseFiles(cluster.node('d'), /^successors\/2\.succession\.json/);
+      loseFiles(cluster.node('d'), /^successors\/(2\.succession|after-0\.retired)\.json/);
       if (order === 'before') {
         await cluster.start('d');
         cluster.kill('d');
