@@ -100,15 +100,12 @@ export function reconfigurationStatement(
 }
 
 /** Returns the digest that the old banks sign. A recovery has its own hash domain, so neither kind passes for the other. */
-export const reconfigurationDigest = ({
-  predecessor,
-  epoch,
-  successor,
-  recovery,
-}: Reconfiguration): Uint8Array =>
-  recovery
+export function reconfigurationDigest(reconfiguration: Reconfiguration): Uint8Array {
+  const { predecessor, epoch, successor, recovery } = reconfiguration;
+  return recovery
     ? recoveryDigest(predecessor, epoch, successor.consortiumId, recovery)
     : statementDigest(predecessor, reconfigurationStatement(epoch, successor));
+}
 
 /**
  * Builds a reconfiguration from the signatures of a quorum of the old banks, and verifies it.
