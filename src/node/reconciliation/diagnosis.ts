@@ -138,10 +138,11 @@ export class HaltDetector {
       ['records-unavailable', unavailable],
       ['not-requested', idle],
       ['budget-spent', spent],
-      ['unreachable', absent],
     ];
     const sufficient = hindered.find(([, group]) => isBlocking([...group]));
-    return sufficient ?? hindered.find(([, group]) => isBlocked && group.length > 0) ?? ['unknown', []];
+    const found = sufficient ?? hindered.find(([, group]) => isBlocked && group.length > 0);
+    // A linked bank may be silent, so an overdue epoch may need a bank that it seems able to do without.
+    return found ?? [absent.length > 0 ? 'unreachable' : 'unknown', absent];
   }
 }
 

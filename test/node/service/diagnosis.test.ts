@@ -34,8 +34,9 @@ describe('the diagnosis of a halt', () => {
     expect(diagnose([READY, SPENT, SPENT, UNAVAILABLE]).cause).toBe('budget-spent');
   });
 
-  it('does not blame a slow epoch on a bank that it does not need', () => {
-    expect(diagnose([READY, READY, READY, ABSENT])).toMatchObject({
+  it('names an absent bank in an overdue epoch, and otherwise says that Δ may be too small', () => {
+    expect(diagnose([READY, READY, READY, ABSENT]).cause).toBe('unreachable');
+    expect(diagnose([READY, READY, READY, READY])).toMatchObject({
       cause: 'unknown',
       reason: expect.stringContaining('--delta'),
     });
