@@ -78,9 +78,12 @@ describe('the playground, in one visit by keyboard', () => {
 
   it('steps forth and back, plays and pauses', async () => {
     const first = await picture();
+    // The first step leads to the sending of the first message, and the second to its delivery.
+    await page.press('#step', 'Enter');
     await page.press('#step', 'Enter');
     await shows('#moment', '“start-barrier”');
     expect(await picture()).not.toBe(first);
+    await page.press('#back', 'Enter');
     await page.press('#back', 'Enter');
     await shows('#moment', /^0 ms/);
     await page.press('#play', 'Space');
