@@ -44,7 +44,7 @@ import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
 import {
   consentCodec as consentsCodec,
-  longStatusCodec,
+  shortStatusCodec,
   statusCodec,
 } from '../../src/protocol/barrier/status.js';
 import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
@@ -124,8 +124,8 @@ const LINK: Codecs = {
 const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
   epochs: epochsCodec(BANKS, protocol),
   oprf: oprfMessageCodec,
-  'start-barrier': statusCodec,
-  ...(protocol >= 9 && { 'start-barrier.losses': longStatusCodec, recovery: recoveryCodec }),
+  'start-barrier': shortStatusCodec,
+  ...(protocol >= 9 && { 'start-barrier': statusCodec, recovery: recoveryCodec }),
   receipts: rootSignatureCodec,
   log: logMessageCodec,
   decisions: decisionsCodec,

@@ -31,9 +31,9 @@ const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace
       }
       export function encodeBarrierStatus(protocol, `,
     ],
-    ['encode(codec,', 'encode(codecOf(protocol, codec),'],
+    ['encode(statusCodec,', 'encode(codecOf(protocol, statusCodec),'],
     ['decodeBarrierStatus(bytes)', 'decodeBarrierStatus(protocol, bytes)'],
-    ['decode(codec,', 'decode(codecOf(protocol, codec),'],
+    ['decode(statusCodec,', 'decode(codecOf(protocol, statusCodec),'],
   ],
   // The log line shows the test what has arrived from another bank.
   'protocol/barrier/start-barrier.js': [

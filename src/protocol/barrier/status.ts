@@ -13,6 +13,7 @@ import {
   struct,
   u8,
   varint,
+  withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
@@ -112,7 +113,8 @@ export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 
-const statusMembers = {
+/** The codec of a status without losses, which is the only form under protocol 8. */
+export const shortStatusCodec = struct<Omit<StatusMessage, 'losses'>>({
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
@@ -122,19 +124,16 @@ const statusMembers = {
   ...voteCodecs,
   consent: consentCodec,
   sentAt: varint,
-};
-
-export const statusCodec: Codec<StatusMessage> = struct(statusMembers);
+});
 
 const lossesCodec = struct<Losses>({ log: bool, result: bool, share: bool });
 
-/** The longer form of a status, which only a bank with losses sends, and never under protocol 8. */
-export const longStatusCodec: Codec<StatusMessage> = struct({ ...statusMembers, losses: lossesCodec });
+export const statusCodec: Codec<StatusMessage> = withOptionalMember('losses', lossesCodec, shortStatusCodec);
 
 /** Encodes a status as a message for the channel `start-barrier`. */
 export function encodeBarrierStatus(status: BarrierStatus, wall: number): Uint8Array {
-  const codec = Object.values(status.losses ?? {}).includes(true) ? longStatusCodec : statusCodec;
-  return encode(codec, { ...status, sentAt: Math.max(0, Math.floor(wall)) });
+  const losses = Object.values(status.losses ?? {}).includes(true) ? status.losses : undefined;
+  return encode(statusCodec, { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
 }
 
 /** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
@@ -142,8 +141,7 @@ const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
 export function decodeBarrierStatus(bytes: Uint8Array): StatusMessage | null {
-  const decodeAs = (codec: Codec<StatusMessage>) => unlessRefused(() => decode(codec, bytes));
-  return getOrInsert(decoded, bytes, () => decodeAs(statusCodec) ?? decodeAs(longStatusCodec));
+  return getOrInsert(decoded, bytes, () => unlessRefused(() => decode(statusCodec, bytes)));
 }
 
 /** The sizes from which the thresholds follow. A manifest has them. */
