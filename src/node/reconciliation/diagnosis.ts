@@ -51,6 +51,9 @@ const RECOVER = '`concordat node recover` (see docs/guides/runbook.md)';
 
 const LAST_RESORT = `if the banks that have kept their logs and OPRF shares are no quorum, run ${RECOVER}`;
 
+const HEAVY_EPOCH =
+  'if the epoch is only too heavy for Δ, wait without restarting the running nodes, and raise --delta afterwards';
+
 const REMEDIES = {
   recover: `stop the nodes, and run ${RECOVER}`,
   'start-banks': `start their nodes or repair their links; ${REPLACE_ADVICE} or, if the others cannot seal without it, with ${RECOVER}`,
@@ -58,8 +61,7 @@ const REMEDIES = {
   'top-up': `read BANK and TOKENS in the problems of each of these nodes, and ${topUpAdvice('BANK', 'TOKENS')}`,
   'fix-records': 'correct the export, or whatever else the problems of each of these nodes name',
   request: 'request the epoch at these banks too, or give all banks one schedule and synchronised clocks',
-  inspect:
-    'compare the problems of all nodes; if the epoch is only too heavy for Δ, wait without restarting them, and raise --delta afterwards',
+  inspect: 'compare the problems of all nodes',
 };
 
 /** Tells a halt of one epoch from a slow epoch, and finds its cause. */
@@ -89,8 +91,11 @@ export class HaltDetector {
     // Where banks do not announce their losses, any other cause may hide a dead end.
     const mayBeDeadEnd =
       remedy === 'inspect' || (remedy !== 'recover' && !protocolRules(protocol).announcesLosses);
-    const advice = mayBeDeadEnd ? `${REMEDIES[remedy]}; ${LAST_RESORT}` : REMEDIES[remedy];
-    const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${advice}. Details: ${describeStall(stall, nameOf)}`;
+    const advice = [REMEDIES[remedy]];
+    // A cause that only the passing of time shows is a guess.
+    if (!this.#findCause(stall, machine, false)) advice.push(HEAVY_EPOCH);
+    if (mayBeDeadEnd) advice.push(LAST_RESORT);
+    const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${advice.join('; ')}. Details: ${describeStall(stall, nameOf)}`;
     return { epoch: stall.epoch, cause, banks, remedy, reason };
   }
 

@@ -114,6 +114,14 @@ function dropMessages(type: string) {
   });
 }
 
+/** Makes every OPRF server report new evaluations whenever time has passed. */
+function keepGrantingEvaluations(cluster: ServedCluster) {
+  const { usage } = OprfServer.prototype;
+  vi.spyOn(OprfServer.prototype, 'usage').mockImplementation(function (this: OprfServer) {
+    return usage.call(this).map((each) => ({ ...each, total: cluster.scheduler.now }));
+  });
+}
+
 describe('the nodes advise a recovery', () => {
   it('after split results, also when the banks have restarted and now compute alike', async () => {
     const cluster = await afterFirstEpoch();
@@ -294,15 +302,21 @@ describe('without a known cause', () => {
   it('OPRF evaluations are no halt for as long as they advance', async () => {
     const cluster = await afterFirstEpoch(PRIVATE);
     const evaluating = vi.spyOn(OprfParticipant.prototype, 'withOutputs').mockReturnValue(null);
-    const { usage } = OprfServer.prototype;
-    vi.spyOn(OprfServer.prototype, 'usage').mockImplementation(function (this: OprfServer) {
-      return usage.call(this).map((each) => ({ ...each, total: cluster.scheduler.now }));
-    });
+    keepGrantingEvaluations(cluster);
     await cluster.request(1);
     await cluster.scheduler.advance(23 * MINUTE);
     evaluating.mockRestore();
     await expectSealedAndReady(cluster);
     expect(cluster.errors).toEqual([]);
+  });
+
+  it('OPRF evaluations on which the epoch does not depend cannot hide a halt', async () => {
+    const cluster = await afterFirstEpoch(PRIVATE);
+    dropMessages('result');
+    keepGrantingEvaluations(cluster);
+    await cluster.request(1);
+    await cluster.scheduler.advance(21 * MINUTE);
+    await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect' });
   });
 
   it('slow reads are no halt, although a Byzantine bank claims every loss and signs a false result', async () => {

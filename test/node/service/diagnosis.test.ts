@@ -34,12 +34,18 @@ describe('the diagnosis of a halt', () => {
     expect(diagnose([READY, SPENT, SPENT, UNAVAILABLE]).cause).toBe('budget-spent');
   });
 
-  it('names an absent bank in an overdue epoch, and otherwise says that Δ may be too small', () => {
-    expect(diagnose([READY, READY, READY, ABSENT]).cause).toBe('unreachable');
-    expect(diagnose([READY, READY, READY, READY])).toMatchObject({
-      cause: 'unknown',
+  it.each([
+    ['unreachable', ABSENT],
+    ['unknown', READY],
+  ])('says of an overdue epoch with a ready quorum that Δ may be too small (%s)', (cause, last) => {
+    expect(diagnose([READY, READY, READY, last])).toMatchObject({
+      cause,
       reason: expect.stringContaining('--delta'),
     });
+  });
+
+  it('does not blame Δ if no quorum is linked', () => {
+    expect(diagnose([READY, READY, ABSENT, ABSENT]).reason).not.toContain('--delta');
   });
 
   it('names lost shares if the banks have stopped for a successor to which they can no longer consent', () => {
