@@ -1,13 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { Api, COUNTING_MACHINE } from '../../node/service/ledger-api.js';
-import { freeAddresses, PASSWORD, until } from '../../node/service/world.js';
+import { freeAddresses } from '../../node/service/world.js';
 import { blocksOf, textOf } from '../../package/documents.js';
-import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { build } from '../built.js';
-import { Folder } from '../folder.js';
+import { openShell, outputOf, type Run, said } from '../shell.js';
 
 const FOUNDERS = ['north', 'south', 'east', 'west'];
 const SCHEMA = {
@@ -17,36 +14,12 @@ const SCHEMA = {
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
-const folder = new Folder();
-const children: ChildProcess[] = [];
-const variables: Record<string, string> = {};
+const shell = openShell();
+const { folder, variables } = shell;
 
-/** Starts a command line in a process of its own, with `$NAME` replaced as a shell would. */
-function start(line: string, BANK = '') {
-  const words = line.replace(/\$([A-Z]+)/g, (_, name) => ({ ...variables, BANK })[name as 'BANK']).split(' ');
-  const env = { ...process.env, CONCORDAT_PASSWORD: PASSWORD };
-  const child = spawn(process.execPath, [BUNDLED_CLI, ...words], {
-    cwd: folder.path,
-    env,
-  });
-  children.push(child);
-  const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (run.output += chunk));
-  return run;
-}
-
-async function expectDone(runs: readonly ReturnType<typeof start>[]): Promise<void> {
-  await Promise.all(runs.map(async (run) => expect(await run.ended, run.output).toBe(0)));
-}
-
-async function refusal(line: string): Promise<string> {
-  const run = start(line, 'north');
-  expect(await run.ended, run.output).toBe(2);
-  return run.output;
-}
-
-const said = (runs: readonly ReturnType<typeof start>[], text: string) =>
-  until(() => runs.every(({ output }) => output.includes(text)));
+const start = (line: string, bank?: string) => shell.start(`npx concordat ${line}`, bank);
+const expectDone = (runs: readonly Run[]) => Promise.all(runs.map((run) => outputOf(run)));
+const refusal = (line: string) => outputOf(start(line), 2);
 
 /** Runs these banks' nodes until the epoch is sealed, and returns the banks whose records it has. */
 async function seal(banks: readonly string[], epoch: number): Promise<string[]> {
@@ -80,11 +53,6 @@ beforeAll(async () => {
       start('node init consortium.json --bank $BANK --data export.csv --kdf-cost 10', bank),
     ),
   );
-});
-
-afterAll(() => {
-  for (const child of children) child.kill('SIGKILL');
-  folder.remove();
 });
 
 describe('the guide to changing members and terms, under the private profile', () => {

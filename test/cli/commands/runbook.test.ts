@@ -1,24 +1,19 @@
 /** Follows the runbook with real nodes under the default profile. Its commands run in a shell, as they are written. */
 
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { loadManifest } from '../../../src/protocol/index.js';
 import { partitionBodies } from '../../../src/protocol/seal/partitions.js';
 import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
-import { freeAddresses, PASSWORD } from '../../node/service/world.js';
+import { freeAddresses } from '../../node/service/world.js';
 import { textOf } from '../../package/documents.js';
-import { BUNDLED_CLI } from '../../runner/bundled-cli.js';
 import { build } from '../built.js';
-import { Folder } from '../folder.js';
+import { openShell, outputOf, type Run, said } from '../shell.js';
 
 const BANKS = ['east', 'north', 'south', 'west'];
-const folder = new Folder();
-const children: ChildProcess[] = [];
-const variables: Record<string, string> = {};
+const { folder, variables, start } = openShell();
 let addresses: string[];
 
 const commandsOf = (page: string): string[] =>
@@ -28,26 +23,8 @@ const [restore, startLost, position, prepare, confirm, verifyHistory, prepareWit
 const [join] = commandsOf('members');
 const replace = commandsOf('members').find((line) => line.includes('--replaces'));
 
-function start(line: string | undefined, BANK = 'north') {
-  const env = { ...process.env, ...variables, BANK, CONCORDAT_PASSWORD: PASSWORD };
-  const script = line!.replace('npx concordat', `exec "${process.execPath}" "${BUNDLED_CLI}"`);
-  const child = spawn('sh', ['-c', script], { cwd: folder.path, env });
-  children.push(child);
-  const run = { child, output: '', ended: once(child, 'close').then(([code]) => code as number) };
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (run.output += chunk));
-  return run;
-}
-type Run = ReturnType<typeof start>;
-
-async function outputOf(run: Run, exitCode = 0): Promise<string> {
-  expect(await run.ended, run.output).toBe(exitCode);
-  return run.output;
-}
-
 const atEach = (banks: readonly string[], line: string | undefined) =>
   Promise.all(banks.map((bank) => outputOf(start(line, bank))));
-const said = (runs: readonly Run[], text: string) =>
-  Promise.all(runs.map((run) => expect.poll(() => run.output, { timeout: 120_000 }).toContain(text)));
 const runUntil = (epoch: number) => `npx concordat node --config $BANK/node.json --until ${epoch}`;
 const sealOf = (bank: string, epoch: number) => folder.json(`${bank}/results/00000${epoch}/seal.json`);
 
@@ -110,11 +87,6 @@ beforeAll(async () => {
   await init(Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]!])), {
     epochs: { gatherMs: 600_000 },
   });
-});
-
-afterAll(() => {
-  for (const child of children) child.kill('SIGKILL');
-  folder.remove();
 });
 
 describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
