@@ -123,7 +123,8 @@ async function prepare(node: RecoveringNode, recoverFrom: number, flags: Recover
       'a recovery ends the replicated log, and begins one with an empty state: give --end-log to accept that',
     );
   const change = { ...changeOf(flags), recoverFrom };
-  const { link, code } = await prepareRecovery(node, change, await reviewChange(node, change, flags));
+  const { addresses } = await reviewChange(node, change, flags);
+  const { link, code } = await prepareRecovery(node, change, addresses);
   const { successor, epoch, recovery } = link;
   const highestSeal = recovery!.lastSeal?.epoch ?? null;
   const voided = [...new Set(recovery!.voided.map((each) => shortId(each.successor)))];

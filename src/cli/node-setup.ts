@@ -703,12 +703,15 @@ function isMade({ manifest, previous }: ConsortiumConfiguration, change: Manifes
   return added.every(isOnlyIn(manifest, before)) && change.remove.every(isOnlyIn(before, manifest));
 }
 
-/** Checks that this bank's node could run after a change, and tells the operator what it means. Returns the added banks' addresses. */
+/**
+ * Checks that this bank's node could run after a change, and tells the operator what it means. Returns the successor's
+ * banks and terms, and the added banks' addresses.
+ */
 export async function reviewChange(
   { config, consortium: { manifest } }: Pick<NodeSetup, 'config' | 'consortium'>,
   change: ManifestChange,
   { add = [], address = [], config: file }: ChangeFlags,
-): Promise<Record<string, string>> {
+) {
   for (const bank of change.remove) {
     if (bank === config.bank) usageError(`${bank} is this bank: the banks that stay run this command`);
     if (config.epochs.follow.includes(bank))
@@ -736,7 +739,7 @@ export async function reviewChange(
     showPrivacyNotice({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
   const inheritance = describeInheritance(manifest.body, tableTermsOf(manifest, ids, terms));
   if (inheritance && !change.recoverFrom) warn(`the sealed table ${inheritance}`);
-  return addresses;
+  return { ids, terms, addresses };
 }
 
 /** Checks a change, invites an added bank, and runs the three rounds in the folder `name`. Returns the successor manifest. */
@@ -748,8 +751,7 @@ async function signSuccessor(
 ): Promise<Manifest> {
   const { config, consortium, keyring, suite } = setup;
   const { bank, keys } = config;
-  const addresses = await reviewChange(setup, change, flags);
-  const { ids, ...terms } = successorTerms(consortium.manifest, change);
+  const { ids, terms, addresses } = await reviewChange(setup, change, flags);
   expectNodeRuns(config.directory, terms.agreed.protocol);
   const exchange = join(flags.exchange, name);
   // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.

@@ -39,6 +39,11 @@ export function quorum(banks: number, faults: number): number {
   return Math.ceil((banks + faults + 1) / 2);
 }
 
+/** Returns n − q + f + 1, the size of the smallest set of banks that shares an honest bank with every quorum. */
+export function blockingSetSize(banks: number, faults: number): number {
+  return banks - quorum(banks, faults) + faults + 1;
+}
+
 /**
  * Returns the number of banks that are asked to sign the result: 3f + 1, of which at least 2f + 1 are honest.
  */

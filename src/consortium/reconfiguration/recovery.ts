@@ -13,6 +13,7 @@ import { hash } from '../../crypto/hashes/hash.js';
 import { formerIndex } from '../dkg/resharing-rules.js';
 import { MAX_BANKS, type Manifest } from '../manifest/manifest.js';
 import { protocolRules } from '../manifest/protocol-version.js';
+import { blockingSetSize } from '../manifest/quorum.js';
 
 /** The most epochs by which a recovery may begin after the last seal, so that a mistyped number cannot use up the epochs. */
 export const MAX_RECOVERY_GAP = 1000;
@@ -113,7 +114,7 @@ export const voidSuccessor = (inForce: Members, bank: number, successor: Members
   bank,
   successor: successor.consortiumId,
   members: inForce.banks.flatMap(({ id }, i) => (successor.banks.some((each) => each.id === id) ? [i] : [])),
-  needed: successor.size - successor.quorum + successor.faults + 1,
+  needed: blockingSetSize(successor.size, successor.faults),
 });
 
 /** Returns whether these confirmers keep a void successor from sealing. */

@@ -296,6 +296,7 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
   const previous = installed ? consortium.previous! : consortium;
   if (!equalBytes(previous.manifest.consortiumId, link.predecessor))
     usageError('that recovery does not replace the manifest in force: prepare a new one');
+  // This check cannot wait for `whileStopped`, because the next statement would create a missing state folder.
   expectRecoverable(node);
   // A node that has yet to switch to the old manifest would otherwise find no lock.
   asOutput(config.directory, () => makeDirectory(storeFolder(config.directory, previous.chain.epoch)));

@@ -47,9 +47,11 @@ export function readLostLogs(directory: string): LogName[] {
 export const lostLogsUpTo = (directory: string, firstEpoch: number): LogName[] =>
   readLostLogs(directory).filter((log) => typeof log === 'number' && log <= firstEpoch);
 
+const EMPTY_STORE_PREFIX = 'recovery-';
+
 /** Returns the folder of a new store until its recovery is complete. An abandoned attempt thus takes no epoch's name. */
 export const emptyStoreFolder = (directory: string, epoch: number, successor?: Uint8Array): string =>
-  join(directory, `recovery-${epoch}-${successor ? toHex(successor) : 'reserved'}`);
+  join(directory, `${EMPTY_STORE_PREFIX}${epoch}-${successor ? toHex(successor) : 'reserved'}`);
 
 /**
  * Lists all logs as lost, from the manifest with this first epoch on. A restored folder may have the store of a later
@@ -59,7 +61,8 @@ export const emptyStoreFolder = (directory: string, epoch: number, successor?: U
 export function recordLoss(directory: string, firstEpoch: number): Promise<void> {
   return withStoresLocked(directory, () => {
     // The bank may have run under the successor since an empty store was backed up. The next write makes this durable.
-    for (const store of pathsIn(directory, /^recovery-/)) rmSync(store, { recursive: true });
+    for (const store of pathsIn(directory, RegExp(`^${EMPTY_STORE_PREFIX}`)))
+      rmSync(store, { recursive: true });
     const stores = storeFolderNames(directory).map((name) => Number(name.slice('from-'.length)));
     writeLostLogs(directory, [firstEpoch, ...stores.filter((epoch) => epoch > firstEpoch), ...JOB_LOGS]);
   });

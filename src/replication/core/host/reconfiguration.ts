@@ -6,7 +6,7 @@
  * docs/explanation/replication-security.md.
  */
 
-import { quorum } from '../../../consortium/manifest/quorum.js';
+import { blockingSetSize } from '../../../consortium/manifest/quorum.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode, list, nullable, struct } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../../crypto/encoding/error.js';
@@ -55,7 +55,7 @@ export function membershipFault(
   successorBanks: readonly string[],
   maxByzantine: number,
 ): string | null {
-  const needed = banks.length - quorum(banks.length, maxByzantine) + maxByzantine + 1;
+  const needed = blockingSetSize(banks.length, maxByzantine);
   const staying = banks.filter((bank) => successorBanks.includes(bank)).length;
   if (staying >= needed) return null;
   return `it keeps ${staying} of the ${banks.length} banks, but ${needed} must stay; remove the others in a later change`;
