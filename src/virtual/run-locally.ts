@@ -173,7 +173,7 @@ export async function runLocally(
       byzantineOutputs: 0,
       crashes: 0,
       guesses: 0,
-      proven: new Map(),
+      suspicions: [],
     };
     report('agreement');
   }

@@ -64,7 +64,7 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
         'an exhausted budget': oprf.some(
           ({ daysWaited, sittingOut }) => daysWaited > 0 || sittingOut.length > 0,
         ),
-        'an OPRF server proven faulty': oprf.some(({ proven }) => proven.size > 0),
+        'an OPRF server named for a wrong answer': oprf.some(({ suspicions }) => suspicions.length > 0),
         'a reconfiguration under private': verdict.reconfigured,
       };
       const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
@@ -98,7 +98,7 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
       'a locked value of an earlier run': 0.01,
       'a crash in an OPRF round': 0.2,
       'an exhausted budget': 0.15,
-      'an OPRF server proven faulty': 0.15,
+      'an OPRF server named for a wrong answer': 0.15,
       'a reconfiguration under private': 0.1,
       'a kept table': 0.2,
       'a kept table and a new bank': 0.1,

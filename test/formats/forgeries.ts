@@ -17,12 +17,13 @@ export function falseAnswerEvidence(
   { manifest, secrets }: Consortium,
   server: number,
   suite: Suite,
+  proof = new Uint8Array(64),
 ): Uint8Array {
   const blinded = manifest.oprf!.commitments[0]!;
   const heading = { client: 0, server, version: 1, left: 0, batch: batchId(blinded) };
   const answer = signOprfMessage(
     { manifest, secrets: secrets[server]!, identity: suite.identity },
-    { type: 'answer', ...heading, evaluated: blinded, proof: new Uint8Array(64) },
+    { type: 'answer', ...heading, evaluated: blinded, proof },
   );
   return encode(oprfEvidenceCodec, { blinded, answer });
 }

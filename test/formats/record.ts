@@ -12,9 +12,6 @@ import { manifestDocument } from '../../src/consortium/manifest/documents.js';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { partition } from '../../src/data/schema/partition.js';
 import { Dataset, parseSchema } from '../../src/index.js';
-import { oprfEvidenceJson } from '../../src/node/oprf/evidence-file.js';
-import { createConsortium as createLocalConsortium } from '../../src/protocol/local/consortium.js';
-import { Random } from '../../src/protocol/local/random.js';
 import { sealDocument } from '../../src/protocol/seal/documents.js';
 import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
@@ -29,7 +26,7 @@ import {
   TABLE_BANKS,
 } from './banks.js';
 import { encodingHashes } from './encodings.js';
-import { alterShare, falseAnswerEvidence, signDealing } from './forgeries.js';
+import { alterShare, signDealing } from './forgeries.js';
 
 const TABLE_SCHEMA = {
   name: 'accounts',
@@ -71,7 +68,6 @@ const VERIFICATIONS = [
   '--manifest matching/manifest.json matching/pair-1.json',
   '--manifest matching/manifest.json matching/pair-2.json --successors matching/successors',
   '--manifest matching/manifest.json matching/receipt.json --receipt',
-  '--manifest faults/manifest.json faults/oprf-evidence.json --oprf-evidence',
   '--manifest faults/west.pub.json faults/complaint.json --complaint',
 ];
 
@@ -131,24 +127,6 @@ async function recordProofs(): Promise<void> {
   const files = TABLE_BANKS.map((bank) => `${bank}.csv`).join(' ');
   await concordat(`reconcile ${files} --schema schema.json --proofs required --seed 1 --out proven`);
   keep('proven', ['manifest.json', 'seal.json'], 'proofs');
-}
-
-/** Evidence that west has signed a false answer to an OPRF request. */
-async function recordOprfEvidence(): Promise<void> {
-  const suite = await loadSuite();
-  const consortium = createLocalConsortium({
-    name: 'faults',
-    ids: TABLE_BANKS,
-    faults: 1,
-    schema: parseSchema(TABLE_SCHEMA),
-    suite,
-    random: new Random(1),
-    oprf: { allowances: TABLE_BANKS.map(() => 100) },
-  });
-  const { manifest } = consortium;
-  const evidence = falseAnswerEvidence(consortium, manifest.indexOf('west'), suite);
-  write('release/faults/manifest.json', manifestDocument(manifest));
-  write('release/faults/oprf-evidence.json', oprfEvidenceJson(evidence));
 }
 
 /** North's complaint in a setup in which west has signed a dealing with an altered share for it. */
@@ -271,7 +249,6 @@ async function recordMatching(): Promise<void> {
 try {
   await recordShared();
   await recordProofs();
-  await recordOprfEvidence();
   await recordComplaint();
   await recordPartitions();
   await recordPrivate();

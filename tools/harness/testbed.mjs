@@ -280,7 +280,8 @@ export class Testbed {
       const { id, store } = member;
       for (const problem of (await verifyStore({ directory: store, manifest, bank: id }, suite)).faults)
         this.failures.add(`${id}: ${problem}`);
-      for (const { peer, msg } of [...member.logged('evidence'), ...member.logged('suspected')])
+      const accusations = ['evidence', 'suspected', 'OPRF answer wrong'];
+      for (const { peer, msg } of accusations.flatMap((event) => member.logged(event)))
         this.expect(
           attackers.some((attacker) => attacker.id === peer),
           `integrity: ${id} logs "${msg}" of honest ${peer}`,

@@ -88,9 +88,10 @@ export function define(command: Command): void {
       ).conflicts('successors receipt result schema partitions decision audit'.split(' ')),
     )
     .addOption(
-      new Option('--oprf-evidence', 'the file is a node’s proof of a false OPRF response').conflicts(
-        'decision audit partitions receipt result successors'.split(' '),
-      ),
+      new Option(
+        '--oprf-evidence',
+        'the file is a node’s proof of a false OPRF response, under protocol 8',
+      ).conflicts('decision audit partitions receipt result successors'.split(' ')),
     )
     .option('--json', 'print the result as JSON')
     .action(run);

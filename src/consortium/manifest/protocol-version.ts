@@ -18,6 +18,11 @@ export interface ProtocolRules {
   readonly announcesLosses: boolean;
   /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
   readonly hasRecovery: boolean;
+  /**
+   * Whether an OPRF server attaches a DLEQ proof to every answer, so that a signed answer without a valid one is evidence.
+   * Without this rule, it proves only the evaluation of a single element, and there is no OPRF evidence.
+   */
+  readonly provesOprfBatches: boolean;
   /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
   readonly viewBackoff: 'linear' | 'exponential';
   /**
@@ -29,6 +34,7 @@ export interface ProtocolRules {
 
 const PROTOCOL_8: ProtocolRules = {
   hasRecovery: false,
+  provesOprfBatches: true,
   viewBackoff: 'exponential',
   announcesLosses: false,
   requiresNfc: true,
@@ -36,6 +42,7 @@ const PROTOCOL_8: ProtocolRules = {
 
 const PROTOCOL_9: ProtocolRules = {
   hasRecovery: true,
+  provesOprfBatches: false,
   viewBackoff: 'linear',
   announcesLosses: true,
   requiresNfc: false,

@@ -22,7 +22,7 @@ export const PROOF_LENGTH = 64;
 export interface Evaluation {
   /** The products key·element, concatenated, 32 bytes each. */
   readonly evaluated: Uint8Array;
-  /** The DLEQ proof that all products use the secret of the public key (RFC 9497 §2.2), 64 bytes. */
+  /** The DLEQ proof that all products use the secret of the public key (RFC 9497 §2.2): 64 bytes, or empty if omitted. */
   readonly proof: Uint8Array;
 }
 
@@ -53,6 +53,14 @@ function derivedNonce(key: bigint, composite: Uint8Array): bigint {
   return nonce;
 }
 
+/** Like {@link blindEvaluate}, with an empty proof. It takes half as many multiplications. */
+export function evaluateWithoutProof(group: Ristretto, key: bigint, blinded: Uint8Array): Evaluation {
+  const products = unpack(blinded, 'blinded').map((element) =>
+    group.multiply(key, expectNoIdentity(element)),
+  );
+  return { evaluated: joinBytes(products), proof: new Uint8Array(0) };
+}
+
 /**
  * Like {@link blindEvaluate}, with a custom nonce for the RFC's test vectors. Reusing a nonce in two proofs
  * reveals the key.
@@ -65,8 +73,8 @@ export function evaluateWithNonce(
 ): Evaluation {
   const publicKey = expectGroup(group).multiplyBase(expectScalar(key, 1n));
   const elements = unpack(blinded, 'blinded');
-  const evaluated = elements.map((element) => group.multiply(key, expectNoIdentity(element)));
-  const m = group.sum(weightsOf(publicKey, elements, evaluated), elements);
+  const { evaluated } = evaluateWithoutProof(group, key, blinded);
+  const m = group.sum(weightsOf(publicKey, elements, unpack(evaluated, 'evaluated')), elements);
   const nonce = nonceOf(key, m);
   const c = challengeOf(
     publicKey,
@@ -75,10 +83,7 @@ export function evaluateWithNonce(
     group.multiplyBase(nonce),
     group.multiply(nonce, m),
   );
-  return {
-    evaluated: joinBytes(evaluated),
-    proof: joinBytes([c, Scalars.create(nonce - c * key)].map(encodeScalar)),
-  };
+  return { evaluated, proof: joinBytes([c, Scalars.create(nonce - c * key)].map(encodeScalar)) };
 }
 
 /**

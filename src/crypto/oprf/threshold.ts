@@ -40,7 +40,7 @@ export interface ShareEvaluation extends Evaluation {
 export interface CombinedEvaluations {
   /** The unblinded OPRF elements, concatenated, 32 bytes each. */
   readonly elements: Uint8Array;
-  /** The holders whose proofs are invalid. */
+  /** The holders whose evaluations are wrong, or lack a proof that is needed. */
   readonly culprits: readonly number[];
 }
 
@@ -53,7 +53,10 @@ export const blindedCount = (inputs: number): number => (inputs > 1 ? inputs + 1
 /** The number of random bytes from which one blind is derived, by reduction modulo the group order. */
 const WIDE = 64;
 
-/** Derives a blind and a weight for each input, and the blind of the check element. */
+/**
+ * Derives a blind and a weight for each input, and the mask, which is the blind of the check element. The weights and the
+ * mask must never leave this file, not even as evidence: a retry reuses them, and one known weight lets a false element pass.
+ */
 function secretsOf(batch: OprfBatch): { blinds: bigint[]; weights: Uint8Array[]; mask: bigint } {
   const inputs = unpack(expectObject(batch, 'batch').inputs, 'inputs');
   const key = keyedHash('tag-blinds', expectBytes(batch.seed, 32, 'seed'), batch.inputs);
@@ -86,24 +89,14 @@ export function blind(group: Ristretto, batch: OprfBatch): Uint8Array {
   return joinBytes(elements);
 }
 
-/** Verifies a holder's DLEQ proof for the blinded elements. */
-export function verifyShareEvaluation(
-  group: Ristretto,
-  commitments: readonly Uint8Array[],
-  blinded: Uint8Array,
-  share: ShareEvaluation,
-): boolean {
-  return verifyEvaluation(group, publicShare(group, commitments, share.holder), blinded, share);
-}
+const elementsOf = ({ evaluated }: Evaluation): Uint8Array[] =>
+  unpack(evaluated, 'evaluated').map(expectNoIdentity);
 
-/**
- * Interpolates the evaluation of the first `length` elements under the full key, assuming that all shares are
- * correct.
- */
-function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], length: number): Uint8Array[] {
+/** Interpolates evaluations of equal length. The result is the evaluation under the full key if all are correct. */
+function interpolate(group: Ristretto, shares: readonly ShareEvaluation[]): Uint8Array[] {
   const coefficients = lagrange(shares.map(({ holder }) => holder));
-  const rows = shares.map(({ evaluated }) => unpack(evaluated, 'evaluated').map(expectNoIdentity));
-  return Array.from({ length }, (_, i) =>
+  const rows = shares.map(elementsOf);
+  return rows[0]!.map((_, i) =>
     group.sum(
       coefficients,
       rows.map((row) => row[i]!),
@@ -114,9 +107,10 @@ function interpolate(group: Ristretto, shares: readonly ShareEvaluation[], lengt
 /**
  * Interpolates the holders' evaluations, verifies the result and unblinds it. The evaluations are
  * verified together against the public key with the check element; a wrong OPRF element passes with
- * probability 2^-128. If that check fails or is unavailable, each holder's proof is verified.
+ * probability 2^-128. If that check fails, the same check against each holder's public share finds the culprits. It
+ * never names a holder whose evaluation is correct. A single input has no check element, so only its proofs are read.
  *
- * A result without culprits has correct elements, but the proofs may not have been checked.
+ * A result without culprits has correct elements, but holders whose errors cancel each other go unnoticed.
  *
  * @param commitments the Feldman commitments, the public key first
  * @param blinded the result of {@link blind} for this batch
@@ -135,31 +129,36 @@ export function combine(
   expectBytes(blinded, ELEMENT_LENGTH * blindedCount(blinds.length), 'blinded');
   if (expectList(shares, 'shares', MAX_HOLDERS).length !== expectList(commitments, 'commitments').length)
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'shares' });
-  const lengths = Array.from(
-    shares,
-    (share) => expectAnyBytes(expectObject(share, 'share').evaluated, 'evaluated').length,
-  );
+  for (const share of shares) expectAnyBytes(expectObject(share, 'share').evaluated, 'evaluated');
   const publicKey = commitments[0]!;
-  const unblind = (elements: Uint8Array[]): CombinedEvaluations => ({
-    elements: joinBytes(
-      group.addMultiples(
-        elements,
-        elements.map((_, i) => Scalars.neg(blinds[i]!)),
-        publicKey,
-      ),
-    ),
-    culprits: [],
-  });
+  const hasCheckElement = blinds.length > 1;
+  const isComplete = ({ evaluated }: Evaluation): boolean => evaluated.length === blinded.length;
 
-  if (blinds.length > 1 && lengths.every((length) => length === blinded.length)) {
-    const elements = unlessRefused(() => interpolate(group, shares, blinds.length + 1));
-    if (elements) {
-      const check = elements.pop()!;
-      const expected = group.add(group.multiply(mask, publicKey), group.weightedSum(weights, elements));
-      if (equalBytes(check, expected)) return unblind(elements);
-    }
+  /** Whether `row` is the blinded batch multiplied by the secret of the public `key`. */
+  function passesCheck(row: readonly Uint8Array[], key: Uint8Array): boolean {
+    const expected = group.add(group.multiply(mask, key), group.weightedSum(weights, row.slice(0, -1)));
+    return equalBytes(row.at(-1)!, expected);
   }
-  const wrong = shares.filter((share) => !verifyShareEvaluation(group, commitments, blinded, share));
-  if (wrong.length > 0) return { elements: new Uint8Array(0), culprits: wrong.map(({ holder }) => holder) };
-  return unblind(interpolate(group, shares, blinds.length));
+
+  function isCorrect(share: ShareEvaluation): boolean {
+    const key = publicShare(group, commitments, share.holder);
+    if (!hasCheckElement) return verifyEvaluation(group, key, blinded, share);
+    return isComplete(share) && unlessRefused(() => passesCheck(elementsOf(share), key)) === true;
+  }
+
+  function unblind(row: readonly Uint8Array[]): CombinedEvaluations {
+    const negated = blinds.map((each) => Scalars.neg(each));
+    const elements = group.addMultiples(row.slice(0, blinds.length), negated, publicKey);
+    return { elements: joinBytes(elements), culprits: [] };
+  }
+
+  if (hasCheckElement && shares.every(isComplete)) {
+    const row = unlessRefused(() => interpolate(group, shares));
+    if (row && passesCheck(row, publicKey)) return unblind(row);
+  }
+  // The check is linear, so an interpolation that fails it has a share that fails it.
+  const culprits = shares.filter((share) => !isCorrect(share)).map(({ holder }) => holder);
+  return culprits.length > 0
+    ? { elements: new Uint8Array(0), culprits }
+    : unblind(interpolate(group, shares));
 }

@@ -1,18 +1,10 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { fromHex } from '../../crypto/encoding/bytes.js';
 import { verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
 import { oprfProtocolError } from '../../protocol/oprf/oprf.js';
-import { jsonText } from '../../report/text/formats.js';
 
 /** The `format` of an evidence file. The string is part of the on-disk format. */
 const FORMAT = 'concordat-tag-evidence';
-
-/**
- * Returns the text of the evidence file for a false OPRF answer. The file reveals nothing about any record,
- * and holds no unverifiable claim.
- */
-export const oprfEvidenceJson = (evidence: Uint8Array): string =>
-  jsonText({ format: FORMAT, version: 1, evidence: toHex(evidence) });
 
 /**
  * Verifies the untrusted JSON of an evidence file, and returns the fault that it proves.

@@ -73,12 +73,12 @@ export function measureEpochs(
   last: PastEpoch | null,
 ): void {
   const { single, labelled } = metrics;
-  const { epoch, oprf, haltCause, evidence = [] } = status;
+  const { epoch, haltCause, evidence = [] } = status;
   const { bank, totals, progress } = monitor;
   const phases = PHASES.map((phase) => [phase, phase === progress?.phase] as const);
   const seals = Object.entries({ held: totals.sealed, missed: totals.missed });
   const { unresolved, ...classes } = last?.totals ?? {};
-  const faulty = new Set([...evidence.map(({ accused }) => accused), ...(oprf?.proven.keys() ?? [])]);
+  const faulty = new Set(evidence.map(({ accused }) => accused));
   single('concordat_epoch', 'The current epoch, or the next.', epoch);
   labelled('concordat_epoch_phase', '1 for the phase of the latest epoch.', 'phase', phases);
   labelled('concordat_epochs_sealed_total', 'Seals, by whether this bank has the rows.', 'rows', seals);

@@ -252,13 +252,11 @@ interface ProvenFault {
   readonly kind: string;
   /** The epoch whose seal holds the evidence, or null if no listed seal does. */
   readonly epoch: number | null;
-  /** The file that holds the evidence, if it has its own. */
-  readonly file?: string;
 }
 
 /** Lists the proven faults from the node's status and from these seals, once for each bank and kind. */
-export function faultsOf(
-  { manifest, oprf, evidence = [] }: EpochStatus,
+function faultsOf(
+  { manifest, evidence = [] }: EpochStatus,
   seals: readonly (PastEpoch | UnreadableEpoch)[],
 ): ProvenFault[] {
   const faults: ProvenFault[] = [
@@ -267,7 +265,6 @@ export function faultsOf(
       kind: evidenceName(proof),
       epoch: null,
     })),
-    ...[...(oprf?.proven.values() ?? [])].map((fault) => ({ ...fault, epoch: null })),
     ...seals.flatMap((past) =>
       'fault' in past ? [] : past.evidence.map((each) => ({ ...each, epoch: past.epoch })),
     ),
@@ -279,12 +276,12 @@ export function faultsOf(
 function evidenceSection(faults: readonly ProvenFault[]): Html {
   if (faults.length === 0)
     return remark('No proof against any bank, in this node’s log or in the seals listed above.');
-  const rows = faults.map(({ accused, kind, epoch, file }) => ({
+  const rows = faults.map(({ accused, kind, epoch }) => ({
     cells: [
       html`<strong>${accused}</strong>`,
       evidenceInWords(kind),
       html`<code>${kind}</code>`,
-      epoch === null ? (file ?? 'in this node’s log') : fileButton(epoch, 'seal.json', `Seal ${epoch}`),
+      epoch === null ? 'in this node’s log' : fileButton(epoch, 'seal.json', `Seal ${epoch}`),
     ],
   }));
   return html`${table('Proven faults', ['Bank', 'What it did', 'Kind', 'Proof'], rows)}${remark(html`<code>concordat verify</code> checks the proofs in a seal. A node that runs twice, or from an old backup, also signs twice, so ask the bank before you blame it.`)}`;

@@ -1,16 +1,9 @@
-import { dirname, join } from 'node:path';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
 import type { ExportSnapshot } from '../../protocol/machine/effects.js';
 import type { OprfWait } from '../../protocol/oprf/participant.js';
-import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
-import { existsSync } from '../../system/files.js';
-import { readJson } from '../../system/input.js';
-import { makeDirectory, replaceFile } from '../../system/output.js';
 import { monotonicTime } from '../../system/time.js';
 import type { Node } from '../epochs/node.js';
-import { checkOprfEvidence, oprfEvidenceJson } from '../oprf/evidence-file.js';
 import { takeTopUp } from '../oprf/top-ups.js';
 import { type NodeOprfEvent, oprfHostError } from '../oprf/types.js';
 import type { ServiceCalls } from '../service/job.js';
@@ -37,9 +30,6 @@ export function describeWait({ lacking, shortfall, isOver }: OprfWait, bank: str
 export class OprfStatusTracker {
   /** The servers that have failed to reply since the last seal. */
   readonly silent = new Set<string>();
-  /** The servers that are proven to have answered falsely, by bank index. */
-  readonly proven = new Map<number, { accused: string; kind: string; file: string }>();
-  readonly #unwritten = new Map<number, Uint8Array>();
   #prefetched: { readonly epoch: number; isCurrent(): boolean } | null = null;
   #pollAt = 0;
   #readAt = 0;
@@ -49,10 +39,7 @@ export class OprfStatusTracker {
   constructor(
     private readonly manifest: Manifest,
     private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'report' | 'wake'>,
-  ) {
-    for (const server of manifest.banks.keys())
-      if (existsSync(this.#evidenceFile(server))) this.#syncEvidence(server);
-  }
+  ) {}
 
   /**
    * Requests OPRF outputs ahead of an epoch, as the setting `epochs.oprfPrefetch` directs. An unreadable
@@ -81,14 +68,13 @@ export class OprfStatusTracker {
     const { usage, progress, wait } = machine.parts.oprf!;
     const { backend, threads } = oprf!.pool;
     const status = { usage, cached: oprf!.elements.cache.size, backend, threads };
-    return { status, progress, wait, silent: this.silent, proven: this.proven };
+    return { status, progress, wait, silent: this.silent };
   }
 
-  /** Applies a pending top-up, and retries writing any unwritten evidence. It does so once a second. */
+  /** Applies a pending top-up. It looks for one once a second. */
   async tick(node: Node): Promise<void> {
     if (monotonicTime() < this.#pollAt) return;
     this.#pollAt = monotonicTime() + POLL_MS;
-    for (const server of this.#unwritten.keys()) this.#syncEvidence(server);
     // A bank without its share grants nothing, so an order stays pending.
     if (node.machine.parts.oprf!.usage.length > 0) await this.#applyTopUp(node);
   }
@@ -150,14 +136,11 @@ export class OprfStatusTracker {
           reason: `${peer} does not reply, which does not prove a fault`,
         });
         break;
-      case 'evidence':
-        log.alert('error', 'evidence', {
+      case 'wrong-answer':
+        log.alert('error', 'OPRF answer wrong', {
           peer,
-          kind: 'oprf',
-          reason: `${peer} signed a false OPRF answer`,
+          reason: `${peer} signed a wrong OPRF answer, so this node asks other banks until it restarts`,
         });
-        this.#unwritten.set(event.server, event.evidence);
-        this.#syncEvidence(event.server);
         break;
       case 'counts-lost':
         log.alert('warn', 'OPRF counts lost', { reason: 'they were damaged, so every budget starts full' });
@@ -169,31 +152,5 @@ export class OprfStatusTracker {
             reason: `${event.kept} outputs are kept, and the others are requested again`,
           });
     }
-  }
-
-  /**
-   * Writes any new evidence against a server to its file, then verifies the file, so that the page shows only
-   * what the file proves.
-   */
-  #syncEvidence(server: number): void {
-    const file = this.#evidenceFile(server);
-    const evidence = this.#unwritten.get(server);
-    try {
-      if (evidence) {
-        makeDirectory(dirname(file));
-        replaceFile(file, oprfEvidenceJson(evidence));
-        this.#unwritten.delete(server);
-      }
-      const { accused, kind } = checkOprfEvidence(this.manifest, readJson(file));
-      this.proven.set(server, { accused, kind, file });
-    } catch (error) {
-      this.dependencies.log.alert('error', 'evidence not on file', { file, reason: failureLine(error) });
-    }
-  }
-
-  #evidenceFile(server: number): string {
-    const name = `${toHex(this.manifest.consortiumId).slice(0, 16)}-${server}.json`;
-    // The name of this folder is part of the on-disk format.
-    return join(this.dependencies.config.results, 'tag-evidence', name);
   }
 }

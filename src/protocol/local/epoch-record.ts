@@ -137,8 +137,8 @@ export interface OprfRecord {
   readonly byzantineOutputs: number;
   /** The most outputs that Byzantine banks could have derived from the evaluations on the wire. */
   readonly guesses: number;
-  /** The fault proven against each server by an honest bank's evidence, under this manifest. */
-  readonly proven: ReadonlyMap<number, string>;
+  /** The wrong answers that honest banks have found under this manifest. */
+  readonly suspicions: readonly Suspicion[];
 }
 
 /** The mutable record of an epoch in progress. */

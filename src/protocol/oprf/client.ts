@@ -2,11 +2,9 @@ import { bucketCapacity, type OprfTerms } from '../../consortium/manifest/oprf-t
 import { copyBytes, expectAnyBytes, expectBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
-import { PROOF_LENGTH } from '../../crypto/oprf/dleq.js';
 import { ELEMENT_LENGTH } from '../../crypto/oprf/ristretto.js';
 import { blindedCount, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import type { OprfEffect, OprfJob, OprfJobResult } from './effects.js';
-import { oprfEvidenceCodec } from './evidence.js';
 import {
   batchId,
   inquiryId,
@@ -51,18 +49,12 @@ export interface OprfClientStatus {
    * server can raise it only to the cost of the requests.
    */
   readonly shortfall: number;
-  /** Servers against which there is evidence. */
+  /** The servers that have signed a wrong answer. */
   readonly faulty: readonly number[];
 }
 
 /** The daily allowances that a prefetch leaves in the bucket, so that the epoch can pay even if every row changes. */
 const PREFETCH_RESERVE = 1.5;
-
-/** A server's evaluation, with the signed message that contained it. */
-interface SignedShare {
-  readonly share: ShareEvaluation;
-  readonly message: Uint8Array;
-}
 
 /** The state of one batch, from blinding until all its outputs are delivered. */
 class PendingBatch {
@@ -84,7 +76,7 @@ class PendingBatch {
   /** True once a tick has passed since the batch was begun. */
   isOverdue = false;
   /** Each server's answer. */
-  readonly answers = new Map<number, SignedShare>();
+  readonly answers = new Map<number, ShareEvaluation>();
   /** The servers that have been sent a request or a progress report since the last tick. */
   readonly asked = new Set<number>();
   /** The servers that are to evaluate the batch. The others get a progress report. The set only grows. */
@@ -116,7 +108,7 @@ const MAX_CORRECTIONS = 2 * MAX_JOBS;
  * server, and whether another is asked in its place.
  */
 class ServerState {
-  /** True if there is evidence against the server. */
+  /** True if the server has signed a wrong answer. */
   isFaulty = false;
   /** False from a timeout or a refusal until the server next grants a batch. */
   isResponsive = true;
@@ -167,7 +159,7 @@ export class OprfClient {
   readonly #terms: OprfTerms;
   readonly #batchSize: number;
   readonly #servers: ServerState[];
-  readonly #jobs = new Map<number, { pending: PendingBatch; type: OprfJob['type']; quorum: SignedShare[] }>();
+  readonly #jobs = new Map<number, { pending: PendingBatch; job: OprfJob }>();
   #queue: { inputs: Uint8Array; readonly wantsTranscript: boolean }[] = [];
   #batches: PendingBatch[] = [];
   readonly #effects: OprfEffect[] = [];
@@ -315,7 +307,7 @@ export class OprfClient {
     for (const pending of this.#batches) {
       if (pending.request?.id !== id) continue;
       if (body.type !== 'refusal') state.isResponsive = true;
-      if (body.type === 'answer') this.#takeAnswer(pending, body, copyBytes(message));
+      if (body.type === 'answer') this.#takeAnswer(pending, body);
       else if (body.type === 'refusal') this.#takeRefusal(pending, body);
       else pending.acknowledged.add(from);
     }
@@ -327,28 +319,24 @@ export class OprfClient {
    * @throws {@link OprfProtocolError} `OPRF_MISUSED` if no such job is running
    */
   finish(id: number, result: OprfJobResult): OprfEffect[] {
-    const job = this.#jobs.get(id);
-    if (job?.type !== result.type)
+    const running = this.#jobs.get(id);
+    if (running?.job.type !== result.type)
       return oprfProtocolError('OPRF_MISUSED', `the client has no running job ${id} of this type`);
     this.#jobs.delete(id);
-    const { pending, quorum } = job;
+    const { pending, job } = running;
     pending.isWorking = false;
     if (result.type === 'blind')
       pending.request = { blinded: result.blinded, id: toHex(batchId(result.blinded)) };
-    if (result.type === 'combine') {
-      for (const signed of quorum)
-        if (result.culprits.includes(signed.share.holder)) this.#accuse(pending, signed);
+    if (result.type === 'combine' && job.type === 'combine') {
+      for (const server of result.culprits) this.#exclude(server);
       if (result.culprits.length === 0 && this.#batches.includes(pending))
-        this.#deliver(pending, quorum, result);
+        this.#deliver(pending, job.shares, result);
     }
     return this.#advance();
   }
 
-  #takeAnswer(pending: PendingBatch, { server, evaluated, proof }: OprfAnswer, message: Uint8Array): void {
-    const signed = { share: { holder: server, evaluated, proof }, message };
-    const fits = evaluated.length === ELEMENT_LENGTH * pending.cost && proof.length === PROOF_LENGTH;
-    if (fits) pending.answers.set(server, signed);
-    else this.#accuse(pending, signed);
+  #takeAnswer(pending: PendingBatch, { server, evaluated, proof }: OprfAnswer): void {
+    pending.answers.set(server, { holder: server, evaluated: copyBytes(evaluated), proof: copyBytes(proof) });
   }
 
   #takeRefusal(pending: PendingBatch, refusal: OprfRefusal): void {
@@ -364,19 +352,19 @@ export class OprfClient {
     }
   }
 
-  #accuse(pending: PendingBatch, { share: { holder: server }, message }: SignedShare): void {
+  /** Discards the answers of a server that has answered wrongly, and never asks it again. */
+  #exclude(server: number): void {
     const state = this.#servers[server]!;
     for (const each of this.#batches) each.answers.delete(server);
     if (state.isFaulty) return;
     state.isFaulty = true;
     state.awaited.clear();
-    const evidence = encode(oprfEvidenceCodec, { blinded: pending.request!.blinded, answer: message });
-    this.#effects.push({ type: 'evidence', server, evidence });
+    this.#effects.push({ type: 'wrong-answer', server });
   }
 
   #deliver(
     pending: PendingBatch,
-    quorum: SignedShare[],
+    shares: readonly ShareEvaluation[],
     { elements, outputs }: { elements: Uint8Array; outputs: Uint8Array },
   ): void {
     const { inputs } = pending.batch;
@@ -385,11 +373,7 @@ export class OprfClient {
     for (const state of this.#servers) state.available &&= Math.max(0, state.available - pending.cost);
     if (!pending.wantsTranscript) return;
     const { commitments } = this.#terms;
-    const transcript = encode(oprfTranscriptCodec, {
-      ...pending.batch,
-      commitments,
-      shares: quorum.map(({ share }) => share),
-    });
+    const transcript = encode(oprfTranscriptCodec, { ...pending.batch, commitments, shares });
     this.#effects.push({ type: 'transcript', input: inputs, transcript });
   }
 
@@ -462,27 +446,23 @@ export class OprfClient {
     const seed = this.#party.secrets.use('vault', (vault) => keyedHash('tag-blinds', vault, ...context));
     const pending = new PendingBatch({ inputs, seed }, next.wantsTranscript);
     this.#batches.push(pending);
-    this.#startJob(pending, { type: 'blind', batch: pending.batch }, []);
+    this.#startJob(pending, { type: 'blind', batch: pending.batch });
   }
 
   /** Starts combining the answers to a batch, if a quorum has answered. */
   #combine(pending: PendingBatch): void {
     const { commitments } = this.#terms;
-    const answers = [...pending.answers.values()].sort((a, b) => a.share.holder - b.share.holder);
+    const answers = [...pending.answers.values()].sort((a, b) => a.holder - b.holder);
     if (answers.length < commitments.length) return;
-    const quorum = answers.slice(0, commitments.length);
-    const shares = quorum.map(({ share }) => share);
-    this.#startJob(
-      pending,
-      { type: 'combine', batch: pending.batch, blinded: pending.request!.blinded, commitments, shares },
-      quorum,
-    );
+    const shares = answers.slice(0, commitments.length);
+    const { batch, request } = pending;
+    this.#startJob(pending, { type: 'combine', batch, blinded: request!.blinded, commitments, shares });
   }
 
-  #startJob(pending: PendingBatch, job: OprfJob, quorum: SignedShare[]): void {
+  #startJob(pending: PendingBatch, job: OprfJob): void {
     const id = this.#nextJob++;
     pending.isWorking = true;
-    this.#jobs.set(id, { pending, type: job.type, quorum });
+    this.#jobs.set(id, { pending, job });
     this.#effects.push({ type: 'job', id, job });
   }
 

@@ -5,7 +5,7 @@
 
 import { joinBytes } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
-import { blindEvaluate, type Evaluation } from '../../crypto/oprf/dleq.js';
+import { blindEvaluate, type Evaluation, evaluateWithoutProof } from '../../crypto/oprf/dleq.js';
 import { decodeScalar, type Ristretto, unpack } from '../../crypto/oprf/ristretto.js';
 import { blind, combine, type OprfBatch, type ShareEvaluation } from '../../crypto/oprf/threshold.js';
 import { oprfOutputOf } from '../../crypto/oprf/voprf.js';
@@ -52,8 +52,8 @@ export type OprfEffect =
     }
   /** The result of `requestTranscript`, in the form that `verifyOprfTranscript` takes. */
   | { readonly type: 'transcript'; readonly input: Uint8Array; readonly transcript: Uint8Array }
-  /** A proof of fault, in the form that `verifyOprfEvidence` takes. The server is not asked again. */
-  | { readonly type: 'evidence'; readonly server: number; readonly evidence: Uint8Array }
+  /** A server has signed a wrong answer, and is not asked again. The client is certain of this, but has no evidence. */
+  | { readonly type: 'wrong-answer'; readonly server: number }
   /**
    * A server refused a request. The reason and the number of evaluations left are its own unverified claims.
    */
@@ -76,7 +76,12 @@ export type OprfJob =
   /** A client blinds a batch of inputs. */
   | { readonly type: 'blind'; readonly batch: OprfBatch }
   /** A server evaluates blinded elements under its key share. */
-  | { readonly type: 'evaluate'; readonly share: Uint8Array; readonly blinded: Uint8Array }
+  | {
+      readonly type: 'evaluate';
+      readonly share: Uint8Array;
+      readonly blinded: Uint8Array;
+      readonly needsProof: boolean;
+    }
   /** A client combines and unblinds the answers of a quorum. */
   | {
       readonly type: 'combine';
@@ -94,7 +99,7 @@ export type OprfJobResult =
   | { readonly type: 'evaluate'; readonly evaluation: Evaluation | null }
   /**
    * The unblinded group elements and the OPRF outputs hashed from them, 32 bytes each. If some servers'
-   * proofs fail, both are empty and `culprits` names those servers.
+   * answers are wrong, both are empty and `culprits` names those servers.
    */
   | {
       readonly type: 'combine';
@@ -113,7 +118,8 @@ export function runOprfJob(group: Ristretto, job: OprfJob): OprfJobResult {
       return { type: 'blind', blinded: blind(group, job.batch) };
     case 'evaluate': {
       const share = decodeScalar(job.share);
-      return { type: 'evaluate', evaluation: unlessRefused(() => blindEvaluate(group, share, job.blinded)) };
+      const evaluate = job.needsProof ? blindEvaluate : evaluateWithoutProof;
+      return { type: 'evaluate', evaluation: unlessRefused(() => evaluate(group, share, job.blinded)) };
     }
     case 'combine': {
       const { elements, culprits } = combine(group, job.commitments, job.batch, job.blinded, job.shares);

@@ -132,8 +132,7 @@ const headerFields = { client: u16, server: u16, version: u32 };
 const replyFields = { ...headerFields, left: varint, batch: fixed(32, 'batch') };
 const bodyCodec = union({
   request: struct<OprfRequest>({ ...headerFields, sequence: varint, blinded: elementsCodec }),
-  // An answer with a missing or short proof still decodes, so that its signature is evidence against the
-  // server.
+  // The proof has a variable length, because a batch needs none.
   answer: struct<OprfAnswer>({
     ...replyFields,
     evaluated: elementsCodec,

@@ -6,7 +6,7 @@
  * The function is that of RFC 9497 (ristretto255-SHA512, verifiable mode), evaluated under a Shamir-shared
  * key as in 2HashTDH (Jarecki, Kiayias, Krawczyk and Xu, "TOPPSS", ACNS 2017). It departs from these in
  * adding blinds instead of multiplying, and in verifying a batch with one check element, so that the servers'
- * DLEQ proofs are needed only if that fails. Each budget is a plain token bucket.
+ * DLEQ proofs are needed only for a single input. Each budget is a plain token bucket.
  *
  * Every bank runs an `OprfClient` and an `OprfServer`, and `dkg/` generates the key. This file has what
  * client and server share. The hash domains in this folder begin with `tag-`, which is part of the format.

@@ -62,7 +62,7 @@ export type OprfEvent =
   | ({ readonly type: 'waiting' } & OprfWait)
   /** A server has not replied for `patienceMs`. This is not proof of a fault. */
   | { readonly type: 'silent'; readonly server: number }
-  | Extract<OprfEffect, { type: 'funded' | 'evidence' }>;
+  | Extract<OprfEffect, { type: 'funded' | 'wrong-answer' }>;
 
 /** Names a job of the client or of the server. */
 interface JobId {
@@ -348,7 +348,7 @@ export class OprfParticipant {
     const outbox = this.#outbox;
     for (const effect of effects) {
       if (effect.type === 'persist') outbox.persist(effect.counts);
-      else if (effect.type === 'begun' || effect.type === 'evidence') outbox.output(effect);
+      else if (effect.type === 'begun' || effect.type === 'wrong-answer') outbox.output(effect);
       else if (effect.type === 'dropped')
         outbox.output({ type: 'refused', from: effect.from, code: DROP_CODES[effect.reason] });
       else if (effect.type === 'send') {

@@ -1,4 +1,5 @@
 import { bucketCapacity, MAX_ALLOWANCE, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import type { Evaluation } from '../../crypto/oprf/dleq.js';
 import { publicShare } from '../../crypto/oprf/interpolation.js';
@@ -75,7 +76,7 @@ export class OprfServer {
   /**
    * Creates a server, and credits each bucket with the time since its counts were stored.
    * @throws {@link OprfProtocolError}, also if the share does not match the manifest, because answers made
-   * with it would be evidence against the bank
+   * with it would make every client suspect the bank
    */
   constructor(options: OprfServerOptions) {
     const { share, counts, ...party } = options;
@@ -189,7 +190,14 @@ export class OprfServer {
       return [...writes, this.#send(client, { type: 'acknowledgement', ...this.#reply(client, batch) })];
     const id = this.#nextJob++;
     this.#jobs.set(id, { client, charged });
-    const job = { type: 'evaluate', share: this.#share, blinded: copyBytes(body.blinded) } as const;
+    // A single element comes without a check element, and a receipt may have to prove its evaluation to others.
+    const needsProof = count === 1 || protocolRules(this.#party.manifest.protocol).provesOprfBatches;
+    const job = {
+      type: 'evaluate',
+      share: this.#share,
+      blinded: copyBytes(body.blinded),
+      needsProof,
+    } as const;
     return [...writes, { type: 'job', id, job }];
   }
 

@@ -106,27 +106,19 @@ function bankReports(
   const evidenceAgainst = new Map(
     honest.flatMap((bank) => last.evidence[bank]!.map((each) => [each.accused, each] as const)),
   );
-  const states = bankStates(
-    last,
-    honest,
-    new Set([...evidenceAgainst.keys(), ...(last.oprf?.proven.keys() ?? [])]),
-  );
+  const states = bankStates(last, honest, new Set(evidenceAgainst.keys()));
   const verifies = (evidence: Evidence): boolean =>
     !refusalOf(() => checkEvidence(manifest, evidence, setup.suite));
   return manifest.banks.map(({ id }, bank) => {
     const adversary = adversaries.get(bank);
     const evidence = evidenceAgainst.get(bank);
-    const oprfFault = last.oprf?.proven.get(bank);
     return {
       id,
       honest: adversary ? false : null,
       adversary: adversary?.name ?? null,
       attack: adversary?.description ?? null,
       state: states[bank]!,
-      evidence: [
-        ...(evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : []),
-        ...(oprfFault ? [{ kind: oprfFault, verified: true }] : []),
-      ],
+      evidence: evidence ? [{ kind: evidenceName(evidence), verified: verifies(evidence) }] : [],
       disclosed: last.disclosed[bank]!.size,
       resultRoot: last.roots[bank] ?? null,
       bytesSent: last.traffic.sent[bank]!.bytes,

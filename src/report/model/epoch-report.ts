@@ -104,11 +104,11 @@ export const outcomeOf = ({ sealed }: EpochRecord, honest: readonly number[]): O
 
 /** Groups the suspicions of honest banks by suspect and reason. */
 function suspicionsOf(
-  { suspicions }: EpochRecord,
+  { suspicions, oprf }: EpochRecord,
   honest: readonly number[],
   { banks }: ReportedManifest,
 ): SuspicionReport[] {
-  const raised = suspicions.filter(({ by }) => honest.includes(by));
+  const raised = suspicions.concat(oprf?.suspicions ?? []).filter(({ by }) => honest.includes(by));
   const id = (bank: number): string => banks[bank]?.id ?? `#${bank}`;
   return [...groupBy(raised, ({ bank, reason }) => `${bank}/${reason}`).values()]
     .map((group) => ({ ...group[0]!, by: new Set(group.map(({ by }) => by)) }))

@@ -54,8 +54,6 @@ export class OprfScenario {
   readonly storages: OprfStorage[];
   /** The latest round of each bank. */
   readonly rounds: Round[] = [];
-  /** The fault that is proven against each server. */
-  readonly proven = new Map<number, string>();
   /** The messages that Byzantine banks have sent in the name of others, until they are delivered. */
   readonly spoofed: Required<OprfSend>[] = [];
   readonly #parts: CheckedOprf[] = [];
@@ -149,9 +147,19 @@ export class OprfScenario {
     const { guesses, confirmedGuesses: byzantineOutputs, days } = this.checker;
     const got = asked.map((total, bank) => total - count(wanted[bank]));
     const daysWaited = this.options.day - firstDay;
-    const proven = new Map(this.proven);
+    const suspicions = [...this.checker.suspicions];
     const { crashes } = record;
-    record.oprf = { asked, got, crashes, daysWaited, sittingOut, guesses, byzantineOutputs, proven, days };
+    record.oprf = {
+      asked,
+      got,
+      crashes,
+      daysWaited,
+      sittingOut,
+      guesses,
+      byzantineOutputs,
+      suspicions,
+      days,
+    };
   }
 
   /** Erases a bank's OPRF elements and budget counters. */
@@ -340,9 +348,8 @@ class CheckedOprf extends VirtualOprf {
   #onOutput(output: OprfOutput): void {
     if (output.type === 'elements') this.#idle = { ms: 0, retries: 0 };
     if (output.type === 'complete') this.#round.isAsking = false;
-    if (output.type !== 'evidence' || !this.#isHonest) return;
-    const proven = this.scenario.checker.onEvidence(this.bank, output.server, output.evidence);
-    if (proven) this.scenario.proven.set(output.server, proven.fault);
+    if (output.type === 'wrong-answer' && this.#isHonest)
+      this.scenario.checker.onWrongAnswer(this.bank, output.server);
   }
 
   /** Returns the messages that the adversary sends in place of these, and adds the timers of its delayed actions. */

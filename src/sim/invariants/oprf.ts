@@ -2,7 +2,6 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { bucketCapacity, guessBound, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
 import { concatBytes, equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
-import { unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { lagrange } from '../../crypto/oprf/interpolation.js';
 import { decodeScalar, ORDER, type Ristretto } from '../../crypto/oprf/ristretto.js';
@@ -10,7 +9,7 @@ import { hashToGroup, oprfElementOf, oprfOutputOf } from '../../crypto/oprf/vopr
 import { getOrInsert } from '../../data/maps.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import { keyDigest, recordDigest } from '../../data/schema/record.js';
-import { type OprfFault, verifyOprfEvidence } from '../../protocol/oprf/evidence.js';
+import type { Suspicion } from '../../protocol/local/epoch-record.js';
 import {
   batchId,
   batchOf,
@@ -73,6 +72,8 @@ const ELEMENT_BYTES = 32;
  * computes the true outputs from the whole key.
  */
 export class OprfChecker {
+  /** The wrong answers that honest banks have found under this manifest. */
+  readonly suspicions: Suspicion[] = [];
   readonly #terms: OprfTerms;
   readonly #key: bigint;
   /** The accounts by server name and client name. They carry over to the next manifest if the key does. */
@@ -215,17 +216,11 @@ export class OprfChecker {
       this.alarm('confidentiality', `${this.#name(from)} requests an evaluation without blinding`);
   }
 
-  /**
-   * Checks an honest bank's evidence against a server. Returns the proven fault, or null if the evidence is
-   * invalid.
-   */
-  onEvidence(bank: number, server: number, evidence: Uint8Array): OprfFault | null {
-    const fault = unlessRefused(() => verifyOprfEvidence(this.facts.manifest, evidence, this.facts.group));
+  /** Records that an honest bank names a server for a wrong answer. The server must be Byzantine. */
+  onWrongAnswer(bank: number, server: number): void {
     if (this.facts.honest.includes(server))
       this.alarm('integrity', `${this.#name(bank)} accuses honest ${this.#name(server)} as a server`);
-    if (fault?.server === server) return fault;
-    this.alarm('integrity', `evidence against ${this.#name(server)} as a server does not verify`);
-    return null;
+    this.suspicions.push({ by: bank, bank: server, reason: 'signed a wrong OPRF answer' });
   }
 
   /**

@@ -70,7 +70,7 @@ const RECOVERY_MS = 240_000;
 const RECOVERY_EPOCHS = 40;
 /** The log events that no honest bank has, and those that it has only about a Byzantine peer. */
 const FAILURES = ['failed', 'log stopped', 'result differs from the seal', 'decision contested'];
-const ACCUSATIONS = ['evidence', 'log evidence', 'vote changed'];
+const ACCUSATIONS = ['evidence', 'log evidence', 'vote changed', 'OPRF answer wrong'];
 
 class NodeSimulation {
   readonly violations = new Set<string>();

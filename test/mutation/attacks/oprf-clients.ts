@@ -1,16 +1,18 @@
+import { bytesToNumberLE } from '@noble/curves/utils.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
-import { blindEvaluate } from '../../../src/crypto/oprf/dleq.js';
-import { GENERATOR, ORDER } from '../../../src/crypto/oprf/ristretto.js';
-import { blind } from '../../../src/crypto/oprf/threshold.js';
+import { blindEvaluate, verifyEvaluation } from '../../../src/crypto/oprf/dleq.js';
+import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
+import { encodeScalar, GENERATOR, ORDER, Scalars } from '../../../src/crypto/oprf/ristretto.js';
+import { blind, combine } from '../../../src/crypto/oprf/threshold.js';
 import { hashToGroup, oprfOutputOf } from '../../../src/crypto/oprf/voprf.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
-import type { OprfJobResult } from '../../../src/protocol/oprf/effects.js';
+import type { OprfJob, OprfJobResult } from '../../../src/protocol/oprf/effects.js';
 import { runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { oprfEvidenceCodec, verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
-import type { OprfMessageBody, OprfRefusalReason } from '../../../src/protocol/oprf/messages.js';
+import type { OprfAnswer, OprfMessageBody, OprfRefusalReason } from '../../../src/protocol/oprf/messages.js';
 import { batchId, oprfCost, oprfMessageCodec, signOprfMessage } from '../../../src/protocol/oprf/messages.js';
 import { oprfTranscriptCodec, verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
 import type { NetworkAttack, OprfNetwork, OprfReply, Tamper } from './oprf-network.js';
@@ -32,28 +34,41 @@ const refusing =
     left: 0,
   });
 
-/** Returns false answers that are evidence against their server, each with the fault that it proves. */
-function faultsOf(): [string, Tamper][] {
-  const changing =
-    (change: (elements: Uint8Array[]) => Uint8Array[]): Tamper =>
-    (reply) =>
-      reply.type === 'answer'
-        ? { ...reply, evaluated: joinBytes(change(split(reply.evaluated))) }
-        : undefined;
-  const moved = (by: readonly bigint[]) =>
-    changing((row) => row.map((element, i) => group.sum([1n, by[i] ?? 0n], [element, GENERATOR])));
-  return [
-    ['no-proof', (reply) => (reply.type === 'answer' ? { ...reply, proof: new Uint8Array(0) } : reply)],
-    ...[
-      moved([1n]),
-      moved([1n, ORDER - 1n]),
-      // Another key throughout keeps every linear relation among the elements.
-      changing((row) => row.map((element) => group.multiply(2n, element))),
-      changing((row) => [...row, GENERATOR]),
-      changing(() => []),
-    ].map((change): [string, Tamper] => ['wrong-evaluation', change]),
-  ];
-}
+const changing =
+  (change: (elements: Uint8Array[]) => Uint8Array[]): Tamper =>
+  (reply) =>
+    reply.type === 'answer' ? { ...reply, evaluated: joinBytes(change(split(reply.evaluated))) } : undefined;
+
+/** Adds these multiples of the generator to the first elements of an answer. */
+const moved = (by: readonly bigint[]): Tamper =>
+  changing((row) => row.map((element, i) => group.sum([1n, by[i] ?? 0n], [element, GENERATOR])));
+
+const unproven: Tamper = (reply) =>
+  reply.type === 'answer' ? { ...reply, proof: new Uint8Array(0) } : reply;
+
+/** Wrong answers, each with the number of inputs that the client requests. */
+const WRONG_ANSWERS: readonly (readonly [number, Tamper])[] = [
+  [3, moved([1n])],
+  [1, moved([1n])],
+  [1, unproven],
+  [3, moved([1n, ORDER - 1n])],
+  [3, moved([0n, 0n, 0n, 1n])],
+  // Another key throughout keeps every linear relation among the elements.
+  [3, changing((row) => row.map((element) => group.multiply(2n, element)))],
+  [3, changing((row) => [...row, GENERATOR])],
+  [3, changing((row) => [...row, Uint8Array.of(1)])],
+  [3, changing(() => [])],
+  [1, changing(() => [])],
+];
+
+const named = (net: OprfNetwork): number[] =>
+  net
+    .of('wrong-answer')
+    .map(({ server }) => server)
+    .sort();
+
+/** Returns the tokens that each server has charged the client. */
+const charges = (net: OprfNetwork): number[] => net.servers.map((server) => server.usage()[0]!.total);
 
 /** Requests one batch, and returns the servers that were asked to evaluate it. */
 function askedFor(net: OprfNetwork, inputs = net.digests(1)): number[] {
@@ -67,18 +82,13 @@ function askedFor(net: OprfNetwork, inputs = net.digests(1)): number[] {
 
 /** Attempts of Byzantine servers to withhold outputs from a client, to give it wrong ones, or to learn its inputs. */
 export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
-  'a wrong answer gives evidence and no wrong output'({ network, check }) {
-    for (const [i, [fault, change]] of faultsOf().entries())
-      for (const count of i === 1 ? [3, 1] : [3]) {
-        const net = network();
+  'a wrong answer names its server, and gives no wrong output'({ network, check }) {
+    for (const protocol of [9, 8])
+      for (const [count, change] of WRONG_ANSWERS) {
+        const net = network({ protocol });
         net.tamper.set(3, change).set(2, stalling);
         net.run(net.client.request(net.digests(count)), 1);
-        const proven = net.of('evidence').map(({ evidence }) => verifyOprfEvidence(net.manifest, evidence));
-        check(
-          proven.map((each) => [each.server, each.fault]),
-          [[3, fault]],
-          'proven',
-        );
+        check(net.of('wrong-answer'), [{ type: 'wrong-answer', server: 3 }], 'named');
         check(
           net.client.status,
           { state: 'asking', lacking: count, silent: [2], short: [], shortfall: 0, faulty: [3] },
@@ -87,7 +97,135 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
         net.tamper.delete(2);
         net.run(net.client.tick());
         check(net.elementsByInput.size, count, 'outputs');
+        check(charges(net), Array(4).fill(oprfCost(count)), 'charges');
       }
+  },
+
+  'colluding errors either cancel without harm, or name all their servers'({ network, check }) {
+    const [, first, second] = lagrange([0, 1, 2, 3, 4]) as [bigint, bigint, bigint];
+    const opposite = Scalars.neg(first);
+    const cases = [
+      { errors: [opposite], absent: [5, 6], culprits: [] },
+      // These cancel only in the sum of two elements.
+      { errors: [0n, opposite], absent: [5, 6], culprits: [1, 2] },
+      // These would cancel in another quorum.
+      { errors: [opposite], absent: [3, 4], culprits: [1, 2] },
+    ];
+    for (const { errors, absent, culprits } of cases) {
+      const net = network({ faults: 2 });
+      net.tamper.set(1, moved([second])).set(2, moved(errors));
+      for (const server of absent) net.tamper.set(server, stalling);
+      net.run(net.client.request(net.digests(3)), 1);
+      for (const server of absent) net.tamper.delete(server);
+      net.run(net.client.tick());
+      check([named(net), net.elementsByInput.size], [culprits, 3], 'named and obtained');
+    }
+  },
+
+  'servers that adapt over retries and restarts gain no wrong output and no second charge'({
+    network,
+    check,
+  }) {
+    const net = network({ faults: 2 });
+    const inputs = net.digests(3);
+    net.tamper.set(6, stalling);
+    for (let guess = 0n; guess < 4n; guess += 2n) {
+      net.effects.length = 0;
+      net.restartClient();
+      // Each server guesses the first weight. The second waits until the first has failed.
+      net.tamper.set(1, moved([1n, 0n, 0n, guess])).set(2, stalling);
+      net.run(net.client.request(inputs), 1);
+      check(named(net), [1], 'named first');
+      net.tamper.set(2, moved([1n, 0n, 0n, guess + 1n]));
+      net.run(net.client.tick());
+      check([named(net), net.elementsByInput.size], [[1, 2], 0], 'named second');
+    }
+    net.tamper.delete(6);
+    net.run(net.client.tick());
+    check([net.elementsByInput.size, charges(net)], [3, Array(7).fill(4)], 'outputs and charges');
+  },
+
+  'the weights and the mask never leave the client'({ network, check }) {
+    const net = network();
+    const inputs = net.digests(3);
+    net.tamper.set(3, moved([1n])).set(2, stalling);
+    net.run(net.client.request(inputs), 1);
+    net.tamper.delete(2);
+    net.run(net.client.tick());
+    net.elementsByInput.clear();
+    net.run(net.client.requestTranscript(split(inputs)[0]!));
+    const { batch } = net.of('job')[0]!.job as Extract<OprfJob, { type: 'blind' }>;
+    const secrets = [batch.seed];
+    const spy: typeof group = {
+      ...group,
+      multiplyBase(mask) {
+        secrets.push(encodeScalar(mask));
+        return group.multiplyBase(mask);
+      },
+      weightedSum(weights, elements) {
+        secrets.push(...weights);
+        return group.weightedSum(weights, elements);
+      },
+    };
+    blind(spy, batch);
+    const shown = JSON.stringify(
+      [net.effects.filter(({ type }) => type !== 'job'), net.client.status],
+      (_, value) => (value instanceof Uint8Array ? toHex(value) : value),
+    );
+    check(
+      secrets.map((secret) => shown.includes(toHex(secret))),
+      Array(5).fill(false),
+      'secrets shown',
+    );
+    check([named(net), net.of('transcript').length], [[3], 1], 'named and proven');
+
+    // This shows why they must stay secret: with one weight, a server moves an element and the check element to match.
+    const blinded = blind(group, batch);
+    const errors = [1n, 0n, 0n, bytesToNumberLE(secrets[2]!)];
+    const row = split(blinded).map((element, i) => group.add(element, group.multiplyBase(errors[i]!)));
+    const forged = { holder: 0, evaluated: joinBytes(row), proof: new Uint8Array(0) };
+    check(combine(group, [GENERATOR], batch, blinded, [forged]).culprits, [], 'named despite a known weight');
+  },
+
+  'a server proves single elements, and batches only under protocol 8'({ network, check }) {
+    const proofs = [8, 9].map((protocol) => {
+      const net = network({ protocol });
+      return [1, 2, 3].map((count) => {
+        const blinded = net.elements(count);
+        net.serve(net.request(blinded));
+        const answer = net.read(net.lastSent()) as OprfAnswer;
+        if (answer.proof.length === 0) return 'none';
+        return verifyEvaluation(group, group.multiplyBase(net.shares[1]!), blinded, answer)
+          ? 'valid'
+          : 'invalid';
+      });
+    });
+    check(
+      proofs,
+      [
+        ['valid', 'valid', 'valid'],
+        ['valid', 'none', 'none'],
+      ],
+      'proofs',
+    );
+  },
+
+  'a missing proof is evidence only if it was signed under protocol 8'({ network, check, refusal }) {
+    const evidenceOf = (net: OprfNetwork) => {
+      const blinded = net.elements(3);
+      net.serve(net.request(blinded));
+      const answer = signOprfMessage(net.party(1), unproven(net.read(net.lastSent()))!);
+      return encode(oprfEvidenceCodec, { blinded, answer });
+    };
+    const old = network({ protocol: 8 });
+    const current = network();
+    check(verifyOprfEvidence(old.manifest, evidenceOf(old)), { server: 1, fault: 'no-proof' }, 'proven');
+    for (const { manifest } of [current, old])
+      check(
+        refusal(() => verifyOprfEvidence(manifest, evidenceOf(current))),
+        'OPRF_NOT_PROVEN',
+        'an honest batch',
+      );
   },
 
   'f Byzantine servers cannot withhold an output that the budget covers'({ network, check, seed }) {
@@ -98,7 +236,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
       refusing('stale', HUGE),
       refusing('key', HUGE),
       (reply) => ({ ...reply, left: HUGE }),
-      faultsOf()[1]![1],
+      moved([1n]),
     ];
     for (const [i, change] of changes.entries()) {
       const isLarge = i === seed % changes.length;
@@ -174,11 +312,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     net.restartClient();
     net.elementsByInput.clear();
     check(askedFor(net, inputs[7]), asked[7], 'the choice after a restart');
-    check(
-      net.servers.map((server) => server.usage()[0]!.total),
-      [12, 12, 12, 12],
-      'charges',
-    );
+    check(charges(net), [12, 12, 12, 12], 'charges');
   },
 
   'silent servers cost one timeout, and refusing ones none'({ network, check }) {
@@ -274,7 +408,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
   },
 
   'an honest server cannot be framed'({ network, check, refusal }) {
-    const net = network(SIXTEEN);
+    const net = network({ ...SIXTEEN, protocol: 8 });
     const blinded = net.elements(16);
     net.serve(net.request(blinded));
     const answer = net.lastSent();
@@ -290,7 +424,7 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     for (const [name, frame] of Object.entries(frames))
       check(verdict(net.manifest, frame), 'OPRF_NOT_PROVEN', name);
     check(
-      verdict(network({ sharing: 1 }).manifest, { blinded, answer }),
+      verdict(network({ sharing: 1, protocol: 8 }).manifest, { blinded, answer }),
       'OPRF_NOT_PROVEN',
       'another sharing',
     );

@@ -2,6 +2,7 @@
 
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { DAY_MS } from '../../../src/consortium/manifest/oprf-terms.js';
+import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
 import { joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
@@ -39,6 +40,7 @@ export interface NetworkTerms {
   readonly allowance?: number;
   readonly version?: number;
   readonly faults?: number;
+  readonly protocol?: number;
   /** Selects one of several sharings of the same key. */
   readonly sharing?: number;
   /** Lists the banks in reverse order. */
@@ -64,6 +66,7 @@ function createManifest({
   faults = 1,
   allowance = 25,
   version = 1,
+  protocol = NEWEST_PROTOCOL,
   sharing = 0,
   isReversed = false,
 }: NetworkTerms) {
@@ -82,6 +85,7 @@ function createManifest({
   const { body: terms, banks } = consortium.manifest;
   const body = {
     ...terms,
+    protocol,
     name: 'oprf',
     faults,
     schema,
@@ -238,7 +242,7 @@ export class OprfNetwork {
       if (effect.type === 'persist') this.disks[bank] = effect.counts;
       if (effect.type === 'send') this.#send(bank, effect);
       if (effect.type === 'outputs') this.#checkOutputs(effect);
-      if (effect.type === 'evidence')
+      if (effect.type === 'wrong-answer')
         this.#check(this.tamper.has(effect.server), true, 'the accused server is Byzantine');
       if (effect.type === 'job')
         this.#pending.push(() =>

@@ -1,13 +1,13 @@
 import { readdirSync, statSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { manifestDocument } from '../../../src/consortium/manifest/documents.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { OprfElementCache } from '../../../src/data/oprf/element-cache.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { requestOprfTranscript } from '../../../src/node/operator/client.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
 import { writeShare } from '../../../src/node/oprf/share-file.js';
-import { faultsOf } from '../../../src/node/reconciliation/epochs-panel.js';
 import { OprfStatusTracker } from '../../../src/node/reconciliation/oprf-status.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import type { BarrierStage } from '../../../src/protocol/barrier/status.js';
@@ -134,7 +134,9 @@ describe('nodes under the private profile', () => {
       (await world.metricsOf('b')).includes('concordat_oprf_evaluations_total{client="b"} 4\n'),
     );
     expect(await world.pageOf('b')).toContain('has 2 OPRF outputs cached');
-    expect(JSON.stringify(world.lines)).not.toMatch(/confidential|"evidence"|OPRF counts lost|INTERNAL/);
+    expect(JSON.stringify(world.lines)).not.toMatch(
+      /confidential|"evidence"|OPRF answer wrong|OPRF counts lost|INTERNAL/,
+    );
   });
 
   describe('that exceed their budget', () => {
@@ -173,20 +175,18 @@ describe('nodes under the private profile', () => {
     }
   });
 
-  it('keep a false answer in a file, which outlives them and convinces under its manifest alone', async () => {
-    tracker().onEvent({ type: 'evidence', server: 3, evidence: falseAnswerEvidence(first, 3, suite) });
-    const [fault] = faultsOf({ manifest, epoch: 0, linked: [], oprf: tracker() as never }, []);
-    const verify = (under: typeof manifest) =>
-      concordat(
-        world.path,
-        'verify',
-        '--oprf-evidence',
-        fault!.file!,
-        '--manifest',
-        world.write('m.json', manifestDocument(under)),
-      );
-    expect(await verify(manifest)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Proven: d /) });
-    expect((await verify(MANIFEST)).code).toBe(1);
+  it('alert their operator to a wrong answer', () => {
+    const alert = vi.fn();
+    new OprfStatusTracker(manifest, { log: { alert } } as never).onEvent({ type: 'wrong-answer', server: 3 });
+    expect(alert.mock.calls).toMatchObject([['error', 'OPRF answer wrong', { peer: 'd' }]]);
+  });
+
+  it('cannot be accused with a file of OPRF evidence', async () => {
+    const evidence = toHex(falseAnswerEvidence(first, 3, suite));
+    world.write('e.json', JSON.stringify({ format: 'concordat-tag-evidence', version: 1, evidence }));
+    world.write('m.json', manifestDocument(manifest));
+    const result = await concordat(world.path, 'verify', '--oprf-evidence', 'e.json', '--manifest', 'm.json');
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('protocol 9 has no evidence') });
   });
 });
 

@@ -16,7 +16,9 @@ import { equalBytes, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
+import { createConsortium as createLocalConsortium } from '../../../src/protocol/local/consortium.js';
 import { dryRunSecrets } from '../../../src/protocol/local/dry-run-secrets.js';
+import { Random } from '../../../src/protocol/local/random.js';
 import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import { type OprfEffect, runOprfJob } from '../../../src/protocol/oprf/effects.js';
 import { verifyOprfEvidence } from '../../../src/protocol/oprf/evidence.js';
@@ -27,6 +29,7 @@ import {
 } from '../../../src/protocol/oprf/messages.js';
 import { OprfServer } from '../../../src/protocol/oprf/server.js';
 import { verifyOprfTranscript } from '../../../src/protocol/oprf/transcript.js';
+import { falseAnswerEvidence } from '../../formats/forgeries.js';
 import { bytewise, CHEAP, coded, SIGNED, type Target } from './target.js';
 
 const filled = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -65,7 +68,29 @@ type OprfConsortium = ReturnType<typeof createConsortium>;
 /** Returns the targets for the OPRF and its DKG. A Byzantine bank signs the mutants, so that they pass the signature check. */
 export function oprfTargets(schema: Schema, suite: Suite): Target[] {
   const consortium = createConsortium(schema, suite);
-  return [...evaluationTargets(consortium, suite), ...dealing(consortium, suite)];
+  return [
+    ...evaluationTargets(consortium, suite),
+    evidenceTarget(schema, suite),
+    ...dealing(consortium, suite),
+  ];
+}
+
+/** Returns the target for OPRF evidence, which only protocol 8 has. */
+function evidenceTarget(schema: Schema, suite: Suite): Target {
+  const ids = [...'abcd'];
+  const oprf = { allowances: ids.map(() => 100) };
+  const terms = { name: 'oprf', ids, faults: 1, schema, oprf, protocol: 8 };
+  const consortium = createLocalConsortium({ ...terms, suite, random: new Random(1) });
+  return bytewise({
+    name: 'OPRF evidence',
+    weight: SIGNED,
+    samples: [0, 64].map((length) =>
+      falseAnswerEvidence(consortium, BYZANTINE, suite, new Uint8Array(length)),
+    ),
+    read: (bytes) => {
+      if (verifyOprfEvidence(consortium.manifest, bytes).server !== BYZANTINE) throw new Error('slander');
+    },
+  });
 }
 
 /** These effects, and those of the jobs among them. */
@@ -118,13 +143,12 @@ function evaluationTargets(
     );
     return {
       transcript: effects.find((effect) => effect.type === 'transcript')?.transcript,
-      evidence: effects.filter((effect) => effect.type === 'evidence'),
+      named: effects.filter((effect) => effect.type === 'wrong-answer'),
     };
   };
   const right = bodyOf(answers[BYZANTINE]!) as OprfMessageBody & { type: 'answer' };
   const transcript = hear(right).transcript!;
   const { oprfOutput } = verifyOprfTranscript(manifest, transcript);
-  const lies = [{ proof: new Uint8Array() }, { evaluated: manifest.oprf!.commitments[0]! }];
   const refusal = { ...right, type: 'refusal', reason: 'stale', sequence: 7 } as const;
   const inquiry = ask().inquiries[1]!.bytes;
   const balance = signOprfMessage(party(BYZANTINE), { ...right, type: 'balance', paid: 1 });
@@ -147,20 +171,10 @@ function evaluationTargets(
             const heard = hear(body);
             if (!equalBytes(verifyOprfTranscript(manifest, heard.transcript!).oprfOutput, oprfOutput))
               throw new Error('another OPRF output');
-            for (const { evidence } of heard.evidence)
-              if (verifyOprfEvidence(manifest, evidence, ristretto).server !== BYZANTINE)
-                throw new Error('slander');
+            if (heard.named.some(({ server }) => server !== BYZANTINE)) throw new Error('slander');
           }),
       },
     ),
-    bytewise({
-      name: 'OPRF evidence',
-      weight: SIGNED,
-      samples: lies.map((lie) => hear({ ...right, ...lie }).evidence[0]!.evidence),
-      read: (bytes) => {
-        if (verifyOprfEvidence(manifest, bytes, ristretto).server !== BYZANTINE) throw new Error('slander');
-      },
-    }),
     bytewise({
       name: 'OPRF transcript',
       weight: SIGNED,

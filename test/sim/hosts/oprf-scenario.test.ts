@@ -38,6 +38,8 @@ const alike = (banks: number, records: number) => datasetsOf(banks, records, (tr
 const each = (allowance: number, banks = 4) => ({ allowances: Array(banks).fill(allowance) });
 const DEFAULT_LIMITS = each(4);
 
+const named = (suspicions: readonly { bank: number }[]) => [...new Set(suspicions.map(({ bank }) => bank))];
+
 describe('OPRF outputs ahead of an epoch', () => {
   it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
     const datasets = (raised: bigint) =>
@@ -178,11 +180,7 @@ describe('OPRF outputs ahead of an epoch', () => {
         first,
       );
       const { oprf } = next.runEpoch();
-      expect([oprf!.got[0], [...oprf!.proven], next.checker.violations]).toEqual([
-        2 + asked,
-        [[1, 'wrong-evaluation']],
-        [],
-      ]);
+      expect([oprf!.got[0], named(oprf!.suspicions), next.checker.violations]).toEqual([2 + asked, [1], []]);
     },
   );
 });
@@ -273,16 +271,19 @@ describe('attacks on the OPRF', () => {
   });
 
   it.each([
-    ['wrong evaluation', ['wrong-evaluation']],
-    ['another key', ['wrong-evaluation']],
-    ['no proof', ['no-proof']],
+    ['wrong evaluation', [3]],
+    ['another key', [3]],
+    ['no proof', []],
     ['slow', []],
-    ['stingy', ['wrong-evaluation']],
+    ['stingy', [3]],
     ['refusal', []],
-  ] as const)('a bad server (%s) keeps no OPRF output from anybody, and is proven of %j', (lie, faults) => {
-    const { got, proven, violations } = rounds(4, 1, { name: lie, oprf: tellServerLies([lie]) });
-    expect([got, [...proven.values()], violations]).toEqual([[2, 2, 2, 2], faults, []]);
-  });
+  ] as const)(
+    'a bad server (%s) keeps no OPRF output from anybody, and the banks name %j',
+    (lie, servers) => {
+      const { got, suspicions, violations } = rounds(4, 1, { name: lie, oprf: tellServerLies([lie]) });
+      expect([got, named(suspicions), violations]).toEqual([[2, 2, 2, 2], servers, []]);
+    },
+  );
 
   it('a thief has requests answered again, and none charged', () => {
     const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 2, 2);
