@@ -1,13 +1,11 @@
-import type { BankReport, Report } from '../model/report.js';
+import type { BankReport, BankState, Report } from '../model/report.js';
 import {
   BYZANTINE_STATE_NOTE,
   evidenceOf,
   isAttacker,
-  type ShownState,
   STATE_MEANING,
   STATE_WORD,
   shortRoot,
-  shownState,
 } from '../text/bank-words.js';
 import { differingInWords, skippedInWords } from '../text/findings.js';
 import { counted } from '../text/numbers.js';
@@ -35,7 +33,7 @@ export function banksTable(
         ? html``
         : html`<br><span class="soft">Byzantine: <span class="word">${bank.adversary}</span></span>`;
     const keys = lost.get(bank.id) ?? 0;
-    const state = shownState(bank, keys);
+    const { state } = bank;
     const why = [
       evidence === '' ? meaningOf(state, keys) : `${meaningOf(state, keys)}: ${evidence}`,
       ...(keys === 0 ? [] : [differingInWords(keys)]),
@@ -71,7 +69,7 @@ export const byzantineNote = ({ perBank, protocol }: Report): Html =>
  * Explains a bank's state. A `divergent` bank that differs on some `keys` is described as
  * outvoted. Otherwise it gets the general text, since it may instead have computed another result.
  */
-const meaningOf = (state: ShownState, keys: number): string =>
+const meaningOf = (state: BankState, keys: number): string =>
   state === 'divergent' && keys > 0
     ? 'sealed the common result, but was outvoted on unusually many keys'
     : STATE_MEANING[state];

@@ -1,5 +1,5 @@
 import type { BankReport, KeyCounts, Report } from '../model/report.js';
-import { STATE_MARK, shownState } from '../text/bank-words.js';
+import { STATE_MARK } from '../text/bank-words.js';
 import { byteSize, comparedWith, counted, grouped, percent, ratio } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { stepOf } from './phases.js';
@@ -36,9 +36,7 @@ export const bankAxis = (
   banks: readonly BankReport[],
 ): { readonly names: readonly string[]; readonly marks: readonly string[] } => ({
   names: banks.map(({ id }) => id),
-  marks: banks
-    .map((bank) => shownState(bank, 0))
-    .map((state) => (state === 'agreed' ? '' : STATE_MARK[state])),
+  marks: banks.map(({ state }) => (state === 'agreed' ? '' : STATE_MARK[state])),
 });
 
 /** Returns the chart of keys by class, or null if no key was classified. */

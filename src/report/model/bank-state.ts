@@ -1,13 +1,13 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
-import type { ConflictTable } from '../../data/conflict/conflict.js';
+import type { ConflictRow, ConflictTable } from '../../data/conflict/conflict.js';
+import { knownRecord, type ReconcileRequest } from '../../data/outcome/request.js';
 import { mayAbstain } from '../../data/schema/field.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { BankState } from './report.js';
 
 /**
- * Returns the state of every bank after an epoch. A Byzantine bank's state is the one that the honest banks
- * can observe.
+ * Returns the state of every bank after an epoch.
  * @param faulty the banks against which there is evidence
  */
 export function bankStates(
@@ -17,10 +17,10 @@ export function bankStates(
 ): BankState[] {
   const reference = honest.map((bank) => record.sealed[bank]).find((sealed) => sealed?.table);
   const inputs = new Set(reference?.inputs ?? []);
-  const schema = record.requests.find((request) => request !== undefined)?.schema;
-  const isPartial = schema !== undefined && mayAbstain(schema);
+  const request = honest.map((bank) => record.requests[bank]).find(Boolean);
+  const isPartial = request !== undefined && mayAbstain(request.schema);
   const outliers = reference?.table
-    ? divergentInputs(reference.table, reference.inputs, isPartial)
+    ? divergentInputs(reference.table, reference.inputs, isPartial, request)
     : new Set<number>();
   return record.sealed.map((sealed, bank) => {
     if (faulty.has(bank)) return 'faulty';
@@ -29,21 +29,26 @@ export function bankStates(
     if (!sealed) return honest.includes(bank) || record.lateSenders.has(bank) ? 'behind' : 'silent';
     if (!sealed.outcome) return 'behind';
     const same = equalBytes(sealed.outcome.root, resultRootOf(sealed.seal));
-    return outliers.has(bank) || !same ? 'divergent' : 'agreed';
+    if (outliers.has(bank) || !same) return 'divergent';
+    if (honest.includes(bank)) return 'agreed';
+    const id = request?.banks[[...inputs].indexOf(bank)];
+    const isOutvoted = id && reference?.outcome?.breaks.some(({ dissenters }) => dissenters.includes(id));
+    return isOutvoted ? 'outvoted' : 'not-caught';
   });
 }
 
 /**
- * Returns the inputs whose version lost on unusually many settled keys. The threshold is the median count of
- * all inputs plus five times the median absolute deviation, taken as at least 2. Medians are used because a
- * minority of inputs cannot shift them far.
+ * Returns the inputs that stand out on unusually many keys: their version of a settled key lost, or their version of a
+ * disputed key is far from the others.
  * @param isPartial true if the schema treats some empty fields as abstentions; a version that differs from
  * the winner has then not necessarily lost
+ * @param request an honest bank's request, which has the opened records of the disputed keys
  */
 export function divergentInputs(
   table: ConflictTable,
   inputs: readonly number[],
   isPartial = false,
+  request?: ReconcileRequest,
 ): Set<number> {
   const lost = inputs.map(
     (_, i) =>
@@ -52,10 +57,34 @@ export function divergentInputs(
         return column[i] === 0 ? standing.voterCount === table.inputs : !isPartial || standing.winner === 0;
       }).length,
   );
-  const middle = median(lost);
-  const spread = median(lost.map((count) => Math.abs(count - middle)));
-  const bound = middle + 5 * Math.max(spread, 2);
-  return new Set(inputs.filter((_, i) => lost[i]! > bound));
+  for (const row of request?.table.rows ?? [])
+    if (row.classification.class === 'disputed') for (const i of farInputs(request!, row)) lost[i]!++;
+  const { high } = usualRange(lost);
+  return new Set(inputs.filter((_, i) => lost[i]! > high));
+}
+
+/**
+ * Returns the columns of the inputs whose opened record has a number far from those of the others. To differ from the
+ * result says nothing here, because nearly every bank differs from a median.
+ */
+function farInputs(request: ReconcileRequest, row: ConflictRow): Set<number> {
+  const records = row.column.map((_, i) => knownRecord(request, row, i)?.values ?? []);
+  const far = request.schema.fields.flatMap((_, f) => {
+    const numbers = records.map((values) => (typeof values[f] === 'bigint' ? Number(values[f]) : null));
+    const { low, high } = usualRange(numbers.filter((value) => value !== null));
+    return numbers.flatMap((value, i) => (value !== null && (value < low || value > high) ? i : []));
+  });
+  return new Set(far);
+}
+
+/**
+ * Returns the range within five times the median absolute deviation, taken as at least 2, of the median. Medians are
+ * used because a minority cannot shift them far.
+ */
+function usualRange(values: readonly number[]): { low: number; high: number } {
+  const middle = median(values);
+  const reach = 5 * Math.max(2, median(values.map((value) => Math.abs(value - middle))));
+  return { low: middle - reach, high: middle + reach };
 }
 
 function median(values: readonly number[]): number {

@@ -7,7 +7,7 @@ import type { ResolutionSummary } from '../../protocol/seal/seal.js';
 import type { OprfReport } from './oprf-report.js';
 import type { ProofReport } from './proofs-report.js';
 
-/** The state of a bank after an epoch, as the honest banks see it. */
+/** The state of a bank after an epoch. */
 export type BankState = BankReport['state'];
 
 /**
@@ -25,16 +25,18 @@ export interface BankReport {
   /** The adversary's description of what it does. Null if no adversary controlled the bank, or if it has no description. */
   readonly attack: string | null;
   /**
-   * The bank's state, as the honest banks see it. Only `faulty` is an accusation. They cannot tell a few false records from
-   * mistakes, so `agreed` does not mean that the bank behaved: read it together with `honest`.
+   * The bank's final state. Only `faulty` is an accusation. Banks cannot tell a few false records from mistakes, so
+   * `agreed` does not prove that a real file is true. A bank that an adversary controlled is never `agreed`.
    *
    * - `agreed`: it sealed the common result.
+   * - `outvoted`: an adversary controlled it, and the result overrules some of its records.
+   * - `not-caught`: an adversary controlled it, and no other state applies.
    * - `divergent`: it sealed, but differs on unusually many keys or computed a different result.
    * - `behind`: it sent messages, but did not seal in time.
    * - `silent`: it sent nothing, or stopped before the inputs were agreed.
    * - `faulty`: evidence proves that it broke the protocol.
    */
-  readonly state: 'agreed' | 'silent' | 'divergent' | 'faulty' | 'behind';
+  readonly state: 'agreed' | 'outvoted' | 'not-caught' | 'silent' | 'divergent' | 'faulty' | 'behind';
   /** The evidence that an honest bank holds against this one. `verified` is true if this run verified it again. */
   readonly evidence: readonly { readonly kind: string; readonly verified: boolean }[];
   /** The number of distinct records that the bank sent in a form that another bank can read. */
@@ -146,8 +148,9 @@ export interface EpochReport {
   /** The keys of the union by class. */
   readonly keys: KeyCounts;
   /**
-   * The number of keys on which the reconcile function ran at one honest bank. A disputed key does not reach it if its
-   * records stay closed, or if the banks agree that it does not exist. It is 0 if no honest bank has the result, and for naive broadcast.
+   * The number of keys on which the schema's rules ran at one honest bank, or the reconcile function if `resolution` is
+   * present. A disputed key reaches neither if its records stay closed, or if the banks agree that it does not exist.
+   * It is 0 if no honest bank has the result, and for naive broadcast.
    */
   readonly reconcileCalls: number;
   /**

@@ -8,11 +8,9 @@ import {
   evidenceOf,
   excessInWords,
   isAttacker,
-  type ShownState,
   STATE_MARK,
   STATE_WORD,
   shortRoot,
-  shownState,
   suspicionInWords,
   toleranceInWords,
 } from '../text/bank-words.js';
@@ -155,10 +153,10 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
 
 /** A column of the table of banks, between the name and the remarks. */
 interface BankColumn extends Column {
-  readonly cell: (bank: BankReport, state: ShownState, paint: Paint) => Cell;
+  readonly cell: (bank: BankReport, paint: Paint) => Cell;
 }
 
-function stateCell(_: BankReport, state: ShownState, paint: Paint): Cell {
+function stateCell({ state }: BankReport, paint: Paint): Cell {
   const colour =
     { agreed: paint.green, faulty: paint.red, silent: paint.dim }[state as string] ?? paint.yellow;
   return { text: `${STATE_MARK[state]} ${STATE_WORD[state]}`, paint: colour };
@@ -180,7 +178,7 @@ const COLUMNS: Readonly<Record<DryRunCommand, readonly BankColumn[]>> = {
 
 /** Returns true if a bank attacked, did not simply agree, or had rows left out. */
 const isNotable = (bank: BankReport, { skippedByBank }: Findings): boolean =>
-  bank.state !== 'agreed' || isAttacker(bank) || skippedByBank?.has(bank.id) === true;
+  bank.state !== 'agreed' || skippedByBank?.has(bank.id) === true;
 
 function bankTable(
   perBank: readonly BankReport[],
@@ -201,7 +199,7 @@ function bankTable(
     ];
     return [
       { text: truncated(printable(bank.id), MAX_NAME) },
-      ...middle.map(({ cell }) => cell(bank, shownState(bank, keys), paint)),
+      ...middle.map(({ cell }) => cell(bank, paint)),
       { text: remarks.filter((remark) => remark !== '').join('; ') },
     ];
   });

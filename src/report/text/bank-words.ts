@@ -6,24 +6,12 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankReport, BankState, DifferenceReport, Report, SuspicionReport } from '../model/report.js';
 import { counted, grouped } from './numbers.js';
 
-/** The state of a bank as it is displayed. A known attacker is never displayed as `agreed`. */
-export type ShownState = BankState | 'outvoted' | 'not-caught';
-
 /** Returns true if an adversary is known to have controlled the bank. A node never knows that. */
 export const isAttacker = ({ adversary = null }: Partial<Pick<BankReport, 'adversary'>>): boolean =>
   adversary !== null;
 
-/**
- * Returns the state to display for a bank.
- * @param differingKeys the number of keys on which the bank differs from the result
- */
-export function shownState(bank: Pick<BankReport, 'state' | 'adversary'>, differingKeys: number): ShownState {
-  if (bank.state !== 'agreed' || !isAttacker(bank)) return bank.state;
-  return differingKeys > 0 ? 'outvoted' : 'not-caught';
-}
-
 /** The meaning of each state of a bank, for a reader who does not know the protocol. */
-export const STATE_MEANING: Readonly<Record<ShownState, string>> = {
+export const STATE_MEANING: Readonly<Record<BankState, string>> = {
   agreed: 'sealed the common result',
   outvoted: 'attacked, and the result overrules some of its records',
   'not-caught': 'ran an attack strategy, but the honest banks have no proof against it',
@@ -37,7 +25,7 @@ export const STATE_MEANING: Readonly<Record<ShownState, string>> = {
  * The displayed name of each state. `divergent` is shown as "differs much", because breaks have a state of
  * that name too.
  */
-export const STATE_WORD: Readonly<Record<ShownState, string>> = {
+export const STATE_WORD: Readonly<Record<BankState, string>> = {
   agreed: 'agreed',
   outvoted: 'outvoted',
   'not-caught': 'not caught',
@@ -48,7 +36,7 @@ export const STATE_WORD: Readonly<Record<ShownState, string>> = {
 };
 
 /** The one-character mark of each state. */
-export const STATE_MARK: Readonly<Record<ShownState, string>> = {
+export const STATE_MARK: Readonly<Record<BankState, string>> = {
   agreed: '=',
   outvoted: '!',
   'not-caught': '!',

@@ -3,7 +3,7 @@
 // its attackers, whereas a node knows only what a seal proves.
 import { quotedName } from '../../data/resolve/bank-names.js';
 import type { BankReport, Report } from '../model/report.js';
-import { evidenceOf, excessInWords, isAttacker, STATE_WORD, shownState } from './bank-words.js';
+import { evidenceOf, excessInWords, isAttacker, STATE_WORD } from './bank-words.js';
 import { differingKeysByBank, type Findings, fewNames, isSound, MAX_NAMED_BANKS } from './findings.js';
 import { byteSize, comparedWith, counted, grouped } from './numbers.js';
 
@@ -96,34 +96,16 @@ function attackAnswer(report: Report, findings: Findings, command: DryRunCommand
     const first = group[0]!;
     const who = names.length === 1 ? 'Strategy' : `${fewNames(group.map(({ id }) => id))}, strategy`;
     const how = first.attack === null ? '' : `: ${first.attack}`;
-    const fate = group.length === 1 ? fateOf(first, differing.get(first.id) ?? 0) : fatesOf(group, differing);
+    const fate = group.length === 1 ? fateOf(first, differing.get(first.id) ?? 0) : fatesOf(group);
     return `${who} “${strategy}”${how}. ${fate}.`;
   });
-  if (command === 'simulate') details.push(...unusedStrategiesInWords(report));
   const headline = `${subjectOf(names, report.banks)} ${names.length === 1 ? 'was an attacker' : 'were attackers'}`;
   return { topic: 'Attack', headline, tone: 'bad', details };
-}
-
-/** Returns the strategies that `simulate --adversary` named, in order. */
-function namedStrategies({ parameters }: Report): string[] {
-  const { adversaries = 'none' } = parameters;
-  return adversaries === 'none' ? [] : String(adversaries).split(',');
-}
-
-/** Names the strategies that no bank ran, so that a reader does not take them as withstood. */
-function unusedStrategiesInWords(report: Report): string[] {
-  const unused = new Set(namedStrategies(report));
-  for (const { adversary } of report.perBank) if (adversary !== null) unused.delete(adversary);
-  if (unused.size === 0) return [];
-  const names = [...unused].map((name) => `“${name}”`).join(' or ');
-  return [`No bank ran ${names}, because each Byzantine bank runs one strategy. Add banks with -n.`];
 }
 
 /** Names the options that add an attacker to a dry run that has none. */
 function howToAttack(report: Report, command: DryRunCommand): string {
   if (command === 'reconcile') return 'Add one with --adversary BANK=falsify.';
-  if (namedStrategies(report).length > 0)
-    return '--adversary had no effect, because the number of Byzantine banks is 0. Set it with -f or --actual-faults.';
   if (report.faults === 0) return 'These banks tolerate none. Add one with -n 4 -f 1 --adversary falsify.';
   if (report.faults === 1) return 'Add one with --adversary falsify.';
   return 'Add attackers with --adversary falsify,equivocate.';
@@ -132,17 +114,16 @@ function howToAttack(report: Report, command: DryRunCommand): string {
 /** Describes what became of an attacker that differs from the result on `keys` keys. */
 function fateOf(bank: BankReport, keys: number): string {
   if (bank.state === 'faulty') return `It is proven faulty: it ${evidenceOf(bank)}`;
-  const state = shownState(bank, keys);
-  if (state === 'outvoted') return `It was outvoted on ${counted(keys, 'key')}`;
-  const outvoted = keys > 0 ? `: it was outvoted on ${counted(keys, 'key')}` : '';
+  const outvoted = `was outvoted on ${counted(keys, 'key')}`;
+  const fate = `Its final state is “${STATE_WORD[bank.state]}”`;
+  if (keys > 0) return bank.state === 'outvoted' ? `It ${outvoted}` : `${fate}: it ${outvoted}`;
   // A strategy for leaders does nothing in a dry run in which its bank never leads.
-  const reason = state === 'not-caught' ? ': it left no proof, or had no chance to attack' : outvoted;
-  return `Its final state is “${STATE_WORD[state]}”${reason}`;
+  return bank.state === 'not-caught' ? `${fate}: it left no proof, or had no chance to attack` : fate;
 }
 
 /** Counts the final states of several attackers, and names the banks in each state if the states differ. */
-function fatesOf(group: readonly BankReport[], differing: ReadonlyMap<string, number>): string {
-  const words = group.map((bank) => STATE_WORD[shownState(bank, differing.get(bank.id) ?? 0)]);
+function fatesOf(group: readonly BankReport[]): string {
+  const words = group.map(({ state }) => STATE_WORD[state]);
   const counts = [...new Set(words)].map((word) => {
     const names = group.filter((_, i) => words[i] === word).map(({ id }) => id);
     return `${grouped(names.length)} × “${word}”${names.length < group.length ? ` (${fewNames(names)})` : ''}`;
@@ -167,7 +148,7 @@ function agreementAnswer(report: Report, command: DryRunCommand): Answer {
       tone: 'bad',
       details: ['Do not use this result: a guarantee did not hold.'],
     };
-  const details = [[ROOT_MEANING, ...reconcileCallsInWords(report, command)].join(' ')];
+  const details = [[ROOT_MEANING, ...disputesInWords(report, command)].join(' ')];
   if (excessInWords(report) !== null)
     return { ...answer, headline: `${headline}, but nothing guarantees it`, tone: 'odd', details };
   return { ...answer, tone: holders === honest.length ? 'good' : 'odd', details };
@@ -187,18 +168,20 @@ function disagreementOf(honest: readonly BankReport[], noun: string): string {
   return `Only ${grouped(roots.length)} of ${counted(honest.length, noun)} reached a result`;
 }
 
-/** Says on how many keys the reconcile function ran. Naive broadcast does not call it. */
-function reconcileCallsInWords({ protocol, reconcileCalls, keys }: Report, command: DryRunCommand): string[] {
+/** Says on how many keys the reconcile function ran, or else the schema's rules. Naive broadcast has neither. */
+function disputesInWords(report: Report, command: DryRunCommand): string[] {
+  const { protocol, reconcileCalls, resolution, keys } = report;
   if (protocol === 'naive') return [];
-  const ran = `The reconcile function ran on ${counted(reconcileCalls, 'key')}`;
   if (reconcileCalls > 0) {
+    const decider = resolution ? 'The reconcile function' : 'The schema’s rules';
+    const ran = `${decider} ran on ${counted(reconcileCalls, 'key')} without a clear majority.`;
     const skipped = keys.disputed - reconcileCalls;
-    const rest = `Another ${grouped(skipped)} did not reach it: they were voted out or not disclosed.`;
-    return [`${ran} without a clear majority.`, ...(skipped > 0 ? [rest] : [])];
+    return skipped > 0
+      ? [ran, `Another ${counted(skipped, 'was', 'were')} voted out or not disclosed.`]
+      : [ran];
   }
-  if (keys.disputed > 0) return [`${ran}, because no disputed record was opened.`];
-  const hint = command === 'simulate' ? ['Add disputes with --disputed SHARE.'] : [];
-  return [`${ran}, because none was disputed.`, ...hint];
+  if (keys.disputed > 0) return ['Every disputed key was voted out or not disclosed.'];
+  return ['No key was disputed.', ...(command === 'simulate' ? ['Add disputes with --disputed SHARE.'] : [])];
 }
 
 /** Compares the bytes with naive broadcast. A dry run that failed achieved nothing, so it is not compared. */

@@ -24,7 +24,7 @@ export function sampleBank(id: string, changes: Partial<BankReport> = {}): BankR
     honest: true,
     adversary: null,
     attack: null,
-    state: 'agreed',
+    state: changes.adversary ? 'not-caught' : 'agreed',
     evidence: [],
     disclosed: 3,
     resultRoot: 'ab'.repeat(32),

@@ -4,8 +4,11 @@ import {
   type ConflictTable,
   type Holdings,
 } from '../../../src/data/conflict/conflict.js';
+import { defineSchema } from '../../../src/index.js';
 import type { EpochRecord } from '../../../src/protocol/local/epoch-record.js';
 import { bankStates, divergentInputs } from '../../../src/report/model/bank-state.js';
+import { defineAdversary, simulate } from '../../../src/sim/index.js';
+import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
 
 const RULE = { faults: 1, absence: 'vote' } as const;
 const digest = (n: number): Uint8Array => new Uint8Array(16).fill(n);
@@ -130,4 +133,52 @@ describe('the state of a bank', () => {
       'silent',
     ]);
   });
+});
+
+describe('a bank that falsified every balance, while the others differ by cents,', () => {
+  const schema = defineSchema({
+    name: 'accounts',
+    version: 1,
+    absence: 'vote',
+    key: ['id'],
+    fields: { id: { type: 'integer' }, balance: { type: 'decimal', scale: 2, resolve: 'median' } },
+  });
+
+  async function statesOf(honest: number, length: number, lie: string, adversaries = {}) {
+    const rows = (balance: (id: number) => string) =>
+      Array.from({ length }, (_, id) => ({ id, balance: balance(id) }));
+    const copies = Array.from({ length: honest }, (_, i) => [
+      `bank-${i}`,
+      rows((id) => `100.0${(id + i) % honest}`),
+    ]);
+    const datasets = { ...Object.fromEntries(copies), west: rows(() => lie) };
+    const { report } = await simulate({ schema, datasets, adversaries, seed: 1 });
+    return report.perBank.map(({ state }) => state);
+  }
+
+  it.each([
+    [3, '99999999'],
+    [6, '0'],
+  ])('is divergent beside %i others, although it is not a known attacker', async (honest, lie) => {
+    expect(await statesOf(honest, 12, lie)).toEqual([...Array(honest).fill('agreed'), 'divergent']);
+  });
+
+  it('is outvoted as a known attacker, however small the table is', async () => {
+    const west = defineAdversary({ name: 'own-file', records: (dataset) => dataset });
+    expect(await statesOf(3, 1, '99999999', { west })).toEqual(['agreed', 'agreed', 'agreed', 'outvoted']);
+  });
+});
+
+it.each([
+  ['concordat', 'replay'],
+  ['naive', 'falsify'],
+] as const)('under %s, an attacker that runs %s is not caught', async (protocol, strategy) => {
+  const { perBank } = await simulationReport({
+    protocol,
+    banks: 4,
+    records: 10,
+    divergence: 0,
+    adversaries: [strategy],
+  });
+  expect(perBank.find(({ honest }) => !honest)!.state).toBe('not-caught');
 });

@@ -26,7 +26,7 @@ describe('a report opens with the attacker, the root and the bytes', () => {
     const naive = { messages: 12, bytes: 4 * 567_890, compressedBytes: null };
     const lines = summarise(attacked({ naive }), 't', plain, found({ differences: mostly }));
     expect(lines.join('\n')).toMatch(
-      /b was an attacker.*alters its records.*outvoted on 40\s+keys.*All 3 honest banks hold the same root\s+(ab){32}.*4\.0× less.*Rows.*Next.*Keys/s,
+      /b was an attacker.*alters its records.*outvoted\s+on\s+40\s+keys.*All 3 honest banks hold the same root\s+(ab){32}.*4\.0× less.*Rows.*Next.*Keys/s,
     );
     const bars = lines.flatMap((line) => /^ +(?:Concordat|Naive broadcast) .*B (.+)$/.exec(line)?.[1] ?? []);
     expect(bars).toEqual([`${'█'.repeat(10)}▎`, '█'.repeat(41)]);
@@ -60,13 +60,6 @@ describe('the answer on the attack', () => {
     expect(attack!.details).toEqual([expect.stringContaining(options)]);
   });
 
-  it('names the strategies that were asked for, but that no bank ran', () => {
-    const detailsOf = (adversaries: string) =>
-      overviewOfDryRun(attacked({ parameters: { adversaries } }), found(), 'simulate')[0]!.details.join(' ');
-    expect(detailsOf('falsify,equivocate,silent')).toContain('No bank ran “equivocate” or “silent”');
-    expect(detailsOf('falsify')).not.toContain('No bank ran');
-  });
-
   it('does not claim that a bank which left no trace had its chance to attack', () => {
     const [attack] = overviewOfDryRun(attacked(), found(), 'simulate');
     expect(attack!.details).toEqual([expect.stringContaining('or had no chance to attack')]);
@@ -74,7 +67,7 @@ describe('the answer on the attack', () => {
 
   it('groups many attackers by strategy, and the table still lists each', () => {
     const perBank = Array.from({ length: 100 }, (_, i) =>
-      sampleBank(`bank-${i}`, i < 33 ? { adversary: 'crash', state: i < 30 ? 'silent' : 'agreed' } : {}),
+      sampleBank(`bank-${i}`, i < 33 ? { adversary: 'crash', state: i < 30 ? 'silent' : 'not-caught' } : {}),
     );
     const run = report({ banks: 100, faults: 33, perBank });
     expect(answersOf(run).attack).toMatchObject({
@@ -120,11 +113,20 @@ describe('the answer on agreement', () => {
     expect(answersOf(report({ perBank })).agreement.headline).toBe('2 of 3 honest banks hold this root');
   });
 
-  it('accounts for the disputed keys that did not reach the reconcile function', () => {
+  it('accounts for the disputed keys that did not reach the schema’s rules', () => {
     const detailsOf = (disputed: number) =>
       answersOf(report({ reconcileCalls: 47, keys: counts({ disputed }) })).agreement.details.join(' ');
-    expect(detailsOf(56)).toMatch(/ran on 47 keys.*Another 9 did not reach it/);
+    expect(detailsOf(56)).toMatch(/The schema’s rules ran on 47 keys.*Another 9 were voted out/);
     expect(detailsOf(47)).not.toContain('Another');
+  });
+
+  it.each([
+    [0, 0],
+    [3, 0],
+    [3, 3],
+  ])('names no reconcile function if there is none (%i disputed, %i opened)', (disputed, reconcileCalls) => {
+    const { agreement } = answersOf(report({ reconcileCalls, keys: counts({ disputed }) }));
+    expect(agreement.details.join(' ')).not.toContain('function');
   });
 
   it('warns after a violation', () => {
@@ -174,14 +176,16 @@ it('the count of reconcile calls is the number of keys that a custom function se
   expect(run.reconcileCalls).toBeGreaterThan(0);
   expect(run.reconcileCalls).toBeLessThan(run.keys.disputed);
   expect(calls).toBe(run.reconcileCalls);
+  expect(answersOf(run).agreement.details.join(' ')).toContain(`The reconcile function ran on ${calls} keys`);
 });
 
 describe('a known attacker', () => {
-  it('is not shown as agreed on the page', () => {
-    const rowOfAttacker = (changes: object) =>
-      /<tr><td><b>b<\/b><br>.*?<\/tr>/.exec(page(attacked(), changes))![0];
-    expect(rowOfAttacker({ differences: mostly })).toContain('<b>outvoted</b>');
-    expect(rowOfAttacker({})).toContain('<b>not caught</b>');
+  it.each([
+    ['outvoted', 'outvoted'],
+    ['not-caught', 'not caught'],
+  ] as const)('is shown as %s on the page', (state, word) => {
+    const run = attacked({ perBank: withAttacker.with(1, { ...falsifier, state }) });
+    expect(/<tr><td><b>b<\/b><br>.*?<\/tr>/.exec(page(run))![0]).toContain(`<b>${word}</b>`);
   });
 
   it('is asked for nothing', () => {

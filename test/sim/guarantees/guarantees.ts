@@ -64,8 +64,10 @@ function expectAttacker(attacker: Attacker, seen: ObservedSimulation, state: Ban
   const provable = PROVABLE[adversary];
   for (const name of names) expect(provable?.kinds ?? [], `${bank}, ${adversary}`).toContain(name);
   if (provable?.must(attacker, seen)) expect(names, `${bank}, ${adversary}`).toHaveLength(1);
+  // Only the simulator knows these two states. To the honest banks, such a bank has agreed.
+  const observed = state === 'outvoted' || state === 'not-caught' ? 'agreed' : state;
   if (names.length > 0) expect(state).toBe('faulty');
-  else expect(STATES[adversary] ?? ['agreed'], `${bank}, ${adversary}`).toContain(state);
+  else expect(STATES[adversary] ?? ['agreed'], `${bank}, ${adversary}`).toContain(observed);
 }
 
 type Place = Omit<Cell, 'mix'>;
