@@ -1,7 +1,7 @@
 import { type SweepResult, type SweepRow, sweepResult } from '../../src/report/model/sweep.js';
 
 /** The settings of the made-up sweeps. */
-export const SETTINGS = { seed: 1, churn: 0.01 };
+export const SETTINGS = { seed: 1, churn: 0.01, network: 'synchronous' };
 
 /** Returns a made-up row in which the protocol always sends 10 kB for each bank. */
 export function sampleRow(banks: number, records: number, changes: Partial<SweepRow> = {}): SweepRow {

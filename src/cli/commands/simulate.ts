@@ -9,7 +9,6 @@ import { summarise } from '../../report/terminal/summary.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label, widthOf, wrapped } from '../../report/text/layout.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
-import { MAX_LATENCY_MS, NETWORK_PRESETS, type NetworkPreset } from '../../sim/network/presets.js';
 import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
 import { runConsortium } from '../../sim/simulate/measured-consortium.js';
 import { naiveReport } from '../../sim/simulate/naive-report.js';
@@ -19,13 +18,10 @@ import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } 
 import { choice, commandLine, decimalNumber, names, PROTOCOLS, wholeNumber } from '../options.js';
 import { type JsonFlag, printJson, stdoutPaint } from '../output.js';
 import { progressOn } from '../progress.js';
+import { addNetworkOptions, type ScenarioFlags, withLibraryNames } from '../scenario-flags.js';
 
-interface SimulateFlags extends DryRunFlags, GeneratedOptions, JsonFlag {
-  readonly adversary?: readonly string[];
+interface SimulateFlags extends DryRunFlags, GeneratedOptions, ScenarioFlags, JsonFlag {
   readonly listAdversaries?: boolean;
-
-  readonly network: NetworkPreset;
-  readonly latency?: number;
   readonly protocol: (typeof PROTOCOLS)[number];
   readonly report?: string;
   readonly breaks?: string;
@@ -61,14 +57,8 @@ export function define(command: Command): void {
     )
     .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
     .option('--epochs <n>', 'number of consecutive epochs', wholeNumber(1), 1)
-    .option('--change <share>', 'share of records that change between epochs (default: all are new)', share)
-    .addOption(choice('--network <name>', 'network model', NETWORK_PRESETS).default('synchronous'))
-    .option(
-      '--latency <ms>',
-      'longest one-way latency (default: the network’s)',
-      wholeNumber(0, MAX_LATENCY_MS),
-    );
-  addDryRunOptions(command)
+    .option('--change <share>', 'share of records that change between epochs (default: all are new)', share);
+  addDryRunOptions(addNetworkOptions(command))
     .addOption(choice('--protocol <name>', 'protocol to run', PROTOCOLS).default('concordat'))
     .option('--report <file.html>', 'write a page with plots')
     .option('--breaks <file.csv>', 'write all breaks, as `reconcile` does')
@@ -86,8 +76,7 @@ function listAdversaries({ json }: SimulateFlags): void {
 }
 
 async function run(flags: SimulateFlags): Promise<void> {
-  const { adversary, latency, report: pageFile, breaks: breaksFile, json, protocol, ...others } = flags;
-  const { verbose, ...libraryFlags } = others;
+  const { report: pageFile, breaks: breaksFile, json, protocol, verbose, ...others } = flags;
   if (breaksFile !== undefined && flags.protocol === 'naive')
     usageError('--breaks: naive broadcast reports no breaks');
   const files = [pageFile, breaksFile].filter((file) => file !== undefined);
@@ -95,12 +84,7 @@ async function run(flags: SimulateFlags): Promise<void> {
   if (files.length === 2 && resolve(files[0]!) === resolve(files[1]!))
     usageError('--report and --breaks name the same file');
   const progress = progressOn(process.stderr);
-  const options = {
-    ...libraryFlags,
-    ...(await dryRunOptionsOf(flags, progress.show)),
-    ...(adversary && { adversaries: adversary }),
-    ...(latency !== undefined && { latencyMs: latency }),
-  };
+  const options = { ...withLibraryNames(others), ...(await dryRunOptionsOf(flags, progress.show)) };
   const { report, details } = await planOnGeneratedData(options)
     .then(async (plan) => {
       if (protocol === 'naive') return { report: naiveReport(plan), details: null };
@@ -114,7 +98,7 @@ async function run(flags: SimulateFlags): Promise<void> {
     const defaults = {
       disputed: flags.disputed ?? 0,
       noise: flags.noise ?? 0,
-      latencyMs: latency ?? 'the network’s',
+      latencyMs: flags.latency ?? 'the network’s',
     };
     const page = reportPage({
       title: `Simulation of ${report.banks} banks`,

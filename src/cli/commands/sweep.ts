@@ -14,9 +14,13 @@ import { expectFile, writeFiles } from '../../system/output.js';
 import { commandLine, decimalNumber, oneOf, wholeNumber } from '../options.js';
 import { type JsonFlag, printPage, warn } from '../output.js';
 import { progressOn } from '../progress.js';
+import { addNetworkOptions, type ScenarioFlags, withLibraryNames } from '../scenario-flags.js';
 import { defaultThreads, measureInThreads } from '../sweep/threads.js';
 
-interface SweepFlags extends Omit<SweepOptions, 'onProgress'>, JsonFlag {
+interface SweepFlags
+  extends Omit<SweepOptions, 'onProgress' | 'adversaries' | 'network' | 'latencyMs'>,
+    ScenarioFlags,
+    JsonFlag {
   readonly threads?: number;
   readonly csv?: string;
   readonly report?: string;
@@ -63,7 +67,8 @@ export function define(command: Command): void {
       'share of records that change between epochs (default: 0.01)',
       decimalNumber(0, 1),
     )
-    .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1)
+    .option('--seed <n>', 'seed of the data, the keys, the network and the adversaries', wholeNumber(0), 1);
+  addNetworkOptions(command)
     .option(
       '--threads <n>',
       'runs at the same time (default: up to the number of cores)',
@@ -95,7 +100,7 @@ async function run({ threads, csv, report, json = false, ...options }: SweepFlag
   for (const path of paths) expectFile(path);
   if (paths.length === 2 && resolve(paths[0]!) === resolve(paths[1]!))
     usageError('--csv and --report name the same file');
-  const grid = planGrid(options);
+  const grid = planGrid(withLibraryNames(options));
   const progress = progressOn(process.stderr);
   const show = (done: number): void => progress.show(`${done} of ${grid.points.length} runs done`);
   show(0);

@@ -22,7 +22,7 @@ export interface SweepPoint {
   readonly profile: Profile;
   /** Whether the banks compute column statistics. */
   readonly statistics: StatisticsMode;
-  /** The strategy of the f Byzantine banks, or `none` if all banks are honest. */
+  /** The strategies of the f Byzantine banks, separated by commas, or `none` if all banks are honest. */
   readonly adversary: string;
 }
 
@@ -53,12 +53,12 @@ export interface SweepRow extends SweepPoint {
   readonly naiveCompressedBytes: number | null;
   /**
    * The bytes of naive broadcast if every bank sends only its rows that changed since the previous epoch, and the
-   * digests of its removed keys. Nothing is compressed. In the first epoch it equals `naiveBytes`.
+   * digests of its removed keys. Nothing is compressed or retransmitted. In the first epoch it equals `naiveBytes`.
    */
   readonly naiveChangesBytes: number;
   /**
    * The bytes with a trusted hub: every bank uploads its compressed dataset once, and the hub returns
-   * `lowerBoundBytes` of corrections. No signatures or digests are counted. Null in a runtime without brotli.
+   * `lowerBoundBytes` of corrections. No signatures, digests or retransmissions are counted. Null in a runtime without brotli.
    */
   readonly hubBytes: number | null;
   /** The encoded size of the records of the result that the banks lacked, and so had to receive. */
@@ -117,6 +117,8 @@ export interface SweepResult {
   readonly seed: number;
   /** The share of records that change from one epoch to the next. */
   readonly churn: number;
+  /** The name of the network of every run. */
+  readonly network: string;
   /**
    * One row for each point and epoch, sorted by profile, statistics and adversary as given, then by banks, records,
    * divergence, disputed and epoch. A run stops after an epoch without agreement.
@@ -137,7 +139,7 @@ export interface SweepResult {
 
 /** Returns the result for the rows of a grid, in the grid's order. */
 export function sweepResult(
-  { seed, churn }: Pick<SweepResult, 'seed' | 'churn'>,
+  { seed, churn, network }: Pick<SweepResult, 'seed' | 'churn' | 'network'>,
   rows: readonly SweepRow[],
 ): SweepResult {
   const totals = runTotals(rows);
@@ -148,6 +150,7 @@ export function sweepResult(
     version: 2,
     seed,
     churn,
+    network,
     rows,
     breakEvens,
     breakEvenEpochs: runsOf(rows).flatMap(breakEvenEpochsOf),

@@ -72,10 +72,10 @@ const AXIS_TITLES: Readonly<Record<Axis, string>> = {
 const MAX_PLOTS = 24;
 
 const DEFINITIONS = [
-  'Concordat: every message of every bank on a synchronous network, including signatures, but without transport headers.',
+  'Concordat: every message of every bank, including signatures and retransmissions, but without transport headers.',
   'Naive broadcast: every bank sends its whole dataset, and then a digest of its result, to every other bank. Nothing is signed.',
   'Compressed broadcast: the same, with each dataset compressed by brotli at quality 9.',
-  'Changed rows: naive broadcast in the first epoch. In later ones, every bank sends only its changed rows and the digests of its removed keys, uncompressed.',
+  'Changed rows: naive broadcast in the first epoch. In later ones, every bank sends only its changed rows and the digests of its removed keys, uncompressed. Here and for the hub, no message is lost.',
   'Trusted hub: every bank uploads its compressed dataset in each epoch, and the hub returns to each bank only the records that it lacks. The hub sees all data, and nobody can check it.',
   'Lower bound: the encoded size of the records of the result that the banks lacked. A logarithmic plot cannot show it where it is zero.',
   'Divergence: the share of keys on which one honest bank has an error.',

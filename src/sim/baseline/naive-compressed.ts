@@ -1,25 +1,24 @@
 import { type NodeZlib, nodeZlib } from '../../crypto/hashes/node-crypto.js';
-import { type NaiveOptions, runNaive } from './naive.js';
+import { type NaiveOptions, type NaiveResult, runNaive } from './naive.js';
 
 const QUALITY = 9;
 
 /**
- * Runs naive broadcast with every message of records compressed by brotli (RFC 7932) at quality 9, and
- * returns the bytes on the wire. The figure is measured, never estimated.
+ * Runs naive broadcast with every message of records compressed by brotli (RFC 7932) at quality 9.
  *
  * @returns null if the runtime has no brotli
  */
-export function compressedNaiveBytes(options: NaiveOptions): number | null {
+export function runCompressedNaive(options: NaiveOptions): NaiveResult | null {
   const zlib = nodeZlib();
   if (zlib === null) return null;
-  return runNaive({ ...options, pack: (message) => brotli(zlib, message) }).bytes;
+  return runNaive({ ...options, pack: (message) => brotli(zlib, message) });
 }
 
 /**
  * Compresses with the smallest window that holds the message. Setting up a larger window takes ten times as
  * long as compressing a small dataset.
  */
-export function brotli(zlib: NodeZlib, message: Uint8Array): Uint8Array {
+function brotli(zlib: NodeZlib, message: Uint8Array): Uint8Array {
   const { BROTLI_PARAM_QUALITY, BROTLI_PARAM_LGWIN } = zlib.constants;
   // A window has 2^bits − 16 bytes, for 10 to 24 bits.
   const bits = Math.min(24, Math.max(10, Math.ceil(Math.log2(message.length + 16))));

@@ -48,6 +48,8 @@ export interface NaiveResult {
   readonly records: readonly Entry[];
   readonly messages: number;
   readonly bytes: number;
+  /** The bytes with which every bank that is not silent would send its dataset only once, as to a hub. */
+  readonly uploadBytes: number;
   /** The most bytes that one bank sent and received together. */
   readonly maxPerBank: number;
   /** The traffic by message type (`records`, `digest`) and by bank. */
@@ -94,12 +96,14 @@ export function runNaive(options: NaiveOptions): NaiveResult {
   const digest = active[0]?.agreedDigest ?? null;
   const holdsDigest = ({ agreedDigest }: NaiveBank) => agreedDigest && equalBytes(agreedDigest, digest!);
   const agreed = end === 'quiet' && digest !== null && active.every(holdsDigest);
+  const uploads = datasets.flatMap((dataset, i) => (silent.has(i) ? [] : messages.recordMessages(dataset)));
   const { traffic } = world;
   return {
     agreed,
     digest: agreed ? digest : null,
     records: agreed ? active[0]!.records : [],
     ...traffic.total,
+    uploadBytes: uploads.reduce((sum, { length }) => sum + length, 0),
     maxPerBank: maxBytesPerBank(traffic),
     traffic,
     rounds: Math.max(0, ...nodes.map((_, i) => world.depthOf(i))),

@@ -6,6 +6,7 @@ import { choiceOption, expectKnownOptions, integerOption, optionError } from '..
 import { DRY_RUN_OPTIONS, type DryRunOptions, setUpDryRun } from '../../protocol/local/options.js';
 import { Random } from '../../protocol/local/random.js';
 import type { SimulationReport } from '../../report/model/report.js';
+import { counted } from '../../report/text/numbers.js';
 import { resolveAdversary } from '../adversaries/adversaries.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { generateEpochs, type TruthCache } from '../datasets/generate.js';
@@ -89,6 +90,7 @@ export async function planOnGeneratedData(
   );
   if (byzantine > 0 && named.length === 0)
     optionError('actualFaults', 'is above 0, but no adversary is named');
+  expectBankForEach(named, byzantine, banks);
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const shape = checkDataOptions(options, banks);
@@ -126,6 +128,16 @@ export async function planOnGeneratedData(
     },
     compress: booleanOption('compress', options.compress),
   };
+}
+
+/**
+ * Refuses strategies that no bank would run, because a reader would take them as withstood.
+ * @throws `OPTION_INVALID`
+ */
+export function expectBankForEach({ length }: readonly unknown[], byzantine: number, banks: number): void {
+  if (length <= byzantine) return;
+  const given = `names ${counted(length, 'strategy', 'strategies')} for ${counted(byzantine, 'Byzantine bank')} among ${banks}`;
+  optionError('adversaries', `${given}; each needs its own, and f = ${length} needs ${3 * length + 1} banks`);
 }
 
 /** Returns only the report of a simulation on generated data: of the protocol, or of naive broadcast alone. */

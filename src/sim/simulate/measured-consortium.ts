@@ -21,7 +21,7 @@ import { PROGRESS_EVERY } from '../../virtual/run-locally.js';
 import { SharedCall } from '../../virtual/shared-call.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
-import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
+import { runCompressedNaive } from '../baseline/naive-compressed.js';
 import type { Outage } from '../hosts/consortium-options.js';
 import { SimulatedConsortium } from '../hosts/simulated-consortium.js';
 import { lowerBounds, measureEpoch } from '../metrics/measure.js';
@@ -259,6 +259,21 @@ export async function runConsortium(options: SimulationPlan): Promise<FinishedSi
   return consortium.finish();
 }
 
+/** Returns the options of one naive broadcast of an epoch's records, in which the same banks are silent. */
+export function broadcastOf(
+  plan: SimulationPlan,
+  last: EpochRecord,
+  seed: number | Uint8Array,
+): NaiveOptions {
+  return {
+    datasets: last.datasets.map((dataset) => dataset.oprf?.plain ?? dataset),
+    faults: plan.faults,
+    network: plan.network,
+    random: new Random(seed).fork('naive'),
+    silent: [...last.datasets.keys()].filter((bank) => wasSilent(last, bank)),
+  };
+}
+
 /** Measures naive broadcast of the last epoch's records, and each bank's lower bound. */
 function measureBaseline(
   options: SimulationPlan,
@@ -267,16 +282,10 @@ function measureBaseline(
   seed: number | Uint8Array,
 ) {
   options.onProgress?.('measuring naive broadcast on the same data');
-  const broadcast = (): NaiveOptions => ({
-    datasets: last.datasets.map((dataset) => dataset.oprf?.plain ?? dataset),
-    faults: options.faults,
-    network: options.network,
-    random: new Random(seed).fork('naive'),
-    silent: [...last.datasets.keys()].filter((bank) => wasSilent(last, bank)),
-  });
-  const { messages, bytes, traffic } = runNaive(broadcast());
+  const { messages, bytes, traffic } = runNaive(broadcastOf(options, last, seed));
+  const compressed = options.compress ? runCompressedNaive(broadcastOf(options, last, seed)) : null;
   return {
-    naive: { messages, bytes, compressedBytes: options.compress ? compressedNaiveBytes(broadcast()) : null },
+    naive: { messages, bytes, compressedBytes: compressed?.bytes ?? null },
     perBank: bounds.map((lowerBoundBytes, bank) => ({
       naiveBytes: traffic.sent[bank]!.bytes + traffic.received[bank]!.bytes,
       lowerBoundBytes,

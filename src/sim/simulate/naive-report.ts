@@ -10,7 +10,7 @@ import type { SimulationReport } from '../../report/model/report.js';
 import { describeNetwork } from '../../virtual/network.js';
 import type { Adversary } from '../adversaries/adversary.js';
 import { type NaiveOptions, runNaive } from '../baseline/naive.js';
-import { compressedNaiveBytes } from '../baseline/naive-compressed.js';
+import { runCompressedNaive } from '../baseline/naive-compressed.js';
 import { accuracyOf } from '../metrics/measure.js';
 import type { SimulationPlan } from './measured-consortium.js';
 
@@ -51,7 +51,8 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       silent,
     });
     const result = runNaive(broadcast());
-    if (options.compress && epoch === epochs.length - 1) compressedBytes = compressedNaiveBytes(broadcast());
+    if (options.compress && epoch === epochs.length - 1)
+      compressedBytes = runCompressedNaive(broadcast())?.bytes ?? null;
     traffic = result.traffic;
     const total = new Set(datasets.flatMap(({ entries }) => entries.map(({ keyDigest }) => toHex(keyDigest))))
       .size;
@@ -88,6 +89,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
     };
   });
   const { epoch: _, ...last } = byEpoch[byEpoch.length - 1]!;
+  const honestState = last.agreement ? 'agreed' : 'behind';
   return {
     version: 2,
     protocol: 'naive',
@@ -107,7 +109,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       honest: !adversaries.has(bank),
       adversary: adversaries.get(bank)?.name ?? null,
       attack: attackOf(adversaries.get(bank)),
-      state: silent.includes(bank) ? 'silent' : last.agreement ? 'agreed' : 'behind',
+      state: silent.includes(bank) ? 'silent' : adversaries.has(bank) ? 'not-caught' : honestState,
       evidence: [],
       disclosed: disclosedBy[bank]!,
       resultRoot: silent.includes(bank) ? null : last.resultRoot || null,

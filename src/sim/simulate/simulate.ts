@@ -50,7 +50,10 @@ export interface ConsortiumSettings extends NetworkOptions {
  * @stable
  */
 export interface SimulateOptions extends GeneratedOptions, ConsortiumSettings {
-  /** The strategies of the Byzantine banks, assigned in turn. The seed chooses those banks. */
+  /**
+   * The strategies of the Byzantine banks, assigned in turn. The seed chooses those banks. Each bank runs one
+   * strategy, so more strategies than Byzantine banks are refused.
+   */
   readonly adversaries?: readonly (AdversaryName | Adversary)[];
   /** The function that decides disputed keys in place of the schema's rules. It is called once in each epoch. */
   readonly reconcileFunction?: ReconcileFunction<PaymentsSchema> | undefined;

@@ -13,15 +13,17 @@ import { choiceOption, expectKnownOptions, integerOption, optionError } from '..
 import type { SweepPoint } from '../../report/model/sweep.js';
 import { counted } from '../../report/text/numbers.js';
 import { type AdversaryName, resolveAdversary } from '../adversaries/adversaries.js';
+import type { Adversary } from '../adversaries/adversary.js';
 import { checkDataOptions, shareOption } from '../simulate/generate-datasets.js';
-import { booleanOption } from '../simulate/measured-consortium.js';
+import { expectBankForEach } from '../simulate/generated-plan.js';
+import { booleanOption, type NetworkOptions, networkOf } from '../simulate/measured-consortium.js';
 
 /**
- * The options of {@link sweep}. Every combination of the values in the lists is run.
+ * The options of {@link sweep}. Every combination of the values in the lists is run, all on the same network.
  * @category Simulating
  * @stable
  */
-export interface SweepOptions {
+export interface SweepOptions extends Omit<NetworkOptions, 'compress'> {
   /** The numbers of banks, each from 2 to 256; `[4, 7, 10]` by default. */
   readonly banks?: readonly number[];
   /** The numbers of records; `[10, 100, 1000]` by default. */
@@ -34,8 +36,16 @@ export interface SweepOptions {
   readonly profile?: readonly ('shared' | 'private')[];
   /** The settings of the column statistics. By default they are on under `shared`, and off under `private`. */
   readonly statistics?: readonly StatisticsMode[];
-  /** The strategies; `['none']` by default. Each gets runs of its own, in which f banks follow it. */
-  readonly adversary?: readonly (AdversaryName | 'none')[];
+  /**
+   * The attacks; `['none']` by default. Each gets runs of its own with f Byzantine banks. An attack is a built-in
+   * strategy, one of your own, or a list of strategies that are assigned in turn, as by `simulate`.
+   */
+  readonly adversaries?: readonly (
+    | 'none'
+    | AdversaryName
+    | Adversary
+    | readonly (AdversaryName | Adversary)[]
+  )[];
   /** The number of consecutive epochs in each run; 1 by default. */
   readonly epochs?: number;
   /**
@@ -52,10 +62,16 @@ export interface SweepOptions {
 }
 
 /** The settings that all runs of a sweep share. */
-export type PointSettings = Required<Pick<SweepOptions, 'seed' | 'epochs' | 'churn'>>;
+export interface PointSettings extends Required<Pick<SweepOptions, 'seed' | 'epochs' | 'churn'>> {
+  readonly networkOptions: NetworkOptions;
+  /** The strategies of each attack, by its name in a point. Built-in ones stay names, which a thread can receive. */
+  readonly attacks: ReadonlyMap<string, readonly (string | Adversary)[]>;
+}
 
 /** The validated points of a sweep, in the order of its rows. */
 export interface Grid extends PointSettings {
+  /** The name of the network. */
+  readonly network: string;
   readonly points: readonly SweepPoint[];
 }
 
@@ -66,7 +82,9 @@ const OPTIONS: Readonly<Record<keyof SweepOptions, true>> = {
   disputed: true,
   profile: true,
   statistics: true,
-  adversary: true,
+  adversaries: true,
+  network: true,
+  latencyMs: true,
   epochs: true,
   churn: true,
   seed: true,
@@ -81,20 +99,29 @@ const MAX_POINTS = 100_000;
 
 /**
  * Validates every point before any is run.
- * @throws `OPTION_INVALID`, `ADVERSARY_UNKNOWN`
+ * @throws `OPTION_INVALID`, `ADVERSARY_UNKNOWN`, `ADVERSARY_INVALID`
  */
 export function planGrid(options: SweepOptions): Grid {
   expectKnownOptions(options, OPTIONS);
   const seed = integerOption('seed', options.seed ?? 1, 0, Number.MAX_SAFE_INTEGER);
   const epochs = integerOption('epochs', options.epochs ?? 1, 1, 10_000);
   const churn = shareOption('churn', options.churn ?? 0.01);
-  const settings = { seed, epochs, churn };
+  const { network = 'synchronous', latencyMs } = options;
+  const networkOptions = { network, ...(latencyMs !== undefined && { latencyMs }) };
+  const attacks = listOption('adversaries', options.adversaries ?? (['none'] as const)).map((attack) => {
+    const strategies = attack === 'none' ? [] : [attack].flat();
+    return [strategies.map((each) => resolveAdversary(each).name).join() || 'none', strategies] as const;
+  });
+  const settings = { seed, epochs, churn, networkOptions, attacks: new Map(attacks) };
   if (options.onProgress !== undefined && typeof options.onProgress !== 'function')
     optionError('onProgress', 'is not a function');
   const lists = {
     profile: listOption('profile', options.profile ?? (['shared'] as const)),
     statistics: options.statistics === undefined ? [null] : listOption('statistics', options.statistics),
-    adversary: listOption('adversary', options.adversary ?? ['none']),
+    adversaries: listOption(
+      'adversaries',
+      attacks.map(([name]) => name),
+    ),
     banks: ascending(listOption('banks', options.banks ?? [4, 7, 10])),
     records: ascending(listOption('records', options.records ?? [10, 100, 1000])),
     divergence: ascending(listOption('divergence', options.divergence ?? [0.01])),
@@ -108,20 +135,20 @@ export function planGrid(options: SweepOptions): Grid {
   const points: SweepPoint[] = [];
   for (const profile of lists.profile)
     for (const statistics of lists.statistics.map((mode) => mode ?? defaultStatistics(profile)))
-      for (const adversary of lists.adversary)
+      for (const adversary of lists.adversaries)
         for (const banks of lists.banks)
           for (const records of lists.records)
             for (const divergence of lists.divergence)
               for (const disputed of lists.disputed)
                 points.push({ banks, records, divergence, disputed, profile, statistics, adversary });
-  for (const point of points) checkPoint(point);
+  for (const point of points) checkPoint(point, settings);
   const seconds = points.reduce((sum, point) => sum + estimatedSeconds(point, settings), 0);
   if (!booleanOption('force', options.force) && seconds > MAX_SECONDS)
     optionError(
       'force',
       `is needed for a grid this large: ${counted(count, 'run')} would take roughly ${roughly(seconds)} of processor time, and the limit is ${roughly(MAX_SECONDS)}`,
     );
-  return { points, ...settings };
+  return { points, network: networkOf(networkOptions, lists.banks[0]!).name, ...settings };
 }
 
 /**
@@ -141,21 +168,14 @@ export function estimatedSeconds(
   return epochs * (signatures + datasets + differences + disputes) + oprf + (epochs - 1) * changes;
 }
 
-function checkPoint(point: SweepPoint): void {
+function checkPoint(point: SweepPoint, { attacks }: PointSettings): void {
   const { banks, profile, adversary } = point;
   integerOption('banks', banks, 2, MAX_BANKS);
   checkDataOptions(point, banks);
   const fault = profileFault(choiceOption('profile', profile, PROFILES), maxFaults(banks));
   if (fault) optionError('profile', fault);
   choiceOption('statistics', point.statistics, STATISTICS_MODES);
-  if (adversary === 'none') return;
-  if (typeof adversary !== 'string') optionError('adversary', 'must list names of built-in strategies');
-  resolveAdversary(adversary);
-  if (maxFaults(banks) === 0)
-    optionError(
-      'adversary',
-      `${adversary} needs at least 4 banks, because ${banks} tolerate no Byzantine bank`,
-    );
+  expectBankForEach(attacks.get(adversary)!, maxFaults(banks), banks);
 }
 
 function listOption<T>(option: string, values: readonly T[]): readonly T[] {
@@ -164,7 +184,7 @@ function listOption<T>(option: string, values: readonly T[]): readonly T[] {
   const seen = new Set<T>();
   for (const value of values as readonly T[]) {
     if (value === undefined || value === null) optionError(option, `lists ${value}`);
-    if (seen.has(value)) optionError(option, `lists ${value} twice`);
+    if (typeof value !== 'object' && seen.has(value)) optionError(option, `lists ${value} twice`);
     seen.add(value);
   }
   return values;

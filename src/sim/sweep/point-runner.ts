@@ -1,31 +1,32 @@
 import type { BankKeys } from '../../protocol/local/consortium.js';
 import { wasSilent } from '../../protocol/local/epoch-record.js';
 import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
-import { BaselineCounter, ChangesCounter } from '../baseline/baseline-counter.js';
+import { ChangesCounter } from '../baseline/changes-counter.js';
+import { runNaive } from '../baseline/naive.js';
+import { runCompressedNaive } from '../baseline/naive-compressed.js';
 import { TruthCache } from '../datasets/generate.js';
 import { lowerBounds } from '../metrics/measure.js';
 import { planOnGeneratedData } from '../simulate/generated-plan.js';
-import { MeasuredConsortium } from '../simulate/measured-consortium.js';
+import { broadcastOf, MeasuredConsortium } from '../simulate/measured-consortium.js';
 import type { PointSettings } from './grid.js';
 
 /**
- * Measures points of a sweep, and keeps what the next point can use again: the banks' keys, the generated table and
- * its compressed size. None of them changes a figure, so a row does not depend on the points that were measured before it.
+ * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the generated table.
+ * Neither changes a figure, so a row does not depend on the points that were measured before it.
  */
 export class PointRunner {
   readonly #keys = new Map<string, BankKeys>();
   readonly #truths = new TruthCache();
-  readonly #baselines = new BaselineCounter();
 
   constructor(private readonly settings: PointSettings) {}
 
-  /** Runs the epochs of a point under the invariant checker, and counts the baselines on the same datasets. */
+  /** Runs the epochs of a point under the invariant checker, and the baselines on the same datasets and network. */
   async measure(point: SweepPoint): Promise<SweepRow[]> {
-    const { seed, epochs, churn } = this.settings;
+    const { seed, epochs, churn, networkOptions, attacks } = this.settings;
     const { adversary, ...options } = point;
-    const adversaries = adversary === 'none' ? [] : [adversary];
+    const adversaries = attacks.get(adversary)!;
     const plan = await planOnGeneratedData(
-      { ...options, adversaries, seed, epochs, change: churn },
+      { ...options, ...networkOptions, adversaries, seed, epochs, change: churn },
       this.#truths,
     );
     const consortium = new MeasuredConsortium({
@@ -33,7 +34,7 @@ export class PointRunner {
       baseline: false,
       keyCache: this.#keys,
       // Recomputing the result is expensive, so it is kept for runs under attack.
-      skipsRecomputation: adversary === 'none',
+      skipsRecomputation: adversaries.length === 0,
     });
     const changes = new ChangesCounter();
     const rows: SweepRow[] = [];
@@ -49,10 +50,8 @@ export class PointRunner {
       const sent = record.datasets.map((dataset, bank) =>
         wasSilent(record, bank) ? null : (dataset.oprf?.plain ?? dataset),
       );
-      const { naiveBytes, naiveCompressedBytes, uploadBytes } = this.#baselines.count(
-        sent.filter((dataset) => dataset !== null),
-        point.banks,
-      );
+      const naiveBytes = runNaive(broadcastOf(plan, record, seed)).bytes;
+      const compressed = runCompressedNaive(broadcastOf(plan, record, seed));
       rows.push({
         ...point,
         epoch: rows.length + 1,
@@ -63,9 +62,9 @@ export class PointRunner {
         rounds: report.rounds,
         oprfBytes: report.bytes.byStep.oprf ?? 0,
         naiveBytes,
-        naiveCompressedBytes,
+        naiveCompressedBytes: compressed?.bytes ?? null,
         naiveChangesBytes: changes.count(sent, naiveBytes),
-        hubBytes: uploadBytes === null ? null : uploadBytes + lowerBoundBytes,
+        hubBytes: compressed && compressed.uploadBytes + lowerBoundBytes,
         lowerBoundBytes,
       });
       earlierViolations = report.violations.length;

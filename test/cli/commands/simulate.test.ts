@@ -32,9 +32,12 @@ describe('simulate', () => {
     expect(stdout).toMatch(/“falsify”: alters 5% of its records.*It was outvoted on/s);
   });
 
-  it('says that no attacker ran if a strategy is named but no bank is Byzantine', async () => {
-    const { stdout } = await concordat(cwd, ...SMALL, '-f', '0', '--adversary', 'falsify');
-    expect(stdout).toMatch(/No attacker was simulated\s+--adversary had no effect.*--actual-faults/s);
+  it('refuses a strategy if no bank is Byzantine', async () => {
+    const { code, stderr } = await concordat(cwd, ...SMALL, '-f', '0', '--adversary', 'falsify');
+    expect([code, stderr]).toEqual([
+      2,
+      expect.stringContaining('--adversary names 1 strategy for 0 Byzantine'),
+    ]);
   });
 
   it('changes datasets between epochs, and tells the delays to the seal and the compressed baseline', async () => {

@@ -28,12 +28,20 @@ describe('concordat sweep', () => {
       'sweep',
       ...GRID,
       ...files,
+      ...'--adversary silent --network lossy --latency 20'.split(' '),
       '--threads',
       '2',
       '--json',
     );
     expect([code, stderr]).toEqual([0, '']);
-    const expected = await sweep({ banks: [4], records: [10, 100], divergence: [0, 0.1] });
+    const expected = await sweep({
+      banks: [4],
+      records: [10, 100],
+      divergence: [0, 0.1],
+      adversaries: ['silent'],
+      network: 'lossy',
+      latencyMs: 20,
+    });
     expect(JSON.parse(stdout)).toEqual(expected);
     const [head, first] = folder.text('rows.csv').split('\n');
     expect(head).toMatch(

@@ -2,7 +2,7 @@ import { brotliCompressSync, constants } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type NaiveOptions, runNaive } from '../../../src/sim/baseline/naive.js';
-import { compressedNaiveBytes } from '../../../src/sim/baseline/naive-compressed.js';
+import { runCompressedNaive } from '../../../src/sim/baseline/naive-compressed.js';
 import { NaiveMessages } from '../../../src/sim/baseline/naive-messages.js';
 import { generate } from '../../../src/sim/datasets/generate.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -31,13 +31,13 @@ describe('naive broadcast, compressed', () => {
       (sum, dataset) => sum + dataset.length - brotliCompressSync(dataset, { params }).length,
       0,
     );
-    expect(compressedNaiveBytes(broadcast({ silent: [0] }))).toBe(
+    expect(runCompressedNaive(broadcast({ silent: [0] }))?.bytes).toBe(
       runNaive(broadcast({ silent: [0] })).bytes - 3 * saved,
     );
   });
 
   it('has no figure on a host without brotli', () => {
     vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
-    expect(compressedNaiveBytes(broadcast())).toBeNull();
+    expect(runCompressedNaive(broadcast())).toBeNull();
   });
 });

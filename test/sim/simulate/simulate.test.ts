@@ -334,6 +334,16 @@ describe('options that make no sense', () => {
         });
     });
 
+  it.each([{ banks: 4 }, { banks: 3 }, { banks: 7, faults: 1 }, { banks: 7, actualFaults: 1 }])(
+    'more strategies than Byzantine banks are refused: %j',
+    async (options) => {
+      expect(await failure({ ...options, adversaries: ['falsify', 'equivocate'] })).toMatchObject({
+        code: 'OPTION_INVALID',
+        option: 'adversaries',
+      });
+    },
+  );
+
   it('actualFaults without an adversary is refused: nobody would know what these banks do', async () => {
     expect(await failure({ actualFaults: 1 })).toMatchObject({
       code: 'OPTION_INVALID',

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ChangesCounter } from '../../../src/sim/baseline/baseline-counter.js';
+import { ChangesCounter } from '../../../src/sim/baseline/changes-counter.js';
 import {
   type AdversaryName,
+  defineAdversary,
   generateDatasets,
+  networkPreset,
   type SweepOptions,
   simulate,
   sweep,
@@ -15,7 +17,7 @@ const UNCHANGED_BYTES = EMPTY_LIST_BYTES + 37;
 describe('sweep', () => {
   it.each<SweepOptions>([
     { banks: [4, 5], records: [40], divergence: [0, 0.2], seed: 3 },
-    { banks: [4], records: [30], disputed: [0.1], adversary: ['silent', 'falsify', 'equivocate'] },
+    { banks: [4], records: [30], disputed: [0.1], adversaries: ['silent', 'falsify', 'equivocate'] },
     { banks: [4], records: [5], divergence: [0.4], profile: ['private'], epochs: 2, churn: 0.4 },
     { banks: [4], records: [20], statistics: ['on', 'none'] },
   ])('has the figures of simulate at every point of %j', async (options) => {
@@ -48,6 +50,28 @@ describe('sweep', () => {
         lowerBoundBytes: report.lowerBoundBytes,
       });
     }
+  });
+
+  const mute = defineAdversary({ name: 'mute', attack: () => [] });
+
+  it.each([
+    { network: 'lossy', latencyMs: 20 },
+    { network: { ...networkPreset('lossy', { banks: 4 }), loss: 0.2 } },
+  ] as const)('takes the same adversaries and network as simulate (%#)', async (network) => {
+    const options = { ...network, adversaries: [mute] };
+    const { report } = await simulate({ ...options, banks: 4, records: 20, change: 0.01, compress: true });
+    const { bytes: naiveBytes, compressedBytes: naiveCompressedBytes } = report.naive;
+    expect(await sweep({ ...options, banks: [4], records: [20] })).toMatchObject({
+      network: 'lossy',
+      rows: [{ adversary: 'mute', bytes: report.bytes.total, naiveBytes, naiveCompressedBytes }],
+    });
+  });
+
+  it('runs a list of strategies together', async () => {
+    const adversaries = [mute, 'falsify'] as const;
+    const { report } = await simulate({ banks: 7, records: 20, change: 0.01, adversaries });
+    const { rows } = await sweep({ banks: [7], records: [20], adversaries: [adversaries] });
+    expect(rows).toMatchObject([{ adversary: 'mute,falsify', bytes: report.bytes.total }]);
   });
 
   it.each([0, 1])('counts a broadcast of changed rows at a churn of %i', async (churn) => {

@@ -35,6 +35,7 @@ describe('a link', () => {
     'seed=-1',
     'records=2001',
     'byzantine=4',
+    'byzantine=1&second=silent',
     'banks=4&banks=5',
     '__proto__=1',
     'strategy=constructor',

@@ -78,6 +78,8 @@ export function readScenario(fragment: string, offered: (choice: Choice) => read
   }
   const scenario = { ...DEFAULT_SCENARIO, ...given };
   if (scenario.byzantine >= scenario.banks) refuse('at least one bank must be honest');
+  if (scenario.byzantine === 1 && scenario.second !== 'same')
+    refuse('a second strategy needs a second Byzantine bank');
   return scenario;
 }
 

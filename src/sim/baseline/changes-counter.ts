@@ -1,0 +1,39 @@
+import type { Dataset } from '../../data/records/dataset.js';
+import { matchRecords } from '../datasets/share-records.js';
+import { NaiveMessages } from './naive-messages.js';
+
+/**
+ * Counts the bytes of a naive broadcast in which the receivers keep every bank's dataset. A bank then sends only its new
+ * and changed records, the digests of its removed keys, and the digest of its result.
+ */
+export class ChangesCounter {
+  /** The dataset that each bank sent last. */
+  #previous: readonly (Dataset | null)[] = [];
+
+  /**
+   * Returns the bytes of the next epoch.
+   * @param datasets the dataset of each bank, or null if the bank is silent
+   * @param naiveBytes the bytes of sending these datasets whole, as the first epoch must
+   */
+  count(datasets: readonly (Dataset | null)[], naiveBytes: number): number {
+    const previous = this.#previous;
+    this.#previous = datasets.map((dataset, bank) => dataset ?? previous[bank] ?? null);
+    if (previous.length === 0) return naiveBytes;
+    const messages = datasets.flatMap((dataset, bank) =>
+      dataset ? changeMessages(previous[bank] ?? null, dataset) : [],
+    );
+    return (datasets.length - 1) * messages.reduce((sum, { length }) => sum + length, 0);
+  }
+}
+
+function changeMessages(before: Dataset | null, after: Dataset): Uint8Array[] {
+  const messages = new NaiveMessages();
+  const matches = before && matchRecords(after, before);
+  const changed = after.entries.filter((_, i) => !matches || matches[i]! < 0);
+  const removed = (before?.entries ?? []).map(({ keyDigest }) => keyDigest).filter((key) => !after.get(key));
+  return [
+    ...messages.listMessages(changed.map(({ bytes }) => bytes)),
+    ...(removed.length > 0 ? messages.listMessages(removed) : []),
+    messages.digestMessage(1, new Uint8Array(32)),
+  ];
+}
