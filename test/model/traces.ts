@@ -32,12 +32,13 @@ export const PAIR_BOUNDS = { slots: 2, delta: 2 };
 /** Searches for a counterexample with one inclusion rule changed. */
 export function withChange(change: Change): Trace {
   const rules = { ...RULES, ...change.rules };
-  const { states, found } = search(new PairWorld(rules, change.beginning, PAIR_BOUNDS));
+  const { bounds = PAIR_BOUNDS } = change;
+  const { states, found } = search(new PairWorld(rules, change.beginning, bounds));
   if (!found) return { states, text: null };
   const apart = rules.beginWithin === 1 ? 'Δ' : `${rules.beginWithin} Δ`;
   const lines = [
     `Without: ${change.rule}.`,
-    `h and b are honest, all others may be Byzantine. Δ is ${PAIR_BOUNDS.delta} ticks; a message takes less. b ${
+    `h and b are honest, all others may be Byzantine. Δ is ${bounds.delta} ticks; a message takes less. b ${
       change.beginning === 'by itself'
         ? `begins by itself, less than ${apart} from h`
         : 'is brought into the view by a draft'

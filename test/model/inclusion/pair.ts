@@ -10,7 +10,7 @@ const KINDS: readonly DraftKind[] = ['without b', 'with b', 'of b'];
 /** A message in flight between the two honest banks, with the number of ticks that it may still take. */
 interface Message {
   readonly to: 'h' | 'b';
-  readonly what: 'draft' | 'inclusion request' | 'acknowledgement';
+  readonly what: 'notice' | 'forward request' | 'draft' | 'inclusion request' | 'acknowledgement';
   readonly slot: number;
   readonly left: number;
 }
@@ -33,6 +33,8 @@ export interface PairState {
     readonly attestIn: number;
     /** Set once b's inclusion request for that draft has arrived. */
     readonly hasRequest: boolean;
+    /** Set once h has forwarded that draft at b's request. */
+    readonly hasForwarded: boolean;
     /** The ticks until h stops waiting for b's acknowledgement, by slot. */
     readonly waits: readonly number[];
     readonly acknowledged: readonly boolean[];
@@ -51,6 +53,8 @@ export interface PairState {
     readonly asked: readonly boolean[];
     /** The slot of the draft from h that is buffered until b begins. */
     readonly early: number;
+    /** The slot of the notice from h that is buffered until b begins. */
+    readonly earlyNotice: number;
   };
 }
 
@@ -94,6 +98,7 @@ export class PairWorld {
         accepted: each(false),
         attestIn: -1,
         hasRequest: false,
+        hasForwarded: false,
         waits: each(-1),
         acknowledged: each(false),
       },
@@ -105,6 +110,7 @@ export class PairWorld {
         acknowledged: each(false),
         asked: each(false),
         early: -1,
+        earlyNotice: -1,
       },
     };
   }
@@ -208,6 +214,7 @@ export class PairWorld {
     return pair.mail.map((mail, i) => {
       const rest = { ...pair, mail: pair.mail.toSpliced(i, 1) };
       const action = `${mail.to} gets ${mail.what} ${mail.slot} of ${mail.to === 'h' ? 'b' : 'h'}`;
+      if (mail.what === 'notice') return transition(action, this.#receiveNotice(rest, mail.slot));
       return transition(
         action,
         mail.to === 'h' ? this.#receiveAtH(rest, mail) : this.#receiveAtB(rest, mail.slot),
@@ -236,8 +243,9 @@ export class PairWorld {
   #begin(pair: PairState, bank: 'h' | 'b'): PairState {
     const since = Math.max(pair.since, 0);
     if (bank === 'h') return { ...pair, since, h: { ...pair.h, begun: true } };
-    const begun = { ...pair, since, b: { ...pair.b, begun: true, early: -1 } };
-    return pair.b.early < 0 ? begun : this.#receiveAtB(begun, pair.b.early);
+    const begun = { ...pair, since, b: { ...pair.b, begun: true, early: -1, earlyNotice: -1 } };
+    const notified = pair.b.earlyNotice < 0 ? begun : this.#receiveNotice(begun, pair.b.earlyNotice);
+    return pair.b.early < 0 ? notified : this.#receiveAtB(notified, pair.b.early);
   }
 
   #acceptAtH(before: PairState, slot: number): PairState {
@@ -255,14 +263,19 @@ export class PairWorld {
       accepted: replaced(h.accepted, slot, true),
       waits,
       ...(highest
-        ? { hasRequest: false, attestIn: without ? this.rules.waitForRequest * this.bounds.delta : -1 }
+        ? {
+            hasRequest: false,
+            hasForwarded: false,
+            attestIn: without ? this.rules.waitForRequest * this.bounds.delta : -1,
+          }
         : {}),
       ...(includes && !h.acknowledged[slot]
         ? { waits: replaced(waits, slot, this.rules.waitForAcknowledgement * this.bounds.delta) }
         : {}),
     };
     const forwards = this.rules.forwards && (without || includes);
-    return forwards ? this.#send({ ...pair, h: accepted }, 'b', 'draft', slot) : { ...pair, h: accepted };
+    const what = without && this.rules.notifies ? 'notice' : 'draft';
+    return forwards ? this.#send({ ...pair, h: accepted }, 'b', what, slot) : { ...pair, h: accepted };
   }
 
   #acceptAtB(before: PairState, slot: number): PairState {
@@ -279,14 +292,31 @@ export class PairWorld {
     return this.#send(accepted, 'h', 'inclusion request', slot);
   }
 
+  /** Bank b learns from h that a draft omits it. A notice proves nothing, so it brings no bank into a view. */
+  #receiveNotice(pair: PairState, slot: number): PairState {
+    const { b } = pair;
+    if (!b.begun && this.beginning === 'by itself')
+      return {
+        ...pair,
+        b: { ...b, earlyNotice: buffered(this.rules.keepsEarlyNotice, b.earlyNotice, slot) },
+      };
+    if (b.accepted.lastIndexOf(true) === slot) return this.#receiveAtB(pair, slot);
+    return b.begun || this.rules.asksBeforeView ? this.#send(pair, 'h', 'forward request', slot) : pair;
+  }
+
+  /** Bank h forwards its last draft at b's request, and extends its wait. */
+  #forwardOnRequest(pair: PairState, slot: number): PairState {
+    const { h } = pair;
+    if (h.hasForwarded) return pair;
+    const attestIn = h.attestIn < 0 ? -1 : h.attestIn + this.rules.extraWait * this.bounds.delta;
+    return this.#send({ ...pair, h: { ...h, hasForwarded: true, attestIn } }, 'b', 'draft', slot);
+  }
+
   /** Bank b receives a draft that h forwarded. */
   #receiveAtB(pair: PairState, slot: number): PairState {
     const { rules } = this;
-    if (!pair.b.begun && this.beginning === 'by itself') {
-      if (rules.keepsEarly === 'none') return pair;
-      const early = rules.keepsEarly === 'the last' ? slot : Math.max(slot, pair.b.early);
-      return { ...pair, b: { ...pair.b, early } };
-    }
+    if (!pair.b.begun && this.beginning === 'by itself')
+      return { ...pair, b: { ...pair.b, early: buffered(rules.keepsEarly, pair.b.early, slot) } };
     const known = pair.b.accepted[slot]!;
     const accepted = this.#acceptAtB(pair, slot);
     if (!this.#mayAnswer(pair, slot)) return accepted;
@@ -324,6 +354,7 @@ export class PairWorld {
         h: { ...h, acknowledged: replaced(h.acknowledged, slot, true), waits: replaced(h.waits, slot, -1) },
       };
     if (h.accepted.lastIndexOf(true) !== slot) return pair;
+    if (what === 'forward request') return this.#forwardOnRequest(pair, slot);
     const refused = this.rules.refuses ? -1 : h.attestIn;
     return { ...pair, h: { ...h, hasRequest: true, attestIn: refused } };
   }
@@ -348,6 +379,12 @@ function checkedTransition(action: string, next: PairState): Transition {
   if (slot >= 0)
     return { action, next, violation: `h votes for attestations of draft ${slot} without b's list` };
   return { action, next, violation: null };
+}
+
+/** Returns the slot that a buffer holds after a message for another slot has arrived. */
+function buffered(keeps: Rules['keepsEarly'], held: number, arrived: number): number {
+  if (keeps === 'none') return -1;
+  return keeps === 'the last' ? arrived : Math.max(held, arrived);
 }
 
 function replaced<T>(list: readonly T[], place: number, value: T): T[] {

@@ -15,6 +15,12 @@ export interface Rules {
   readonly forwards: boolean;
   /** The time for which it then waits for inclusion requests. */
   readonly waitForRequest: number;
+  /** Set if an omitted bank first gets only a notice, and the draft on request. Protocol 8 has no notices. */
+  readonly notifies: boolean;
+  /** Set if a bank asks for the draft of a notice even if it has not entered that view. */
+  readonly asksBeforeView: boolean;
+  /** The time by which a request for the draft extends the wait for inclusion requests. */
+  readonly extraWait: number;
   /** Set if an inclusion request stops a bank from attesting. */
   readonly refuses: boolean;
   /** The recipients of an inclusion request: each bank that forwards the draft, or all banks, once. */
@@ -40,6 +46,8 @@ export interface Rules {
   readonly acknowledgesAgain: boolean;
   /** The draft that a bank keeps, among those forwarded to it before it began. */
   readonly keepsEarly: 'none' | 'the last' | 'the highest';
+  /** The notice that a bank keeps, among those sent to it before it began. */
+  readonly keepsEarlyNotice: Rules['keepsEarly'];
 }
 
 /** The protocol's rules, under which the search finds no violation. */
@@ -47,6 +55,9 @@ export const RULES: Rules = {
   beginWithin: 1,
   forwards: true,
   waitForRequest: 2,
+  notifies: true,
+  asksBeforeView: true,
+  extraWait: 2,
   refuses: true,
   sendsRequest: 'to the forwarder',
   answers: 'always',
@@ -56,6 +67,7 @@ export const RULES: Rules = {
   waitForSlices: 2,
   acknowledgesAgain: true,
   keepsEarly: 'the highest',
+  keepsEarlyNotice: 'the highest',
 };
 
 /** The way in which the two banks enter the view. */
@@ -71,6 +83,8 @@ export interface Change {
   readonly rule: string;
   readonly beginning: Beginning;
   readonly rules: Partial<Rules>;
+  /** The bounds of the search, if the violation needs finer ticks than usual. */
+  readonly bounds?: { readonly slots: number; readonly delta: number };
 }
 
 export const CHANGES: readonly Change[] = [
@@ -82,7 +96,7 @@ export const CHANGES: readonly Change[] = [
   },
   {
     name: 'show',
-    rule: 'a partial draft is forwarded to the banks that it omits',
+    rule: 'the banks that a partial draft omits are told of it',
     beginning: 'brought in',
     rules: { forwards: false },
   },
@@ -136,14 +150,39 @@ export const CHANGES: readonly Change[] = [
   },
   {
     name: 'keep-early',
-    rule: 'a draft shown to a bank that has not begun is kept for it',
+    rule: 'under protocol 8, a draft shown to a bank that has not begun is kept for it',
     beginning: 'by itself',
-    rules: { keepsEarly: 'none' },
+    rules: { notifies: false, keepsEarly: 'none' },
   },
   {
     name: 'keep-highest-early',
     rule: 'of several such drafts from one bank the highest is kept, not the last',
     beginning: 'by itself',
-    rules: { keepsEarly: 'the last' },
+    rules: { notifies: false, keepsEarly: 'the last' },
+  },
+  {
+    name: 'ask-before-view',
+    rule: 'a bank asks for the draft of a notice also before it has entered that view',
+    beginning: 'brought in',
+    rules: { asksBeforeView: false },
+  },
+  {
+    name: 'extra-wait',
+    rule: 'a bank that is asked for the draft waits 2 Δ more, not Δ',
+    beginning: 'brought in',
+    rules: { extraWait: 1 },
+    bounds: { slots: 1, delta: 4 },
+  },
+  {
+    name: 'keep-early-notice',
+    rule: 'a notice to a bank that has not begun is kept for it',
+    beginning: 'by itself',
+    rules: { keepsEarlyNotice: 'none' },
+  },
+  {
+    name: 'keep-highest-notice',
+    rule: 'of several such notices from one bank the highest is kept, not the last',
+    beginning: 'by itself',
+    rules: { keepsEarlyNotice: 'the last' },
   },
 ];

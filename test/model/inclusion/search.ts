@@ -43,8 +43,8 @@ function actionsOf(end: Path): string[] {
 /** Returns a key that is equal for equal states, whatever the order of the messages in flight. */
 function keyOf({ since, drafts, mail, h, b }: PairState): string {
   const flags = (list: readonly boolean[]): string => list.map(Number).join('');
-  const inFlight = mail.map(({ to, what, slot, left }) => `${to}${what[1]}${slot}${left}`).sort();
-  const ofH = `${+h.begun}${flags(h.accepted)}${h.attestIn},${+h.hasRequest}${h.waits}|${flags(h.acknowledged)}`;
-  const ofB = `${+b.begun}${+b.gaveUp}${flags(b.accepted)}${b.waits}|${flags(b.acknowledged)}${flags(b.asked)}${b.early}`;
+  const inFlight = mail.map(({ to, what, slot, left }) => `${to}${what[0]}${slot}${left}`).sort();
+  const ofH = `${+h.begun}${flags(h.accepted)}${h.attestIn},${+h.hasRequest}${+h.hasForwarded}${h.waits}|${flags(h.acknowledged)}`;
+  const ofB = `${+b.begun}${+b.gaveUp}${flags(b.accepted)}${b.waits}|${flags(b.acknowledged)}${flags(b.asked)}${b.early},${b.earlyNotice}`;
   return `${since}/${drafts.map((kind) => (kind ? kind.length : 0))}/${inFlight.join()}/${ofH}/${ofB}`;
 }
