@@ -143,7 +143,7 @@ export const BOUNDS: readonly Bound[] = [
   },
   {
     resource: 'View timers',
-    bound: '28Δ, which grows at most 1,024-fold.',
+    bound: '30Δ, which grows at most 1,024-fold.',
     code: { 'src/consortium/consensus/pacemaker.ts': ['deltaIn', 'viewLimit'] },
   },
   {

@@ -75,11 +75,12 @@ export const slotTimeout = (pace: Pace, level: number): number => 10 * deltaIn(p
 /**
  * Returns the overall time limit of a view in milliseconds, which is what an honest leader needs in the worst
  * case. All banks enter (Δ), the leader collects sketches (8Δ), the first draft is refused
- * ({@link OBJECTION_DELAYS}), the second is attested ({@link attestationTimeout}), the agreed slices are refused
+ * (`objectionDelays`), the second is attested ({@link attestationTimeout}), the agreed slices are refused
  * (6Δ), and they are proposed again, voted for and certified (3Δ). The commit votes are cast by then, and
  * still count in the next view.
  */
-export const viewLimit = (pace: Pace, level: number): number => 28 * deltaIn(pace, level);
+export const viewLimit = (pace: Pace & Pick<Committee, 'objectionDelays'>, level: number): number =>
+  (24 + pace.objectionDelays) * deltaIn(pace, level);
 
 /**
  * Returns the milliseconds after which a bank resends its timeout. It does not grow, because no work is
@@ -88,12 +89,6 @@ export const viewLimit = (pace: Pace, level: number): number => 28 * deltaIn(pac
 export function resendInterval(delta: number): number {
   return 12 * delta;
 }
-
-/**
- * The time, in units of Δ, within which a leader learns which banks its draft wrongly leaves out: the draft
- * reaches all banks (Δ), they forward it and receive inclusion requests (2Δ), and they refuse it (Δ).
- */
-export const OBJECTION_DELAYS = 4;
 
 /**
  * The time, in units of Δ, within which a leader learns that its proposal of the agreed slices lacks an
@@ -106,7 +101,7 @@ export const REFUSAL_DELAYS = 6;
 /**
  * Returns the milliseconds that a leader waits for the attestations of a draft. The draft reaches all banks
  * (Δ); a bank waits for slices (2Δ), forwards the draft to the dealers that sent none and waits again (2Δ),
- * and attests (Δ).
+ * and attests (Δ). Its wait for inclusion requests runs at the same time, and is no longer.
  * @param delta the Δ that applies in the view
  */
 export const attestationTimeout = (delta: number): number => 6 * delta;

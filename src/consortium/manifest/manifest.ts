@@ -257,6 +257,11 @@ export class Manifest {
     return this.body.protocol;
   }
 
+  /** @internal The time, in units of Δ, for which a leader waits for refusals of its first draft. */
+  get objectionDelays(): number {
+    return protocolRules(this.protocol).objectionDelays;
+  }
+
   /** @internal The growth of an epoch's view timeouts. */
   get viewBackoff(): ProtocolRules['viewBackoff'] {
     return protocolRules(this.protocol).viewBackoff;

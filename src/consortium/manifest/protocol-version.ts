@@ -23,6 +23,8 @@ export interface ProtocolRules {
    * Without this rule, it proves only the evaluation of a single element, and there is no OPRF evidence.
    */
   readonly provesOprfBatches: boolean;
+  /** The time, in units of Δ, for which a leader waits for refusals of its first draft. */
+  readonly objectionDelays: number;
   /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
   readonly viewBackoff: 'linear' | 'exponential';
   /**
@@ -35,6 +37,7 @@ export interface ProtocolRules {
 const PROTOCOL_8: ProtocolRules = {
   hasRecovery: false,
   provesOprfBatches: true,
+  objectionDelays: 4,
   viewBackoff: 'exponential',
   announcesLosses: false,
   requiresNfc: true,
@@ -43,6 +46,7 @@ const PROTOCOL_8: ProtocolRules = {
 const PROTOCOL_9: ProtocolRules = {
   hasRecovery: true,
   provesOprfBatches: false,
+  objectionDelays: 6,
   viewBackoff: 'linear',
   announcesLosses: true,
   requiresNfc: false,

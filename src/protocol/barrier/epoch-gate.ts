@@ -26,10 +26,10 @@ const MEETING_DELTAS = 4;
 
 /**
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
- * docs/explanation/security.md, f + 1 views of 30Δ each.
+ * docs/explanation/security.md, f + 1 views of 32Δ each. That also covers the shorter views of protocol 8.
  */
 const runTimeout = ({ thresholds, delta, provingTime }: BarrierOptions): number =>
-  (thresholds.faults + 1) * (30 * delta + provingTime);
+  (thresholds.faults + 1) * (32 * delta + provingTime);
 
 /** Returns the time that a quorum is given to read its exports and begin a run. */
 function preparationTimeout(options: BarrierOptions): number {

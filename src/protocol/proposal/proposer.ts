@@ -1,10 +1,5 @@
 import type { TimeoutCertificate } from '../../consortium/consensus/certificate.js';
-import {
-  attestationTimeout,
-  deltaIn,
-  OBJECTION_DELAYS,
-  REFUSAL_DELAYS,
-} from '../../consortium/consensus/pacemaker.js';
+import { attestationTimeout, deltaIn, REFUSAL_DELAYS } from '../../consortium/consensus/pacemaker.js';
 import { inRun } from '../../consortium/signing/run.js';
 import { compareSlots, LAST_DRAFT_INDEX, lastSlotIndex, type Slot } from '../../consortium/signing/slot.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -222,10 +217,8 @@ export class Proposer {
     if (drafted.waiting === 'objections') {
       drafted.waiting = 'attestations';
       if (this.#draftAgain(drafted)) return;
-      this.context.outbox.timer(
-        ATTEST_TIMER,
-        attestationTimeout(this.#delta) - OBJECTION_DELAYS * this.#delta,
-      );
+      const { outbox, manifest } = this.context;
+      outbox.timer(ATTEST_TIMER, attestationTimeout(this.#delta) - manifest.objectionDelays * this.#delta);
     } else drafted.waiting = 'proofs';
     this.#proceed(drafted);
   }
@@ -356,7 +349,7 @@ export class Proposer {
     this.consensus.propose(this.#slot, tally);
     const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
     sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows, this.#newView);
-    outbox.timer(ATTEST_TIMER, OBJECTION_DELAYS * this.#delta);
+    outbox.timer(ATTEST_TIMER, manifest.objectionDelays * this.#delta);
   }
 }
 

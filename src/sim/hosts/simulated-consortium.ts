@@ -125,7 +125,7 @@ export class SimulatedConsortium {
       bases: { empty: memoryBases(manifest).empty, storeOf: (bank) => this.#nodes[bank]!.bases },
       clock: {
         deltaMs: network.deltaMs,
-        doublesTimeouts: manifest.viewBackoff === 'exponential',
+        hasOlderTimeouts: manifest.viewBackoff === 'exponential',
         provingMs: manifest.proofs?.provingTime ?? 0,
         now: () => this.#world?.now ?? 0,
         slowestMs: () => this.#world?.slowestMs ?? 0,

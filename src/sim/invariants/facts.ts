@@ -48,8 +48,8 @@ export interface CheckerFacts {
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
-    /** Whether view timeouts double, as under protocol 8. By default they grow linearly. */
-    readonly doublesTimeouts?: boolean;
+    /** Whether views last 28Δ and double, as under protocol 8. By default they last 30Δ and grow linearly. */
+    readonly hasOlderTimeouts?: boolean;
     /** The manifest's `provingTime`. A view with a draft may take this much longer, once. */
     readonly provingMs?: number;
     /** Returns the milliseconds since the run began. */

@@ -5,12 +5,12 @@ import type { Alarm, CheckerFacts } from './facts.js';
  * Checks the duration of an epoch while Δ holds. It is written from the documented bounds and uses none of
  * the protocol's functions.
  *
- * A view lasts at most 28Δ and a view change 2Δ. Each Byzantine bank leads at most one view before an honest
- * bank does, and an honest leader needs at most 30Δ. After agreement a bank may still have to fetch the draft
+ * A view lasts at most 30Δ and a view change 2Δ. Each Byzantine bank leads at most one view before an honest
+ * bank does, and an honest leader needs at most 32Δ. After agreement a bank may still have to fetch the draft
  * (11Δ), the common records (12Δ for each of f + 1 inputs), settled records (3Δ for each of f + 1 holders)
  * and the seal (4Δ for each of f + 1 collectors), with a margin of 20Δ. If proofs are required, a view in
  * which a draft was sent may take `provingTime` longer, once. A reconcile function adds its time limit, 24Δ for its
- * certificate and 24Δ for its output.
+ * certificate and 24Δ for its output. Under protocol 8, each view is 2Δ shorter.
  */
 export class TimingChecker {
   readonly #began: number;
@@ -39,7 +39,7 @@ export class TimingChecker {
   }
 
   /**
-   * Checks a message that any bank sends. An honest bank must time out after 28Δ in a view, or after 3Δ if
+   * Checks a message that any bank sends. An honest bank must time out after 30Δ in a view, or after 3Δ if
    * there is no new-view message.
    */
   onMessage(from: number, to: number, message: Message): void {
@@ -52,7 +52,7 @@ export class TimingChecker {
     const since = this.#entered.get(`${from}/${view}`);
     if (since === undefined) return;
     this.#entered.delete(`${from}/${view}`);
-    const deltas = this.#opened.has(`${from}/${view}`) ? 28 + this.#provingAllowance(view) : 3;
+    const deltas = this.#opened.has(`${from}/${view}`) ? this.#viewLimit(view) : 3;
     const bound = deltas * this.#growth(view);
     this.#expect(from, `gave up on view ${view}`, bound, since);
   }
@@ -72,20 +72,21 @@ export class TimingChecker {
     const { ids, honest } = this.facts;
     let bound = 0;
     for (let view = 0; view <= ids.length - honest.length + this.lostViews(); view++)
-      bound += (30 + this.#provingAllowance(view)) * this.#growth(view);
+      bound += (this.#viewLimit(view) + 2) * this.#growth(view);
     return bound;
   }
 
   /** Returns the greatest factor by which a view's timeouts may exceed those of views 0 to f. */
   #growth(view: number): number {
     const steps = Math.max(0, view - this.facts.faults);
-    return this.facts.clock?.doublesTimeouts ? 2 ** steps : 1 + steps;
+    return this.facts.clock?.hasOlderTimeouts ? 2 ** steps : 1 + steps;
   }
 
-  /** Returns the time that a view may spend on proofs, in Δ. */
-  #provingAllowance(view: number): number {
+  /** Returns the time that a view may last before any growth, with its proofs, in Δ. */
+  #viewLimit(view: number): number {
     const { clock } = this.facts;
-    return clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
+    const proving = clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
+    return (clock?.hasOlderTimeouts ? 28 : 30) + proving;
   }
 
   /** Returns the bound on the time from agreement to the seal, in Δ. */

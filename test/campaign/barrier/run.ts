@@ -98,7 +98,7 @@ export class BarrierSimulation {
     while (placements.some(({ successor }) => !cluster.generations[successor])) cluster.prepareSuccessor({});
 
     const { manifest } = cluster.generations[0]!;
-    this.runTimeoutMs = (manifest.faults + 1) * 30 * DELTA;
+    this.runTimeoutMs = (manifest.faults + 1) * 32 * DELTA;
     this.preparationTimeoutMs = 2 * DELTA + OPRF_WAIT_MS + this.runTimeoutMs;
     this.checker = new BarrierChecker(manifest, byzantine.length);
     this.#successorChecker = new BarrierChecker(manifest, byzantine.length, this.checker.violations);
@@ -234,7 +234,7 @@ export class BarrierSimulation {
     const { manifest } = this.cluster.generations[0]!;
     const current = this.#views.get(this.#sealed) ?? 0;
     const views = Array.from({ length: manifest.faults + 3 }, (_, later) => current + later);
-    return views.reduce((sum, view) => sum + 30 * deltaIn(manifest, view), 0);
+    return views.reduce((sum, view) => sum + 32 * deltaIn(manifest, view), 0);
   }
 
   /**

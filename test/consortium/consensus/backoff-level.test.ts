@@ -24,14 +24,14 @@ describe('the backoff level', () => {
   it('equals the view while no bank restarts, and is then not stated', () => {
     const driver = new Driver().start();
     expect([0, 1, 2].map((view) => failView(driver, [view, view]))).toEqual([1, 2, 3]);
-    expect(driver.timers[LIMIT_TIMER]).toBe(3 * 28 * DELTA);
+    expect(driver.timers[LIMIT_TIMER]).toBe(3 * 30 * DELTA);
     for (const timeout of driver.timeouts) expect(timeout).not.toHaveProperty('uncountedViews');
   });
 
   it('falls when a bank that the quorum needs has restarted, and then rises again', () => {
     const driver = new Driver().start(9);
     expect(failView(driver, [9, 0])).toBe(1);
-    expect(driver.timers[LIMIT_TIMER]).toBe(28 * DELTA);
+    expect(driver.timers[LIMIT_TIMER]).toBe(30 * DELTA);
     expect(failView(driver, [1, 1])).toBe(2);
     expect(driver.timeouts.at(-1)).toMatchObject({ view: 10, uncountedViews: 9 });
   });
@@ -71,7 +71,7 @@ describe('the backoff level', () => {
     const manifest = Object.create(TO_LEADER, { viewBackoff: { value: 'exponential' } });
     const driver = new Driver(3, manifest).start(4);
     expect(failView(driver, [0, 0])).toBe(5);
-    expect(driver.timers[LIMIT_TIMER]).toBe(16 * 28 * DELTA);
+    expect(driver.timers[LIMIT_TIMER]).toBe(16 * 30 * DELTA);
     for (const bank of [0, 1]) hear(driver, bank, 20);
     expect(driver.timeouts.at(-1)).toEqual(timeoutOf(3, 20));
   });

@@ -24,7 +24,7 @@ import {
 } from './driver.js';
 
 const COMMIT = { phase: 'commit' } as const;
-const VIEW_TIMES = { [NEW_VIEW_TIMER]: 3 * DELTA, [PROGRESS_TIMER]: 12 * DELTA, [LIMIT_TIMER]: 28 * DELTA };
+const VIEW_TIMES = { [NEW_VIEW_TIMER]: 3 * DELTA, [PROGRESS_TIMER]: 12 * DELTA, [LIMIT_TIMER]: 30 * DELTA };
 const RESEND_TIME = { [RESEND_TIMER]: 12 * DELTA };
 
 function decided(): Driver {
@@ -103,7 +103,7 @@ describe('the timers of a view', () => {
       bank.consensus.extend();
       expect(bank.timers[PROGRESS_TIMER]).toBe(10 * DELTA + provingTime);
       expect(bank.fire(RESEND_TIMER)).toBe(true);
-      expect(bank.timers[LIMIT_TIMER]).toBe(28 * DELTA);
+      expect(bank.timers[LIMIT_TIMER]).toBe(30 * DELTA);
       bank.fire(LIMIT_TIMER);
       expect([bank.safety.abandoned, bank.timers[LIMIT_TIMER]]).toEqual([view - 1, provingTime]);
       bank.fire(LIMIT_TIMER);

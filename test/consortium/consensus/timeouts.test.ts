@@ -9,7 +9,6 @@ import {
   attestationTimeout,
   deltaIn,
   firstProposalTimeout,
-  OBJECTION_DELAYS,
   slotTimeout,
   TimeoutCollector,
   viewLimit,
@@ -109,7 +108,12 @@ describe('the times of a view', () => {
   const all = [deltaIn, firstProposalTimeout, slotTimeout, viewLimit];
 
   it('are the same however many faults are borne', () => {
-    for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 28]);
+    for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 30]);
+  });
+
+  it('stay as they were released under protocol 8', () => {
+    const pace = { faults: 2, delta: 1, ...protocolRules(8) };
+    expect([pace.objectionDelays, ...all.map((time) => time(pace, 0))]).toEqual([4, 1, 12, 10, 28]);
   });
 
   it.each([
@@ -129,13 +133,13 @@ describe('the times of a view', () => {
   );
 
   // The delays that a wait has to cover, in Δ, each as it is documented.
-  const [message, collecting, partial, slices, acknowledged] = [1, 8, 2, 4, 4];
+  const [message, collecting, partial, slices, acknowledged] = [1, 8, 4, 4, 4];
   const attested = message + slices + message;
   const votes = message + acknowledged + message;
 
   it('cover the waits of an honest leader, and of those who wait for it', () => {
     const pace = { faults: 2, delta: 1, ...protocolRules(9) };
-    expect(OBJECTION_DELAYS).toBe(message + partial + message);
+    expect(pace.objectionDelays).toBe(message + partial + message);
     expect(attestationTimeout(DELTA)).toBe(attested * DELTA);
     expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
     for (const last of [attested + message, votes + 3 * message, attested + 3 * message])
@@ -143,7 +147,7 @@ describe('the times of a view', () => {
   });
 
   it('leave an honest leader all that Byzantine banks can cost it, until everybody has the certificate of the first phase', () => {
-    const needed = message + collecting + OBJECTION_DELAYS + attested + votes + 3 * message;
+    const needed = message + collecting + protocolRules(9).objectionDelays + attested + votes + 3 * message;
     expect(viewLimit({ faults: 2, delta: 1, ...protocolRules(9) }, 0)).toBe(needed);
   });
 });

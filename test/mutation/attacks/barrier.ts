@@ -319,10 +319,10 @@ const BARRIER: Attacks = {
 
   'a run that has begun is not sealed in time'() {
     const bank = begun();
-    const early = bank.at(NOON + 60 * DELTA).tick().status;
-    const late = bank.at(NOON + 61 * DELTA).tick().status;
+    const early = bank.at(NOON + 64 * DELTA).tick().status;
+    const late = bank.at(NOON + 65 * DELTA).tick().status;
     bank.hear([go(NOON + 1), go(NOON + 1), null]);
-    const second = bank.at(NOON + 180 * DELTA).tick().status;
+    const second = bank.at(NOON + 192 * DELTA).tick().status;
     return [
       ...violation(early.wish !== NOON || early.stage !== 'go', 'termination: the run is given up early'),
       ...violation(late.stage !== 'withdrawn', 'freshness: the records stay on offer'),
@@ -356,21 +356,21 @@ const BARRIER: Attacks = {
       .at(NOON)
       .hear([ready(), statusOf({ run: NOON, wish: NOON + 1, stage: 'withdrawn' }), null]);
     return violation(
-      bank.at(NOON + 61 * DELTA).tick().status.wish !== NOON + 1,
+      bank.at(NOON + 65 * DELTA).tick().status.wish !== NOON + 1,
       'termination: the bank asks for no retry',
     );
   },
 
   'a bank with a shorter time limit withdraws from a retry'() {
     const retry = NOON + 1;
-    const beganAt = NOON + 61 * DELTA;
+    const beganAt = NOON + 65 * DELTA;
     const bank = begun()
       .at(beganAt)
       .tick()
       .hear([go(retry), go(retry), go(retry)]);
     bank.hear([go(retry), go(retry), statusOf({ run: retry, wish: retry + 1, stage: 'withdrawn' })]);
-    const early = bank.at(beganAt + 59 * DELTA).tick().status;
-    const late = bank.at(beganAt + 61 * DELTA).tick().status;
+    const early = bank.at(beganAt + 63 * DELTA).tick().status;
+    const late = bank.at(beganAt + 65 * DELTA).tick().status;
     return [
       ...violation(late.stage !== 'go' && late.run === retry, 'setup: the time limit has not doubled'),
       ...violation(early.wish > retry, 'termination: one bank ends a run before its time'),

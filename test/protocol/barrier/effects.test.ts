@@ -121,7 +121,7 @@ describe('a stall', () => {
     expect(
       isStalled(
         begun()
-          .at(NOON + 61 * DELTA)
+          .at(NOON + 65 * DELTA)
           .tick(),
       ),
     ).toBe(true);

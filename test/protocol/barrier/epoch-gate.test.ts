@@ -3,7 +3,7 @@ import { MAX_SKEW_MS, requestedRun, Schedule } from '../../../src/protocol/barri
 import { DAY, DELTA, Driver, EPOCH, NOON, statusOf } from './driver.js';
 
 /** The time that a run is given at first, with f = 1. */
-const RUN_MS = 60 * DELTA;
+const RUN_MS = 64 * DELTA;
 /** The time that a quorum is given at first to prepare a run. */
 const PREPARATION_MS = 2 * DELTA + 900_000 + RUN_MS;
 

@@ -47,14 +47,14 @@ describe('f leaders that propose anew just before each slot ends', () => {
     [4, 1],
     [7, 2],
     [10, 3],
-  ])('of %i banks hold each view for 30Δ at most, however many they are', (banks, faults) => {
+  ])('of %i banks hold each view for 32Δ at most, however many they are', (banks, faults) => {
     const { views, agreed, record, violations } = epoch(banks, faults);
     expect([record.complete, violations]).toEqual([true, []]);
     expect(views).toHaveLength(faults + 1);
     for (let view = 0; view < faults; view++) {
       expect(views[view + 1]! - views[view]!).toBeGreaterThan(20);
-      expect(views[view + 1]! - views[view]!).toBeLessThan(30);
+      expect(views[view + 1]! - views[view]!).toBeLessThan(32);
     }
-    expect(agreed).toBeLessThan(30 * (faults + 1));
+    expect(agreed).toBeLessThan(32 * (faults + 1));
   });
 });
