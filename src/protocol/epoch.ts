@@ -242,6 +242,10 @@ export class Epoch implements ConsensusApplication {
         return this.#onNewView(from, message);
       case 'forward':
         return this.#onForward(from, message);
+      case 'omitted':
+        if (!this.#current?.answerOmission(from, message.draft))
+          this.context.sender.send(from, { ...message, type: 'forward-request' });
+        return null;
       case 'proposal-notice':
         return this.#proposals.check(message, this.view) ? null : 'proposal-notice-invalid';
       case 'signed-statement':

@@ -643,7 +643,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: [],
     },
     {
-      rule: 'Attesters forward a partial draft, and refuse it on an inclusion request.',
+      rule: 'Attesters notify the banks that a partial draft omits, and refuse it on an inclusion request.',
       attack: 'A leader omits an honest bank.',
       code: { 'src/protocol/proposal/inclusion.ts': ['InclusionTracker.forward', 'wronglyLeftOut'] },
       tests: {
@@ -652,6 +652,27 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
         'test/protocol/proposal/inclusion.test.ts': ['a bank that a partial draft leaves out'],
         'test/model/removals.test.ts': ['two honest banks among Byzantine ones'],
+      },
+      mutations: [],
+    },
+    {
+      rule: 'An attester forwards the draft to an omitted bank that asks for it, and waits 2Δ more.',
+      attack: 'A leader withholds its draft from the bank that it omits.',
+      code: { 'src/protocol/proposal/inclusion.ts': ['InclusionTracker.addAsker', 'awaitsAsker'] },
+      tests: {
+        'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': ['late by withholding the draft'],
+        'test/protocol/proposal/attester.test.ts': ['only to an omitted bank that asks for it'],
+      },
+      mutations: [],
+    },
+    {
+      rule: "A bank that has not begun keeps each attester's notice of the highest slot.",
+      attack: 'A leader sends slot 1 before slot 0, so that a late bank answers the wrong draft.',
+      code: { 'src/protocol/wire/early-messages.ts': ['isSuperseded'] },
+      tests: {
+        'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
+          'cannot displace the notice of slot 1',
+        ],
       },
       mutations: [],
     },

@@ -23,6 +23,8 @@ export interface ProtocolRules {
    * Without this rule, it proves only the evaluation of a single element, and there is no OPRF evidence.
    */
   readonly provesOprfBatches: boolean;
+  /** Whether a bank that a partial draft omits first gets a notice, and the draft itself only on request. */
+  readonly notifiesOmitted: boolean;
   /** The time, in units of Δ, for which a leader waits for refusals of its first draft. */
   readonly objectionDelays: number;
   /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
@@ -37,6 +39,7 @@ export interface ProtocolRules {
 const PROTOCOL_8: ProtocolRules = {
   hasRecovery: false,
   provesOprfBatches: true,
+  notifiesOmitted: false,
   objectionDelays: 4,
   viewBackoff: 'exponential',
   announcesLosses: false,
@@ -46,6 +49,7 @@ const PROTOCOL_8: ProtocolRules = {
 const PROTOCOL_9: ProtocolRules = {
   hasRecovery: true,
   provesOprfBatches: false,
+  notifiesOmitted: true,
   objectionDelays: 6,
   viewBackoff: 'linear',
   announcesLosses: true,

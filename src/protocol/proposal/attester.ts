@@ -45,13 +45,15 @@ interface AcceptedDraft {
 }
 
 /** The draft that waits for this bank's attestation. */
-interface PendingDraft extends AcceptedDraft {
+interface PendingDraft {
+  readonly decoded: DecodedDraft;
   /**
    * The stage of the wait for slices: the first 2Δ, the 2Δ after forwarding the draft to silent dealers, or
    * over.
    */
   waiting: 'slices' | 'dealers' | 'nothing';
-  awaitsInclusion: boolean;
+  /** The stage of the wait for inclusion requests: the first 2Δ, the 2Δ for banks that asked for the draft, or over. */
+  inclusionWait: 'first' | 'extended' | 'over';
   done: boolean;
 }
 
@@ -126,20 +128,14 @@ export class Attester {
     for (const timer of [SLICES_TIMER, INCLUSION_TIMER]) outbox.timer(timer, null);
     this.inclusion.expect(decoded);
     if (!header.inputs.includes(self) || header.includedByRequest.includes(self)) return;
-    const pending: PendingDraft = {
-      decoded,
-      forward,
-      waiting: 'nothing',
-      awaitsInclusion: false,
-      done: false,
-    };
+    const pending: PendingDraft = { decoded, waiting: 'nothing', inclusionWait: 'over', done: false };
     this.#pending = pending;
     if (this.slices.missing(decoded).length > 0) {
       pending.waiting = 'slices';
       outbox.timer(SLICES_TIMER, 2 * this.#delta);
     }
     if (isPartial(manifest, header.inputs) && this.inclusion.mustWait(header)) {
-      pending.awaitsInclusion = true;
+      pending.inclusionWait = 'first';
       outbox.timer(INCLUSION_TIMER, 2 * this.#delta);
     }
     this.retry();
@@ -160,7 +156,7 @@ export class Attester {
    */
   verifyNonAttesters({ header, attestations: { nonAttesters } }: MessageOf<'proposal'>): boolean {
     if (nonAttesters.length === 0) return true;
-    const decoded = this.#acceptedWith(header);
+    const decoded = this.acceptedWith(draftDigest(header));
     if (!decoded) return false;
     if (!header.inputs.includes(this.context.self)) return true;
     return nonAttesters.every((each) => matchesSignedColumn(this.context, decoded, each));
@@ -178,17 +174,12 @@ export class Attester {
     const lacking = [...header.includedByRequest, ...nonAttesting].filter(
       (bank) => !acknowledged.includes(bank),
     );
-    const isDealt = this.#acceptedWith(header)?.dealers.length !== 0;
+    const isDealt = this.acceptedWith(draftDigest(header))?.dealers.length !== 0;
     const asked = isDealt ? this.acknowledgements.begin(header, lacking) : [];
     // The leader may have ignored the attestation of a bank that it lists as non-attesting, so ask that bank
     // directly.
     for (const bank of nonAttesting)
-      if (asked.includes(bank))
-        this.context.sender.send(bank, {
-          type: 'forward',
-          ...this.#accepted!.forward,
-          wantsAcknowledgement: true,
-        });
+      if (asked.includes(bank)) this.#forward(bank, { wantsAcknowledgement: true });
     this.#proposal = { slot, header, value, lacking };
     this.retry();
   }
@@ -211,6 +202,11 @@ export class Attester {
   #onSlicesChanged(): void {
     this.#ackSender.retry();
     this.retry();
+  }
+
+  /** Forwards the last accepted draft, once, to an omitted bank that asks for it. */
+  onForwardRequest(from: number, digest: Uint8Array): void {
+    if (this.acceptedWith(digest) && this.inclusion.addAsker(from)) this.#forward(from);
   }
 
   /** Handles an inclusion request, from its sender or relayed by another bank. */
@@ -250,7 +246,7 @@ export class Attester {
   retry(): void {
     if (this.#proposal) this.#voteForProposal(this.#proposal);
     const pending = this.#pending;
-    if (!pending || pending.done || pending.awaitsInclusion) return;
+    if (!pending || pending.done || pending.inclusionWait !== 'over') return;
     const { decoded } = pending;
     if (pending.waiting !== 'nothing' && this.slices.missing(decoded).length > 0) return;
     if (this.deadlines.awaitsProof(decoded)) return;
@@ -258,16 +254,24 @@ export class Attester {
     this.#attest(decoded);
   }
 
-  /** Returns the last accepted draft if it has this header. */
-  #acceptedWith(header: DraftHeader): DecodedDraft | null {
+  /** Returns the last accepted draft if it has this digest. */
+  acceptedWith(digest: Uint8Array): DecodedDraft | null {
     const { decoded } = this;
-    return decoded && equalBytes(decoded.digest, draftDigest(header)) ? decoded : null;
+    return decoded && equalBytes(decoded.digest, digest) ? decoded : null;
   }
 
-  /** Ends the wait for inclusion requests. If there are any, refuses the draft once for all of them. */
+  /**
+   * Ends the wait for inclusion requests, or extends it once for the banks that had to ask for the draft. If there
+   * are requests in the end, refuses the draft once for all of them.
+   */
   #endInclusionWait(pending: PendingDraft | null): void {
-    if (!pending?.awaitsInclusion) return;
-    pending.awaitsInclusion = false;
+    if (!pending || pending.inclusionWait === 'over') return;
+    if (pending.inclusionWait === 'first' && this.inclusion.awaitsAsker()) {
+      pending.inclusionWait = 'extended';
+      this.context.outbox.timer(INCLUSION_TIMER, 2 * this.#delta);
+      return;
+    }
+    pending.inclusionWait = 'over';
     const inclusionRequests = this.inclusion.endWait();
     if (inclusionRequests.length === 0) return;
     pending.done = true;
@@ -331,8 +335,12 @@ export class Attester {
     pending.waiting = 'dealers';
     // A draft with proof deadlines is forwarded by their timer, at this same moment.
     if (this.deadlines.isBefore(pending.decoded.draft.header, 'proofs')) return;
-    for (const bank of this.slices.missing(pending.decoded))
-      this.context.sender.send(bank, { type: 'forward', ...pending.forward, wantsAcknowledgement: false });
+    for (const bank of this.slices.missing(pending.decoded)) this.#forward(bank);
+  }
+
+  /** Forwards the last accepted draft. */
+  #forward(to: number, options = { wantsAcknowledgement: false }): void {
+    this.context.sender.send(to, { type: 'forward', ...this.#accepted!.forward, ...options });
   }
 
   /**

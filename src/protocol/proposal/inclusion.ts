@@ -1,17 +1,19 @@
 /**
  * Inclusion: how an honest bank becomes an input even if the leader tries to censor it.
  *
- * Every bank forwards a partial draft to the banks that it leaves out. Such a bank answers with an inclusion
+ * Every input of a partial draft notifies the banks that it leaves out, and forwards the draft to those that ask
+ * for it. (Under protocol 8, every bank forwards it unasked.) An omitted bank answers the draft with an inclusion
  * request: its commitment and a signed sketch of all its records. A bank that holds a well-formed request
  * refuses the draft. The leader then drafts again with the requesting bank and attaches the request. The other
  * inputs check that bank's column against it, so its own attestation is not needed.
  *
- * While Δ holds, a bank answers within 2Δ regardless of what the leader sends and of its own votes and
- * timeouts, and nobody waits longer for it. A bank that lets its 2Δ pass is not awaited again in that view, so
+ * While Δ holds, a bank answers a notice, and then a forwarded draft, within 2Δ each, regardless of what the leader
+ * sends and of its own votes and timeouts. A bank that lets its time pass is not awaited again in that view, so
  * Byzantine banks that withhold their requests together cost a view at most two drafts.
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { compareSlots } from '../../consortium/signing/slot.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -62,6 +64,8 @@ export class InclusionTracker {
   #partial: DecodedDraft | null = null;
   /** The well-formed requests for that draft, by bank. */
   readonly #valid = new Map<number, ValidInclusionRequest>();
+  /** The omitted banks that have asked for that draft. */
+  readonly #askers = new Set<number>();
   /** The banks that a partial draft of this view left out, and that did not request inclusion in time. */
   readonly #unresponsive = new Set<number>();
   /**
@@ -79,16 +83,32 @@ export class InclusionTracker {
   constructor(private readonly context: EpochContext) {}
 
   /**
-   * Forwards an accepted draft to the banks that it includes by request and, if it is partial, to those that
-   * it leaves out. The leader may not have sent it to them.
+   * Forwards an accepted draft to the banks that it includes by request and, if it is partial, notifies those
+   * that it leaves out. The leader may not have sent it to them.
    */
   forward(decoded: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, self, sender } = this.context;
-    const { inputs, includedByRequest: included } = decoded.draft.header;
-    const shown = isPartial(manifest, inputs) ? [...included, ...this.#outside(inputs)] : included;
-    for (const bank of shown)
+    const { epoch, slot, inputs, includedByRequest: included } = decoded.draft.header;
+    const { notifiesOmitted } = protocolRules(manifest.protocol);
+    const omitted = isPartial(manifest, inputs) ? this.#outside(inputs) : [];
+    for (const bank of notifiesOmitted ? included : [...included, ...omitted])
       if (bank !== self)
         sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
+    if (notifiesOmitted && inputs.includes(self))
+      for (const bank of omitted) sender.send(bank, { type: 'omitted', epoch, slot, draft: decoded.digest });
+  }
+
+  /** Records that a bank asks for the last draft. Returns false if it was not notified, or has asked before. */
+  addAsker(bank: number): boolean {
+    if (!this.#partial || this.#partial.draft.header.inputs.includes(bank) || this.#askers.has(bank))
+      return false;
+    this.#askers.add(bank);
+    return true;
+  }
+
+  /** Whether a bank has asked for the last draft, and has not yet answered it with a well-formed request. */
+  awaitsAsker(): boolean {
+    return [...this.#askers].some((bank) => !this.#valid.has(bank));
   }
 
   /**
@@ -100,15 +120,17 @@ export class InclusionTracker {
     const { manifest, self } = this.context;
     this.#partial = isPartial(manifest, inputs) && inputs.includes(self) ? decoded : null;
     this.#valid.clear();
+    this.#askers.clear();
     this.#attempts.clear();
   }
 
-  /** Sends this bank's inclusion request to a bank that forwarded a partial draft that leaves it out. */
+  /** Sends this bank's inclusion request to a bank that named or forwarded a partial draft that leaves it out. */
   answer(to: number, decoded: DecodedDraft, commitment: SignedCommitment): void {
     const { manifest, self, sender } = this.context;
     const { inputs, slot } = decoded.draft.header;
     const name = `${slot.index}/${to}`;
     if (inputs.includes(self) || !isPartial(manifest, inputs) || this.#answered.has(name)) return;
+    if (this.context.isProvenFaulty(to)) return;
     this.#answered.add(name);
     const digest = toHex(decoded.digest);
     if (this.#own?.digest !== digest)

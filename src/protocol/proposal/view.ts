@@ -55,6 +55,7 @@ export type ViewMessage = MessageOf<
   | 'draft'
   | 'slices'
   | 'proof'
+  | 'forward-request'
   | 'inclusion-request'
   | 'refusal'
   | 'acknowledgement'
@@ -295,6 +296,9 @@ export class View {
       case 'slices':
       case 'proof':
         return this.#attester.onSlices(from, message);
+      case 'forward-request':
+        this.#attester.onForwardRequest(from, message.draft);
+        return null;
       case 'inclusion-request':
         return this.#isSlot(message.slot)
           ? this.#attester.onInclusionRequest(from, message)
@@ -323,14 +327,23 @@ export class View {
     const message = { type: 'draft', ...draft } as const;
     const refusal = this.#onDraft(state, this.#leader, message, from, fresh);
     if (refusal) return refusal;
-    const last = this.#attester.decoded;
-    const isLast = last && equalBytes(last.digest, draftDigest(message.draft.header));
-    const decoded = isLast ? last : decodeDraft(this.context, message.draft, state.newView);
-    if (decoded && !this.context.isProvenFaulty(from))
-      this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
+    const accepted = this.#attester.acceptedWith(draftDigest(message.draft.header));
+    const decoded = accepted ?? decodeDraft(this.context, message.draft, state.newView);
+    if (decoded) this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
     if (decoded && wantsAcknowledgement)
       this.#attester.onAcknowledgementRequest(from, decoded, this.#toForward(state, draft));
     return null;
+  }
+
+  /**
+   * Answers the notice that a draft omits this bank. Returns false if the sender must forward the draft first:
+   * either this bank lacks it, or it has evidence against the leader, which it sends in answer to a forward.
+   */
+  answerOmission(from: number, digest: Uint8Array): boolean {
+    const decoded = this.#attester.acceptedWith(digest);
+    if (!decoded || this.context.isProvenFaulty(this.#leader)) return false;
+    this.#attester.inclusion.answer(from, decoded, this.parts.commitment());
+    return true;
   }
 
   /** Counts a vote, if this bank leads or votes go to all banks. */

@@ -14,7 +14,7 @@ interface Buffered extends EncodedMessage {
   readonly address: MessageAddress;
   /** Whether the message counts against `MAX_PROPOSAL_BYTES` instead of `MAX_EARLY_BYTES`. */
   readonly isProposal: boolean;
-  /** The slot of the draft if the message is a `forward`, otherwise null. */
+  /** The slot of the draft if the message is a `forward` or an `omitted`, otherwise null. */
   readonly slot: Slot | null;
 }
 
@@ -59,7 +59,8 @@ export class EarlyMessages {
     if (index > LAST_DRAFT_INDEX) return;
     const name = `${from}/${message.type}/${message.type === 'vote' ? message.phase : index}`;
     const replaced = this.#buffered.get(name);
-    const slot = message.type === 'forward' ? message.draft.draft.header.slot : null;
+    const forwarded = message.type === 'forward' ? message.draft.draft.header.slot : null;
+    const slot = message.type === 'omitted' ? message.slot : forwarded;
     if (replaced && isSuperseded({ address, slot }, replaced)) return;
     const room = isProposal ? MAX_PROPOSAL_BYTES - this.bytesOf(from, true) : this.bufferSpaceFor(from);
     if (encoded.length > room + (replaced?.encoded.length ?? 0)) return;
@@ -105,8 +106,8 @@ function isFromUpcomingLeader(
 }
 
 /**
- * Whether a `forward` is obsolete, because the one already buffered from the same sender is for a higher
- * slot. The sender waits only for the answer to its highest.
+ * Whether a `forward` or an `omitted` is obsolete, because the one already buffered from the same sender is
+ * for a higher slot. The sender waits only for the answer to its highest.
  */
 function isSuperseded({ slot, address }: Pick<Buffered, 'slot' | 'address'>, earlier: Buffered): boolean {
   if (!slot || !earlier.slot) return false;

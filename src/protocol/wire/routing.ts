@@ -79,6 +79,8 @@ export const ROUTES: Readonly<Record<MessageType, Row>> = {
   slices:                  [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
   proof:                   [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
   forward:                 [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  omitted:                 [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
+  'forward-request':       [DROP,       DROP,       DROP,             HANDLE,   DROP,      DROP,      DROP],
   'inclusion-request':     [BUFFER,     BUFFER,     BUFFER,           HANDLE,   DROP,      DROP,      DROP],
   refusal:                 [DROP,       DROP,       HANDLE,           HANDLE,   DROP,      DROP,      DROP],
   acknowledgement:         [DROP,       DROP,       DROP,             HANDLE,   DROP,      DROP,      DROP],

@@ -30,6 +30,8 @@ const STEPS: Readonly<Record<string, StepInfo>> = {
   sketch: { phase: 'inputs', meaning: 'the rest of a sketch' },
   draft: { phase: 'draft', meaning: 'who agrees with whom on which differing key' },
   forward: { phase: 'draft', meaning: 'a draft passed on to a bank that may not have it' },
+  omitted: { phase: 'draft', meaning: 'tells a bank that a draft leaves it out' },
+  'forward-request': { phase: 'draft', meaning: 'a bank that was left out asks for the draft' },
   'inclusion-request': { phase: 'draft', meaning: 'a bank that was left out asks to be an input' },
   refusal: { phase: 'draft', meaning: 'why a draft is not attested' },
   acknowledgement: { phase: 'draft', meaning: 'what a bank that asked for inclusion holds under a draft' },

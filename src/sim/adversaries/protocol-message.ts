@@ -31,6 +31,8 @@ export type ProtocolMessageType =
   | 'draft'
   | 'slices'
   | 'forward'
+  | 'omitted'
+  | 'forward-request'
   | 'inclusion-request'
   | 'refusal'
   | 'acknowledgement'

@@ -492,9 +492,10 @@ export async function runAttacks(): Promise<Attacks> {
     },
 
     'a leader that is proven faulty asks for an inclusion request'() {
-      const options = losing(({ from, to, message }) =>
-        message.type === 'evidence' ? from === first : from === first || (to === first && from !== leader),
-      );
+      const options = losing(({ from, to, message }) => {
+        if (from === first) return message.type !== 'forward-request';
+        return message.type !== 'evidence' && to === first && from !== leader;
+      });
       const net = new RunNet(fixture, options).move(1).run(150);
       net.post({ from: second, to: first, message: proofAgainst(leader) });
       net.run(3 * DELTA);

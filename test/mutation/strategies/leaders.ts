@@ -166,6 +166,7 @@ function withoutCore(send: AdversarialSend, message: Message, view: number, enco
   const isOfLeader =
     message.type === 'proposal' || message.type === 'proposal-notice' || message.type === 'slices';
   if (isOfLeader && message.slot.view === view) return [];
+  if (message.type === 'omitted' && message.slot.view === view) return [];
   if (message.type === 'forward' && message.newView.view === view) return [];
   if (message.type !== 'timeout') return [send];
   return [{ ...send, bytes: encode({ ...message, proposal: null }) }];

@@ -27,7 +27,7 @@ import {
 import { maxRequestSymbols, recordsIn } from '../../../src/protocol/proposal/inclusion.js';
 import type { Message, MessageOf } from '../../../src/protocol/wire/messages.js';
 import { inclusionRequestStatement } from '../../../src/protocol/wire/statements.js';
-import { consortium, type Fixture, Net, sampleDataset } from '../fixtures/network.js';
+import { consortium, DELTA, type Fixture, Net, type NetOptions, sampleDataset } from '../fixtures/network.js';
 import { otherProof } from '../fixtures/other-proof.js';
 import { placeOf } from '../fixtures/slice-fixture.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
@@ -38,10 +38,21 @@ const { manifest, suite, secrets } = fixture;
 /** The refusals that these scripts provoke on purpose. */
 const EXPECTED_REFUSALS = new Set(['second-proposal', 'wrong-vrf-proof', 'column-wrong']);
 
+interface ScriptOptions extends Pick<NetOptions, 'delay'> {
+  /** Set if the last honest bank gets another new-view message than the others. */
+  readonly twoOpens?: boolean;
+  /** The positions, among the honest banks, of those that begin the epoch. By default all do. */
+  readonly starting?: readonly number[];
+}
+
 /** A leader that is a script: everybody has the same records, so every draft has an empty table. */
-function scripted(twoOpens = false, late = false) {
+function scripted({ twoOpens = false, starting, ...network }: ScriptOptions = {}) {
   const same = sampleDataset();
-  const net: Net = new Net(fixture, { datasets: [same, same, same, same], absent: [leaderOfViewZero()] });
+  const net: Net = new Net(fixture, {
+    ...network,
+    datasets: [same, same, same, same],
+    absent: [leaderOfViewZero()],
+  });
   const leader = net.leader(0);
   const { chain } = net.banks[0]!;
   const own = new OwnData(wholeClaims(same), secrets[leader]!.vault, placeOf(fixture, leader, 0));
@@ -75,8 +86,7 @@ function scripted(twoOpens = false, late = false) {
   const post = (to: readonly number[], message: Parameters<Net['post']>[0]['message']): void => {
     for (const bank of to) net.post({ from: leader, to: bank, message });
   };
-  if (late) net.input(honest[2]!, { type: 'start', dataset: same });
-  else net.start();
+  for (const place of starting ?? honest.keys()) net.input(honest[place]!, { type: 'start', dataset: same });
   post(twoOpens ? honest.slice(0, 2) : honest, open);
   if (twoOpens) {
     const second = {
@@ -89,7 +99,7 @@ function scripted(twoOpens = false, late = false) {
     const signature = fixture.sign(leader, newViewStatement(second));
     post(honest.slice(2), { type: 'new-view', ...second, justification: null, signature });
   }
-  net.run(late ? 150 : 1000);
+  net.run(starting ? 150 : 1000);
   const commitments = new Map<number, SignedCommitment>([[leader, mine]]);
   for (const { from, message } of net.packets('commitment')) commitments.set(from, message.commitment);
   const draft = (
@@ -197,6 +207,45 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).toEqual([]);
   });
 
+  it('cannot displace the notice of slot 1 with that of slot 0 before it has begun', () => {
+    const { net, leader, honest, draft, post, attesters, same } = scripted({ starting: [0, 1] });
+    const [h1, h2, victim] = honest as [number, number, number];
+    const higher = draft(1, [leader, h1, h2]);
+    post([h1, h2], higher);
+    post([h1, h2], draft(0, [leader, h1, h2]));
+    net.run(DELTA / 2);
+    const notices = net.packets('omitted').filter(({ from }) => from === h1);
+    expect(notices.map(({ message }) => message.slot.index)).toEqual([1, 0]);
+    net.input(victim, { type: 'start', dataset: same });
+    net.run(8 * DELTA);
+    expect(attesters(higher)).toEqual([]);
+    expect(net.packets('refusal').map(({ message }) => message.slot.index)).toEqual([1, 1]);
+  });
+
+  it('cannot make its inclusion request late by withholding the draft, on links that all but break Δ', () => {
+    const { net, leader, honest, draft, post, attesters } = scripted({ delay: () => DELTA - 1 });
+    const [h1, h2] = honest as [number, number, number];
+    const without = draft(0, [leader, h1, h2]);
+    post([h1, h2], without);
+    net.run(8 * DELTA);
+    expect(attesters(without)).toEqual([]);
+    expect(net.packets('refusal')).toHaveLength(2);
+  });
+
+  it('has its draft requested all the same by an omitted bank that holds both the draft and evidence', () => {
+    const { net, leader, honest, draft, post } = scripted({
+      delay: ({ message }) => (['evidence', 'timeout'].includes(message.type) ? null : 100),
+    });
+    const [h1, h2, victim] = honest as [number, number, number];
+    const without = draft(0, [leader, h1, h2]);
+    post([victim], without);
+    post([victim], draft(0, [leader, h1, h2, victim]));
+    net.run(DELTA / 2);
+    post([h1], without);
+    net.run(DELTA);
+    expect(net.packets('forward-request').map(({ from, to }) => [from, to])).toEqual([[victim, h1]]);
+  });
+
   it('cannot keep its inclusion request away by proposing another draft of the slot to it', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
@@ -238,7 +287,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot keep its inclusion request away by opening the view to it with another proof', () => {
-    const { net, leader, honest, draft, post, attesters } = scripted(true);
+    const { net, leader, honest, draft, post, attesters } = scripted({ twoOpens: true });
     const [h1, h2] = honest as [number, number, number];
     const without = draft(0, [leader, h1, h2]);
     post([h1, h2], without);
@@ -311,7 +360,9 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
   });
 
   it('cannot have it show the higher slot before the others have begun', () => {
-    const { net, leader, honest, draft, post, attesters, same, open, commitments } = scripted(false, true);
+    const { net, leader, honest, draft, post, attesters, same, open, commitments } = scripted({
+      starting: [2],
+    });
     const [h1, h2, victim] = honest as [number, number, number];
     net.run(100);
     // The leader gets the commitments of h1 and h2 only when they begin: it must have its own draft of q inputs for the victim.

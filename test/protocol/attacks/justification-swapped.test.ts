@@ -113,6 +113,12 @@ async function overtaken(known: boolean) {
         wantsAcknowledgement: false,
       },
     });
+  // The attacker asks for the draft that omits it, which shows the justification that the victim passes on.
+  const notice = () => net.packets('omitted').find(({ from }) => from === victim)?.message;
+  if (!known) {
+    net.run(200_000, () => notice() !== undefined);
+    net.post({ from: attacker, to: victim, message: { ...notice()!, type: 'forward-request' } });
+  }
   net.run(200_000, () => net.sealed(others(fixture, attacker)));
   expect(net.output(leader, 'refused').map(({ code }) => code)).not.toContain('WAL_CONFLICT');
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };

@@ -95,6 +95,8 @@ const EXPECTED: readonly MessageType[] = [
   'draft',
   'slices',
   'forward',
+  'omitted',
+  'forward-request',
   'inclusion-request',
   'refusal',
   'acknowledgement',

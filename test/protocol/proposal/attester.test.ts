@@ -109,6 +109,34 @@ describe('a bank with a draft that it found right', () => {
     expect(slots()).toEqual([0]);
   });
 
+  it('forwards a partial draft only to an omitted bank that asks for it, once, and then waits once more', () => {
+    const { see, attesting: attester, slots, sent } = scene(bare, 1);
+    const { digest } = see(0, THREE);
+    attester.onForwardRequest(2, digest);
+    attester.onForwardRequest(3, new Uint8Array(32));
+    expect(sent('forward')).toEqual([]);
+    for (const attested of [[], [0]]) {
+      attester.onForwardRequest(3, digest);
+      attester.onTimer(INCLUSION_TIMER);
+      expect(slots()).toEqual(attested);
+    }
+    expect(sent('forward').map(({ to }) => to)).toEqual([3]);
+  });
+
+  it('forwards the second draft to a bank that has asked for the first too', () => {
+    const { see, attesting: attester, sent } = scene(bare, 1);
+    for (const index of [0, 1]) attester.onForwardRequest(3, see(index, THREE).digest);
+    expect(sent('forward').map(({ draft }) => draft.draft.header.slot.index)).toEqual([0, 1]);
+  });
+
+  it('does not extend its wait for a bank that has asked for the draft and answered it', () => {
+    const { see, attesting: attester, sent, requestOf } = scene(bare, 1);
+    attester.onForwardRequest(3, see(0, THREE).digest);
+    attester.onInclusionRequest(3, requestOf(0, THREE));
+    attester.onTimer(INCLUSION_TIMER);
+    expect(sent('refusal')).toHaveLength(1);
+  });
+
   it('refuses, once, a partial draft that wrongly leaves a bank out, and shows the leader why', () => {
     const { see, attesting: attester, slots, sent, requestOf } = scene(bare, 1);
     see(0, THREE);

@@ -46,11 +46,11 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
 }
 
 describe('a bank that a partial draft leaves out', () => {
-  it('is shown the draft, and is wrongly left out once its inclusion request of it is here', () => {
+  it('is notified, and is wrongly left out once its inclusion request of it is here', () => {
     const { judge, inclusion, see, requestOf, wronged } = scene();
     expect(inclusion.onRequest(X, requestOf(0))).toBeNull();
     see(0, WITHOUT);
-    const shown = judge.sent().filter(({ message }) => message.type === 'forward');
+    const shown = judge.sent().filter(({ message }) => message.type === 'omitted');
     expect(shown.map(({ to }) => to)).toEqual([X]);
     expect(wronged()).toEqual([]); // one that came before the draft is not kept: it comes again
     expect(inclusion.onRequest(X, requestOf(0))).toBeNull();
@@ -98,7 +98,7 @@ describe('a bank that a partial draft leaves out', () => {
       const inclusion = new InclusionTracker(members[0]!.context);
       inclusion.forward(read, forward);
       inclusion.expect(read);
-      expect(members[0]!.sent().some(({ message }) => message.type === 'forward')).toBe(partial);
+      expect(members[0]!.sent().some(({ message }) => message.type === 'omitted')).toBe(partial);
       inclusion.onRequest(9, makeInclusionRequest(members[9]!.context, read, members[9]!.commitment)!);
       expect(inclusion.wronglyLeftOut().map(({ request }) => request.commitment.bank)).toEqual(
         partial ? [9] : [],

@@ -44,7 +44,9 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const leader = new Net(fixture).leader(0);
   const [left] = others(fixture, leader) as [number];
-  const net = new Net(fixture, { absent: [left] }).start();
+  const net = new Net(fixture, {
+    delay: ({ to, message }) => (to === left && message.type !== 'omitted' ? null : 100),
+  }).start();
   net.run(20_000);
   const forward = net.packets('forward')[0]!.message;
   const { draft } = forward;

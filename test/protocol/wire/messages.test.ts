@@ -51,6 +51,8 @@ const TYPES: readonly MessageType[] = [
   'resolution-vote',
   'resolution-request',
   'resolution-output',
+  'omitted',
+  'forward-request',
 ];
 
 beforeAll(async () => {
@@ -170,6 +172,11 @@ describe('messages', () => {
       expect(() => decode(codec, encoded.subarray(0, -1))).toThrow();
       expect(() => decode(codec, Uint8Array.of(...encoded, 0))).toThrow(/trailing/);
     }
+  });
+
+  it.each(['omitted', 'forward-request'])('of the type %s are refused under protocol 8', (type) => {
+    const encoded = bytesOf(samples.find((message) => message.type === type)!);
+    expect(() => decode(messageCodec(N, 8), encoded)).toThrow(/type/);
   });
 
   it('of a consortium of another size are refused', () => {

@@ -9,12 +9,14 @@ import { Consensus } from '../../../src/consortium/consensus/consensus.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { SliceReconstructor } from '../../../src/protocol/dispersal/slice-reconstructor.js';
 import { SliceStore } from '../../../src/protocol/dispersal/slice-store.js';
+import { Epoch } from '../../../src/protocol/epoch.js';
 import { EvidencePool } from '../../../src/protocol/evidence-pool.js';
 import { CommonRecordsSync } from '../../../src/protocol/finalize/common-records-sync.js';
 import { Finalizer } from '../../../src/protocol/finalize/finalizer.js';
 import { RecordExchange } from '../../../src/protocol/finalize/record-exchange.js';
 import { SealBuilder } from '../../../src/protocol/finalize/seal-builder.js';
 import { DraftFetcher } from '../../../src/protocol/proposal/draft-fetcher.js';
+import { View } from '../../../src/protocol/proposal/view.js';
 import { ProofExchange } from '../../../src/protocol/statistics/proof-exchange.js';
 import { BaseFetcher } from '../../../src/protocol/sync/base-fetcher.js';
 import { BaseServer } from '../../../src/protocol/sync/base-server.js';
@@ -221,6 +223,8 @@ function probesFor(view: number): { [T in MessageType]: Probe<T> } {
       message: { newView: { ...open, epoch: 1 }, draft, wantsAcknowledgement: false },
       refusal: 'forward-invalid',
     },
+    omitted: { message: { epoch, slot, draft: junk(32) }, consumer: [Epoch, 'handle'] },
+    'forward-request': { message: { epoch, slot, draft: junk(32) }, consumer: [View, 'handle'] },
     'inclusion-request': {
       message: {
         epoch,

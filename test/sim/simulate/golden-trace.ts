@@ -148,6 +148,8 @@ export class GoldenTrace {
           ...(message.envelope.slice ? ['a slice'] : []),
           ...(message.envelope.share ? ['a share of the statistics'] : []),
         ].join(', ');
+      case 'omitted':
+      case 'forward-request':
       case 'inclusion-request':
         return `of draft ${slotName(message.slot)}`;
       case 'refusal':

@@ -211,6 +211,7 @@ export const twoFaced = defineAdversary({
     outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'draft') return deliverDraft(send, message, context);
+      if (message.type === 'omitted' && isLeader(context, message.slot.view)) return [];
       return message.type === 'forward' && isLeader(context, message.newView.view) ? [] : [send];
     }),
 });

@@ -114,6 +114,7 @@ export function isAboutCoreDraft(message: Message, view: number): boolean {
       return message.newView.view === view;
     case 'certificate':
       return message.certificate.slot.view === view;
+    case 'omitted':
     case 'slices':
     case 'proposal':
     case 'proposal-notice':
