@@ -1,5 +1,5 @@
 import { expectList } from '../encoding/argument.js';
-import { type Ristretto, refuse, Scalars } from './ristretto.js';
+import { type Ristretto, refuse, Scalars, SMALL_SCALAR } from './ristretto.js';
 import { expectGroup } from './voprf.js';
 
 /** The maximum number of shareholders. */
@@ -26,12 +26,8 @@ export function publicShare(
   return expectGroup(group).sum(powers, commitments);
 }
 
-/**
- * Returns the Lagrange coefficient at 0 for each of `holders`, which must be distinct. Σ coefficient·share is
- * the OPRF key.
- * @throws `OprfError` `OPRF_BAD_SHAPE`
- */
-export function lagrange(holders: readonly number[]): bigint[] {
+/** Returns the Lagrange coefficients at 0 as fractions of integers. */
+function fractionsOf(holders: readonly number[]): { numerator: bigint; denominator: bigint }[] {
   const coordinates = Array.from(expectList(holders, 'holders', MAX_HOLDERS), coordinateOf);
   if (coordinates.length === 0 || new Set(coordinates).size < coordinates.length)
     refuse({ code: 'OPRF_BAD_SHAPE', argument: 'holders' });
@@ -40,9 +36,46 @@ export function lagrange(holders: readonly number[]): bigint[] {
     let denominator = 1n;
     for (const other of coordinates) {
       if (other === own) continue;
-      numerator = Scalars.mul(numerator, other);
-      denominator = Scalars.mul(denominator, Scalars.sub(other, own));
+      numerator *= other;
+      denominator *= other - own;
     }
-    return Scalars.div(numerator, denominator);
+    return { numerator, denominator };
   });
+}
+
+/**
+ * Returns the Lagrange coefficient at 0 for each of `holders`, which must be distinct. Σ coefficient·share is
+ * the OPRF key.
+ * @throws `OprfError` `OPRF_BAD_SHAPE`
+ */
+export const lagrange = (holders: readonly number[]): bigint[] =>
+  fractionsOf(holders).map(({ numerator, denominator }) =>
+    Scalars.div(Scalars.create(numerator), Scalars.create(denominator)),
+  );
+
+function gcd(a: bigint, b: bigint): bigint {
+  while (b !== 0n) [a, b] = [b, a % b];
+  return a < 0n ? -a : a;
+}
+
+/**
+ * Returns a function that interpolates one element of each holder at 0. Among few holders, the coefficients are small
+ * integers over a common denominator. It then needs at most one multiplication, in place of one for each holder.
+ * @throws `OprfError` `OPRF_BAD_SHAPE`
+ */
+export function interpolator(
+  group: Ristretto,
+  holders: readonly number[],
+): (elements: Uint8Array[]) => Uint8Array {
+  const fractions = fractionsOf(holders);
+  let common = 1n;
+  for (const { numerator, denominator } of fractions)
+    common *= denominator / gcd(common * numerator, denominator);
+  if (common < 0n) common = -common;
+  const integers = fractions.map(({ numerator, denominator }) => (common * numerator) / denominator);
+  const isScaled = common > 1n && integers.every((each) => -SMALL_SCALAR < each && each < SMALL_SCALAR);
+  const coefficients = isScaled ? integers.map((each) => Scalars.create(each)) : lagrange(holders);
+  if (!isScaled) return (elements) => group.sum(coefficients, elements);
+  const inverse = Scalars.inv(common);
+  return (elements) => group.sum([inverse], [group.sum(coefficients, elements)]);
 }

@@ -11,7 +11,7 @@ function passesSelfTest(group: Ristretto): boolean {
   const uniform = Uint8Array.from({ length: 64 }, (_, i) => 255 - i);
   const probe = (of: Ristretto): Uint8Array => {
     const element = of.fromUniform(uniform);
-    return of.sum([ORDER / 7n, ORDER - 1n], [element, element]);
+    return of.sum([4n, ORDER - 1n], [of.multiply(ORDER / 7n, element), element]);
   };
   const expected = probe(nobleRistretto);
   return (

@@ -13,6 +13,7 @@ import {
   ORDER,
   type Ristretto,
   refuse,
+  SMALL_SCALAR,
 } from './ristretto.js';
 
 /** The part of `libsodium-wrappers-sumo` that is used. */
@@ -26,13 +27,10 @@ export interface SodiumModule {
   crypto_scalarmult_ristretto255_base(scalar: Uint8Array): Uint8Array;
 }
 
-/** A public coefficient below this magnitude, a power of two, is applied by additions. One multiplication costs about four. */
-const SMALL = 32;
-
-/** Returns a scalar as a signed number if its magnitude is below {@link SMALL}, and otherwise 0. */
+/** Returns a scalar as a signed number if its magnitude is below {@link SMALL_SCALAR}, and otherwise 0. */
 function smallValueOf(scalar: bigint): number {
-  if (scalar < SMALL) return Number(scalar);
-  return ORDER - scalar < SMALL ? Number(scalar - ORDER) : 0;
+  if (scalar < SMALL_SCALAR) return Number(scalar);
+  return ORDER - scalar < SMALL_SCALAR ? Number(scalar - ORDER) : 0;
 }
 
 const identity = (): Uint8Array => new Uint8Array(ELEMENT_LENGTH);
@@ -93,28 +91,36 @@ export function sodiumRistretto(sodium: SodiumModule): Ristretto {
   const multiply = (scalar: bigint, element: Uint8Array) => times(encodeScalar(scalar), element);
 
   /**
-   * Returns Σ scalars[i]·elements[i] for public scalars. The Lagrange coefficients of a few holders are mostly small
-   * integers, so all small terms share one pass of doubling and adding (Straus's method).
+   * Returns Σ values[i]·elements[i] for two or more small nonzero integers, by additions, each of which costs less than a
+   * quarter of a multiplication. This is the method of Bos and Coster (de Rooij, EUROCRYPT 1994): it keeps rewriting the
+   * two largest terms as aP + bQ = (a − b)P + b(Q + P), and halves a coefficient that is far above the next.
    */
+  function smallSum(values: readonly number[], elements: readonly Uint8Array[]): Uint8Array {
+    let terms = values.map((value, i) => ({ value, element: elements[i]! }));
+    for (;;) {
+      terms = terms.filter(({ value }) => value !== 0).sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
+      const { value, element } = terms.shift()!;
+      const [next] = terms;
+      if (!next && Math.abs(value) === 1) return value > 0 ? element : subtract(identity(), element);
+      if (next && Math.abs(value) <= 3 * Math.abs(next.value)) {
+        const sign = Math.sign(value * next.value);
+        next.element = (sign > 0 ? add : subtract)(next.element, element);
+        terms.push({ value: value - sign * next.value, element });
+      } else
+        terms.push(
+          { value: Math.trunc(value / 2), element: add(element, element) },
+          { value: value % 2, element },
+        );
+    }
+  }
+
   function sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array {
     expectTerms(scalars, elements);
-    const empty = identity();
-    let total = empty;
-    const accumulate = (element: Uint8Array): void => {
-      total = total === empty ? element : add(total, element);
-    };
     const values = scalars.map(smallValueOf);
-    for (let bit = SMALL / 2; bit > 0; bit >>= 1) {
-      accumulate(total);
-      for (const [i, value] of values.entries()) if (value > 0 && value & bit) accumulate(elements[i]!);
-      for (const [i, value] of values.entries())
-        if (value < 0 && -value & bit) total = subtract(total, elements[i]!);
-    }
-    // This includes the scalar 0, because the multiplication validates its element.
-    for (const [i, value] of values.entries())
-      if (value === 0) accumulate(multiply(scalars[i]!, elements[i]!));
-    // A lone element has been neither validated nor copied yet.
-    return elements.length === 1 ? add(empty, total) : total;
+    // A lone element, or one with the scalar 0, might enter no addition, and so would not be validated.
+    if (values.length > 1 && !values.includes(0)) return smallSum(values, elements);
+    const [first = identity(), ...others] = scalars.map((scalar, i) => multiply(scalar, elements[i]!));
+    return others.reduce(add, first);
   }
 
   return {

@@ -28,6 +28,8 @@ const MAX_ELEMENTS = 0xffff;
 export const Scalars = ristretto255.Point.Fn;
 /** The order of the group, a prime a little above 2^252. */
 export const ORDER: bigint = Scalars.ORDER;
+/** Scalars of a magnitude below this count as small in {@link Ristretto.sum}. */
+export const SMALL_SCALAR = 2 ** 16;
 /** The generator G (RFC 9496 §4). */
 export const GENERATOR = fromHex('e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76');
 
@@ -56,7 +58,7 @@ export interface Ristretto {
   add(a: Uint8Array, b: Uint8Array): Uint8Array;
   /**
    * Σ scalars[i]·elements[i]. The scalars must be public, because the running time depends on them: it is
-   * shorter for small scalars and their negatives.
+   * shorter if all are small or the negatives of small ones.
    */
   sum(scalars: readonly bigint[], elements: readonly Uint8Array[]): Uint8Array;
   /** Σ weights[i]·elements[i], for weights of 16 bytes each, little-endian. They may be secret. */

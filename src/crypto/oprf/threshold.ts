@@ -7,7 +7,7 @@ import { unlessRefused } from '../encoding/error.js';
 import { keyedHash } from '../hashes/hash.js';
 import { fillKeyStream } from '../hashes/key-stream.js';
 import { type Evaluation, verifyEvaluation } from './dleq.js';
-import { lagrange, MAX_HOLDERS, publicShare } from './interpolation.js';
+import { interpolator, MAX_HOLDERS, publicShare } from './interpolation.js';
 import {
   ELEMENT_LENGTH,
   GENERATOR,
@@ -94,14 +94,10 @@ const elementsOf = ({ evaluated }: Evaluation): Uint8Array[] =>
 
 /** Interpolates evaluations of equal length. The result is the evaluation under the full key if all are correct. */
 function interpolate(group: Ristretto, shares: readonly ShareEvaluation[]): Uint8Array[] {
-  const coefficients = lagrange(shares.map(({ holder }) => holder));
+  const holders = shares.map(({ holder }) => holder);
+  const atZero = interpolator(group, holders);
   const rows = shares.map(elementsOf);
-  return rows[0]!.map((_, i) =>
-    group.sum(
-      coefficients,
-      rows.map((row) => row[i]!),
-    ),
-  );
+  return rows[0]!.map((_, i) => atZero(rows.map((row) => row[i]!)));
 }
 
 /**

@@ -115,6 +115,16 @@ describe('the backends of ristretto255', () => {
       }
   });
 
+  it('sum coefficients at the limit of the small ones, also where they are equal or cancel', () => {
+    const values = [1n, 2n, 3n, 255n, 65_535n, 65_536n].flatMap((value) => [value, ORDER - value]);
+    const elements = [GENERATOR, GENERATOR, sodium.multiplyBase(scalar(1))];
+    for (const a of values)
+      for (const b of values) {
+        expect(sodium.sum([a, b], elements.slice(0, 2))).toEqual(sodium.multiplyBase((a + b) % ORDER));
+        expect(sodium.sum([a, b, a], elements)).toEqual(sodium.multiplyBase((a + b + a * scalar(1)) % ORDER));
+      }
+  });
+
   it('weigh as they sum', () => {
     for (const length of [0, 1, 3, 32, 33, 70]) {
       const elements = Array.from({ length }, (_, i) => sodium.multiplyBase(scalar(i)));

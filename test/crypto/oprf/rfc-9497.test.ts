@@ -1,15 +1,16 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { fromHex, joinBytes } from '../../../src/crypto/encoding/bytes.js';
 import { blindEvaluate, evaluateWithNonce, verifyEvaluation } from '../../../src/crypto/oprf/dleq.js';
-import { lagrange } from '../../../src/crypto/oprf/interpolation.js';
+import { interpolator, lagrange } from '../../../src/crypto/oprf/interpolation.js';
 import {
   decodeScalar,
   encodeScalar,
   GENERATOR,
   ORDER,
   Scalars,
+  SMALL_SCALAR,
   scalarFromUniform,
   unpack,
 } from '../../../src/crypto/oprf/ristretto.js';
@@ -119,6 +120,19 @@ describe('a shared key', () => {
     expect(keyOf([0, 1, 2, 3])).not.toBe(key);
     for (const shares of [five.slice(1), five.with(0, five[1]!), five.with(0, { ...five[0]!, holder: -1 })])
       expect(codeOf(() => combined(shares))).toBe('OPRF_BAD_SHAPE');
+  });
+
+  it('is interpolated by any 7 of 10 holders with at most one large scalar', () => {
+    const holders = [...Array(10).keys()];
+    const publicShares = holders.map((holder) => group.multiplyBase(shareOf(holder)));
+    const subsets = Array.from({ length: 2 ** 10 }, (_, bits) => holders.filter((i) => bits & (1 << i)));
+    for (const quorum of subsets.filter(({ length }) => length === 7)) {
+      const sum = vi.fn(group.sum);
+      expect(interpolator({ ...group, sum }, quorum)(quorum.map((i) => publicShares[i]!))).toEqual(publicKey);
+      const scalars = sum.mock.calls.flatMap(([each]) => each);
+      const large = scalars.filter((each) => each >= SMALL_SCALAR && ORDER - each >= SMALL_SCALAR);
+      expect(large.length).toBeLessThan(2);
+    }
   });
 
   it('names exactly those who spoil an element, at any place', () => {

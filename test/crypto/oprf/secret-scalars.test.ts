@@ -32,6 +32,8 @@ describe('secret scalars', () => {
         const blinded = blind(on, batchOf(byte));
         const underOne = { holder: 0, evaluated: blinded, proof: new Uint8Array(64) };
         expect(combine(on, [GENERATOR], batchOf(byte), blinded, [underOne]).culprits).toEqual([]);
+        const wrong = { ...underOne, evaluated: blind(on, batchOf(7)) };
+        expect(combine(on, [GENERATOR], batchOf(byte), blinded, [wrong]).culprits).toEqual([0]);
       });
     expect(new Set([0, 1, 255].flatMap(ask))).toEqual(new Set([1n]));
   });
