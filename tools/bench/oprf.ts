@@ -1,6 +1,6 @@
 import { ristretto255_oprf } from '@noble/curves/ed25519.js';
 import { joinBytes } from '../../src/crypto/encoding/bytes.js';
-import { blindEvaluate, verifyEvaluation } from '../../src/crypto/oprf/dleq.js';
+import { blindEvaluate, evaluateWithoutProof } from '../../src/crypto/oprf/dleq.js';
 import { ORDER, type Ristretto, scalarFromUniform, unpack } from '../../src/crypto/oprf/ristretto.js';
 import { loadRistretto } from '../../src/crypto/oprf/ristretto-load.js';
 import { nobleRistretto } from '../../src/crypto/oprf/ristretto-noble.js';
@@ -45,14 +45,14 @@ export async function measureOprf(): Promise<Table[]> {
       onEach((on) => blind(on, batch)),
     )),
     ...(await timedRows(
-      'evaluate and prove',
-      onEach((on) => blindEvaluate(on, keys[0]!, blinded)),
+      'evaluate',
+      onEach((on) => evaluateWithoutProof(on, keys[0]!, blinded)),
     )),
     ...(await timedRows('combine, check, unblind and finalize', onEach(without(3)))),
     ...(await timedRows('the same with fractions as coefficients', onEach(without(2)))),
     ...(await timedRows(
-      "verify one server's proof",
-      onEach((on) => verifyEvaluation(on, on.multiplyBase(keys[0]!), blinded, answers[0]!)),
+      'evaluate and prove, as under protocol 8',
+      onEach((on) => blindEvaluate(on, keys[0]!, blinded)),
     )),
     ...(await timedRows(
       'one sum of the check',
@@ -65,6 +65,6 @@ export async function measureOprf(): Promise<Table[]> {
   ];
   const about =
     `A batch of ${OPRF_BATCH_SIZE} inputs, 3 of 4 shares. A client pays for the first three rows, the second being its own share; ` +
-    'with one of the four quorums the fourth row replaces the third. Proofs are verified only where the check fails.';
+    'with one of the four quorums the fourth row replaces the third. A failed check costs one more sum for each server.';
   return [{ title: 'Threshold OPRF', about, rows }];
 }
