@@ -70,25 +70,17 @@ export interface CeremonyPhase {
 }
 
 /** The state of a ceremony. Digests are in hex. */
-export interface CeremonyStatus {
+export interface CeremonyStatus
+  extends Required<Omit<CeremonyTerms, 'banks'>>,
+    Pick<CeremonyState, 'needed' | 'open'> {
+  /** The digest of the circuit. */
+  readonly circuit: string;
   /** The digest of the terms. */
   readonly id: string;
   /** The digest of the terms and all steps. Banks compare it to confirm that they saw the same ceremony. */
   readonly head: string;
-  /** The digest of the circuit. */
-  readonly circuit: string;
-  /** Whether the ceremony uses the practice circuit. */
-  readonly practice: boolean;
-  /** The terms' description of the two beacons. */
-  readonly beaconSource: string;
   /** The names of the banks. */
   readonly banks: readonly string[];
-  /**
-   * The number of contributions that each phase needs: f + 1, for the largest f that these banks tolerate.
-   */
-  readonly needed: number;
-  /** The phase that accepts contributions, or null if both are closed. */
-  readonly open: 1 | 2 | null;
   /** The states of phases 1 and 2. */
   readonly phases: readonly CeremonyPhase[];
   /** The resulting verification key, or null until both phases are closed. */

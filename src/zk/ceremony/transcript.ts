@@ -114,6 +114,7 @@ export interface CeremonyState {
    * The number of contributions that each phase needs: f + 1, for the largest f that these banks tolerate.
    */
   readonly needed: number;
+  /** The phase that accepts contributions, or null if both are closed. */
   readonly open: 1 | 2 | null;
   readonly phases: Readonly<Record<1 | 2, readonly NumberedStep[]>>;
 }

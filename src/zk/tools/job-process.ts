@@ -14,7 +14,7 @@ console.log = console.error;
 const { curves, groth16, powersOfTau, wtns, zKey } = await loadSnarkjs();
 const phases = { 1: powersOfTau, 2: zKey };
 
-async function run(job: Job): Promise<unknown> {
+async function callSnarkjs(job: Job): Promise<unknown> {
   switch (job.kind) {
     case 'prove': {
       // snarkjs caches its curve in this global. If each call asked for a single thread, it would build a new
@@ -30,22 +30,21 @@ async function run(job: Job): Promise<unknown> {
     case 'check-key':
       return (await zKey.verifyFromInit(job.first, job.powers, job.key)) === true;
     case 'first-powers':
-      return writeChecked(job, async () =>
-        powersOfTau.newAccumulator(await curves.getCurveFromName('bn128'), job.power, job.to),
-      );
+      return powersOfTau.newAccumulator(await curves.getCurveFromName('bn128'), job.power, job.to);
     case 'first-key':
-      return writeChecked(job, () => zKey.newZKey(job.r1cs, job.powers, job.to));
+      return zKey.newZKey(job.r1cs, job.powers, job.to);
     case 'contribute':
       // The secret is generated here, and never leaves this process.
-      return writeChecked(job, () =>
-        phases[job.phase].contribute(job.from, job.to, '', randomBytes(64).toString('hex')),
-      );
+      return phases[job.phase].contribute(job.from, job.to, '', randomBytes(64).toString('hex'));
     case 'beacon':
-      return writeChecked(job, () => phases[job.phase].beacon(job.from, job.to, '', job.beacon, job.delay));
+      return phases[job.phase].beacon(job.from, job.to, '', job.beacon, job.delay);
     case 'prepare':
-      return writeChecked(job, () => powersOfTau.preparePhase2(job.from, job.to));
+      return powersOfTau.preparePhase2(job.from, job.to);
   }
 }
+
+/** Runs a job, and checks its output file if it has one. */
+const run = (job: Job) => ('to' in job ? writeChecked(job, () => callSnarkjs(job)) : callSnarkjs(job));
 
 try {
   while (parent) parent.reply(await run(await parent.next()));

@@ -12,6 +12,8 @@ import { builtProgram } from '../../system/thread.js';
 import { digestOf } from './formats.js';
 import { zkError } from './zk-error.js';
 
+type Contribution = { readonly phase: 1 | 2; readonly from: string; readonly to: string };
+
 /** One task for snarkjs. All strings except `kind` and `beacon` are file paths. */
 export type Job =
   /**
@@ -26,15 +28,8 @@ export type Job =
     }
   | { readonly kind: 'first-powers'; readonly power: number; readonly to: string }
   | { readonly kind: 'first-key'; readonly r1cs: string; readonly powers: string; readonly to: string }
-  | { readonly kind: 'contribute'; readonly phase: 1 | 2; readonly from: string; readonly to: string }
-  | {
-      readonly kind: 'beacon';
-      readonly phase: 1 | 2;
-      readonly from: string;
-      readonly to: string;
-      readonly beacon: string;
-      readonly delay: number;
-    }
+  | ({ readonly kind: 'contribute' } & Contribution)
+  | ({ readonly kind: 'beacon'; readonly beacon: string; readonly delay: number } & Contribution)
   | { readonly kind: 'prepare'; readonly from: string; readonly to: string }
   /** The two checks return true or false. After false, no later job runs. */
   | { readonly kind: 'check-powers'; readonly powers: string }
