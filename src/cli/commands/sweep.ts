@@ -103,7 +103,6 @@ async function run({ threads, csv, report, json = false, ...options }: SweepFlag
   const grid = planGrid(withLibraryNames(options));
   const progress = progressOn(process.stderr);
   const show = (done: number): void => progress.show(`${done} of ${grid.points.length} runs done`);
-  show(0);
   const rows = await measureInThreads(grid, threads ?? defaultThreads(grid), show).finally(progress.clear);
   const result = sweepResult(grid, rows);
 

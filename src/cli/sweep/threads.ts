@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
-import type { SweepRow } from '../../report/model/sweep.js';
+import type { SweepPoint, SweepRow } from '../../report/model/sweep.js';
 import { estimatedSeconds, type Grid } from '../../sim/sweep/grid.js';
-import { PointRunner } from '../../sim/sweep/point-runner.js';
+import { measureGrid } from '../../sim/sweep/point-runner.js';
 import { builtProgram, Thread } from '../../system/thread.js';
 
 /** A run creates many short-lived objects, so a larger young generation saves garbage collections. */
@@ -16,46 +16,15 @@ export function defaultThreads({ points, ...settings }: Grid, cores = availableP
   return Math.min(cores, Math.ceil(seconds / SECONDS_PER_THREAD));
 }
 
-/**
- * Measures the points of a grid in at most `count` threads, and returns the rows in the grid's order. A row depends
- * only on its point and the settings, so the number of threads does not change the result.
- * @param onRow called with the number of finished points
- */
-export async function measureInThreads(
-  { points, ...settings }: Grid,
-  count: number,
-  onRow: (done: number) => void,
-): Promise<SweepRow[]> {
-  // Points with the same number of records share a generated table. Long runs go first, so that threads end together.
-  const queue = [...points.entries()]
-    .sort(
-      ([, a], [, b]) =>
-        b.records - a.records || estimatedSeconds(b, settings) - estimatedSeconds(a, settings),
-    )
-    .values();
-  const rows: SweepRow[][] = [];
-  let done = 0;
-  const drain = async (measure: PointRunner['measure']): Promise<void> => {
-    for (const [index, point] of queue) {
-      rows[index] = await measure(point);
-      onRow(++done);
-    }
-  };
-  const needed = Math.min(count, points.length);
-  if (needed === 1) {
-    const runner = new PointRunner(settings);
-    await drain((point) => runner.measure(point));
-    return rows.flat();
-  }
-  const program = builtProgram('cli/sweep/worker.js');
-  const threads = Array.from(
-    { length: needed },
-    () => new Thread(program, { workerData: settings, resourceLimits: HEAP }),
-  );
-  try {
-    await Promise.all(threads.map((thread) => drain((point) => thread.request(point))));
-  } finally {
-    await Promise.all(threads.map((thread) => thread.terminate()));
-  }
-  return rows.flat();
+/** Runs {@link measureGrid} in at most `count` threads. */
+export async function measureInThreads(grid: Grid, count: number, onProgress: (done: number) => void) {
+  const length = Math.min(count, grid.points.length);
+  if (length === 1) return measureGrid(grid, onProgress);
+  const options = { workerData: grid, resourceLimits: HEAP };
+  const threads = Array.from({ length }, () => new Thread(builtProgram('cli/sweep/worker.js'), options));
+  const runners = threads.map((each) => ({
+    measure: (point: SweepPoint) => each.request<SweepRow[]>(point),
+  }));
+  const terminate = () => Promise.all(threads.map((each) => each.terminate()));
+  return measureGrid(grid, onProgress, runners).finally(terminate);
 }

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../data/maps.js';
 import type { Flow, Timeline } from '../../report/model/report.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 
@@ -18,7 +19,6 @@ type Merged = { -readonly [K in keyof Flow]: Flow[K] };
 export class TimelineRecorder {
   #flows = new Map<string, Merged>();
   #start = 0;
-  #end = 0;
   #resolution = 1;
   #linked: boolean;
 
@@ -33,7 +33,6 @@ export class TimelineRecorder {
   begin(now: number): void {
     this.#flows.clear();
     this.#start = now;
-    this.#end = 0;
     this.#linked = this.banks <= MAX_LINKED_BANKS;
     // A bank sends a broadcast at one moment, so a resolution of Δ/40 loses no detail.
     this.#resolution = this.#linked ? 1 : Math.max(1, Math.ceil(this.deltaMs / 40));
@@ -42,14 +41,12 @@ export class TimelineRecorder {
   /** Records a delivery. Other events, and messages sent in an earlier epoch, are ignored. */
   record(event: TraceEvent): void {
     if (event.kind !== 'deliver' || event.sentAt < this.#start) return;
-    const arrivedMs = event.at - this.#start;
-    this.#end = Math.max(this.#end, arrivedMs);
     this.#add({
       step: event.label,
       from: event.from,
       to: event.to,
       sentMs: event.sentAt - this.#start,
-      arrivedMs,
+      arrivedMs: event.at - this.#start,
       messages: 1,
       bytes: event.bytes.length,
     });
@@ -62,7 +59,7 @@ export class TimelineRecorder {
     return {
       deltaMs: this.deltaMs,
       resolutionMs: this.#resolution,
-      endMs: this.#end,
+      endMs: Math.max(0, ...flows.map(({ arrivedMs }) => arrivedMs)),
       flows: flows.sort((a, b) => a.sentMs - b.sentMs),
     };
   }
@@ -73,11 +70,7 @@ export class TimelineRecorder {
     // On a single link, messages with different arrival times stay apart. With merged receivers only the last
     // arrival is kept.
     const name = `${flow.step}/${flow.from}/${to}/${sentMs}/${this.#linked ? flow.arrivedMs : ''}`;
-    const known = this.#flows.get(name);
-    if (known === undefined) {
-      this.#flows.set(name, { ...flow, to, sentMs });
-      return;
-    }
+    const known = getOrInsert(this.#flows, name, () => ({ ...flow, to, sentMs, messages: 0, bytes: 0 }));
     known.arrivedMs = Math.max(known.arrivedMs, flow.arrivedMs);
     known.messages += flow.messages;
     known.bytes += flow.bytes;

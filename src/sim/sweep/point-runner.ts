@@ -5,10 +5,10 @@ import { ChangesCounter } from '../baseline/changes-counter.js';
 import { runNaive } from '../baseline/naive.js';
 import { runCompressedNaive } from '../baseline/naive-compressed.js';
 import { TruthCache } from '../datasets/generate.js';
-import { lowerBounds } from '../metrics/measure.js';
+import { lowerBounds, totalBound } from '../metrics/measure.js';
 import { planOnGeneratedData } from '../simulate/generated-plan.js';
 import { broadcastOf, MeasuredConsortium } from '../simulate/measured-consortium.js';
-import type { PointSettings } from './grid.js';
+import { estimatedSeconds, type Grid, type PointSettings } from './grid.js';
 
 /**
  * Measures points of a sweep, and keeps what the next point can use again: the banks' keys and the generated table.
@@ -43,10 +43,7 @@ export class PointRunner {
       const record = consortium.startEpoch(banks)();
       const { report } = consortium.finish();
       const honest = [...banks.keys()].filter((bank) => !plan.adversaries.has(bank));
-      const lowerBoundBytes = lowerBounds(record, honest).reduce<number>(
-        (sum, bytes) => sum + (bytes ?? 0),
-        0,
-      );
+      const lowerBoundBytes = totalBound(lowerBounds(record, honest));
       const sent = record.datasets.map((dataset, bank) =>
         wasSilent(record, bank) ? null : (dataset.oprf?.plain ?? dataset),
       );
@@ -72,4 +69,31 @@ export class PointRunner {
     }
     return rows;
   }
+}
+
+/**
+ * Shares the points of a grid among runners, and returns the rows in the grid's order. A row depends only on its point
+ * and the settings, so the number of runners does not change the result.
+ * @param onProgress called with the number of finished points, first with 0
+ */
+export async function measureGrid(
+  grid: Grid,
+  onProgress: (done: number) => void,
+  runners: readonly Pick<PointRunner, 'measure'>[] = [new PointRunner(grid)],
+): Promise<SweepRow[]> {
+  // Points with the same number of records share a generated table. Long runs go first, so that runners end together.
+  const queue = [...grid.points.entries()]
+    .sort(([, a], [, b]) => b.records - a.records || estimatedSeconds(b, grid) - estimatedSeconds(a, grid))
+    .values();
+  const rows: SweepRow[][] = [];
+  let done = 0;
+  onProgress(done);
+  const drained = runners.map(async (runner) => {
+    for (const [index, point] of queue) {
+      rows[index] = await runner.measure(point);
+      onProgress(++done);
+    }
+  });
+  await Promise.all(drained);
+  return rows.flat();
 }

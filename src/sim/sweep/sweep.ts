@@ -1,5 +1,5 @@
-// A sweep runs the simulator at every point of a grid. `grid.ts` lists the points and `point-runner.ts` measures one.
-import { type SweepResult, type SweepRow, sweepResult } from '../../report/model/sweep.js';
+// A sweep runs the simulator at every point of a grid. `grid.ts` lists the points and `point-runner.ts` measures them.
+import { type SweepResult, sweepResult } from '../../report/model/sweep.js';
 import type { SweepOptions } from './grid.js';
 
 /**
@@ -28,16 +28,7 @@ import type { SweepOptions } from './grid.js';
 export async function sweep(options: SweepOptions = {}): Promise<SweepResult> {
   // Loaded on demand, to keep the import of `concordat/sim` fast.
   const { planGrid } = await import('./grid.js');
-  const { PointRunner } = await import('./point-runner.js');
-  const { points, ...settings } = planGrid(options);
-  const runner = new PointRunner(settings);
-  const rows: SweepRow[][] = [];
-  let done = 0;
-  options.onProgress?.(done, points.length);
-  // Points with the same number of records follow each other, because they share the generated table.
-  for (const [index, point] of [...points.entries()].sort(([, a], [, b]) => a.records - b.records)) {
-    rows[index] = await runner.measure(point);
-    options.onProgress?.(++done, points.length);
-  }
-  return sweepResult(settings, rows.flat());
+  const { measureGrid } = await import('./point-runner.js');
+  const grid = planGrid(options);
+  return sweepResult(grid, await measureGrid(grid, (done) => options.onProgress?.(done, grid.points.length)));
 }
