@@ -2,8 +2,9 @@ import type { BreakPattern } from '../../data/diagnostics/patterns.js';
 import { quotedName } from '../../data/resolve/bank-names.js';
 import { isAgreedAbsent, ownSide } from '../files/breaks-csv.js';
 import type { ContestedField } from '../files/result-texts.js';
-import { URGENCY } from '../model/break-order.js';
+import { countsByState, URGENCY } from '../model/break-order.js';
 import type { NamedBreak, NamedRecord, NamedSide } from '../model/outcome-details.js';
+import type { KeyCounts } from '../model/report.js';
 import { patternInWords } from '../text/bank-words.js';
 import { counted, distance, grouped } from '../text/numbers.js';
 import { clipped as shortened } from '../text/printable.js';
@@ -51,21 +52,16 @@ function holdingOf(side: NamedSide, sides: readonly NamedSide[]): Html | string 
   if (value === '') return html`empty${NOTE[holds] ?? ''}`;
   if (value !== null) return html`<q>${clipped(value)}</q>${NOTE[holds] ?? ''}`;
   if (record && holds !== 'agreed') return html`a record: <span>${clipped(recordText(record))}</span>`;
-  return unshown(side, sides);
-}
-
-const recordText = (record: NamedRecord): string =>
-  record.map(([field, value]) => `${field} ${value === '' ? '(empty)' : value}`).join(', ');
-
-/** Describes a side whose value is not shown. */
-function unshown(side: NamedSide, sides: readonly NamedSide[]): string {
-  if (!side.hasRecord) return side.holds === 'agreed' ? 'no record, as agreed' : 'no record';
-  if (side.holds === 'hidden') return 'hidden';
-  if (side.holds === 'agreed') return 'the agreed record';
+  if (!side.hasRecord) return holds === 'agreed' ? 'no record, as agreed' : 'no record';
+  if (holds === 'hidden') return 'hidden';
+  if (holds === 'agreed') return 'the agreed record';
   const records = sides.filter(({ hasRecord }) => hasRecord);
   const isOther = records.some(({ holds }) => holds === 'agreed') || records[0] !== side;
   return isOther ? 'another record, hidden' : 'a record, hidden';
 }
+
+const recordText = (record: NamedRecord): string =>
+  record.map(([field, value]) => `${field} ${value === '' ? '(empty)' : value}`).join(', ');
 
 /** The facts about a run that {@link breaksTable} needs besides the breaks. */
 export interface BreaksContext {
@@ -73,10 +69,7 @@ export interface BreaksContext {
   readonly banks: number;
   /** The text after "and N more" if some breaks do not fit the page, such as ` in breaks.csv`. */
   readonly rest: string;
-  /** True if every key is unanimous. */
-  readonly isHeldByAll: boolean;
-  /** True if there are no keys. */
-  readonly isEmpty: boolean;
+  readonly keys: KeyCounts;
   /** The bank for which the page is made, or null if it shows the datasets of all banks. */
   readonly reportOf: string | null;
 }
@@ -86,11 +79,11 @@ export interface BreaksContext {
  * first.
  */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
-  const { rest, isHeldByAll, isEmpty, reportOf } = context;
+  const { rest, keys, reportOf } = context;
   const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
-  if (breaks.length === 0 && isEmpty) return html`<p>None: no bank has a record.</p>`;
+  if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
-    return isHeldByAll
+    return keys.unanimous === keys.total
       ? html`<p>None: every key has one agreed record, and everybody holds it.</p>`
       : html`<p>None: no bank holds another record of a key than the agreed one. Some do not hold all keys.</p>`;
   const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
@@ -124,12 +117,6 @@ const whoseReport = (reportOf: string | null): string =>
   reportOf === null
     ? 'Every value and key is shown, because this run has the datasets of all banks. In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.'
     : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
-
-const countsByState = (breaks: readonly ShownBreak[]): string =>
-  URGENCY.map((state) => [state, breaks.filter((each) => each.state === state).length] as const)
-    .filter(([, count]) => count > 0)
-    .map(([state, count]) => `${grouped(count)} ${state}`)
-    .join(', ');
 
 function* breakRows(breaks: readonly ShownBreak[], context: BreaksContext): Generator<Html> {
   const { banks, reportOf } = context;

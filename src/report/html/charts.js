@@ -31,11 +31,9 @@ const NAME_HEIGHT = 14;
 function namedRows(marks, row) {
   const apart = Math.ceil(NAME_HEIGHT / row);
   const named = [];
-  const add = (i) => {
+  const marked = [...marks.keys()].filter((i) => marks[i] !== '');
+  for (const i of [...marked, ...marks.keys()])
     if (named.every((other) => Math.abs(other - i) >= apart)) named.push(i);
-  };
-  for (const [i, mark] of marks.entries()) if (mark !== '') add(i);
-  for (const i of marks.keys()) add(i);
   return named.sort((a, b) => a - b);
 }
 
@@ -161,9 +159,8 @@ const labels = {
     const points = chart.getDatasetMeta(0).data;
     for (const [i, { x, y }] of points.entries()) {
       const text = chart.data.datasets[0].texts[i];
-      const isLeft = x + 12 + ctx.measureText(text).width > chart.width;
       const width = ctx.measureText(text).width;
-      const left = isLeft ? x - 12 - width : x + 12;
+      const left = x + 12 + width > chart.width ? x - 12 - width : x + 12;
       ctx.fillStyle = colour('card');
       ctx.fillRect(left - 3, y - 8, width + 6, 16);
       ctx.fillStyle = colour('soft');
@@ -174,14 +171,14 @@ const labels = {
 };
 
 /** Configures the chart of messages by bank and time. If `linked`, lines lead from sender to receiver. */
-function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }, shown) {
+function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }) {
   const row = rowHeight(names.length);
   const largest = Math.max(1, ...flows.map(([, , , , , , bytes]) => Math.log10(1 + bytes)));
   const room = Math.min(row * 0.42, root.clientWidth < 600 ? 5 : 7);
   const dot = (bytes) => Math.max(1.2, (room * Math.log10(1 + bytes)) / largest);
   const dense = flows.length > 400;
   const datasets = [...new Set(steps.map(({ phase }) => phase))]
-    .filter((phase) => shown.has(phase))
+    .filter(isShown)
     .map((phase) => {
       const own = flows.filter(([step]) => steps[step].phase === phase);
       const gap = { x: Number.NaN, y: Number.NaN };
@@ -370,20 +367,12 @@ function banks({ names, marks, series }) {
 }
 
 const FIGURES = { timeline, keys, rows, steps, banks };
-const phaseButtons = [...document.querySelectorAll('[data-phase]')];
-const shownPhases = () =>
-  new Set(
-    phaseButtons
-      .filter((button) => button.getAttribute('aria-pressed') === 'true')
-      .map((button) => button.dataset.phase),
-  );
-const draw = drawCharts((figure, { dataset }) =>
-  FIGURES[dataset.figure.split('-')[0]](figure, shownPhases()),
-);
+const isShown = (phase) => document.querySelector(`[data-phase="${phase}"][aria-pressed="true"]`) !== null;
+const draw = drawCharts((figure, { dataset }) => FIGURES[dataset.figure.split('-')[0]](figure));
 
 // The legend's buttons are hidden in the markup, because they do nothing without this script.
 for (const legend of document.querySelectorAll('.legend[hidden]')) legend.hidden = false;
-for (const button of phaseButtons)
+for (const button of document.querySelectorAll('[data-phase]'))
   button.addEventListener('click', () => {
     button.setAttribute('aria-pressed', String(button.getAttribute('aria-pressed') !== 'true'));
     draw();

@@ -91,12 +91,13 @@ export function stepsFigure(report: Report): Figure | null {
   if (bytes.total <= 0) return null;
   const steps = Object.entries(bytes.byStep)
     .sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
-    .map(([name, size]) => ({ name, size, count: messages.byStep[name] ?? 0, ...stepOf(name, protocol) }));
+    .map(([name, bytes]) => ({ name, bytes, count: messages.byStep[name] ?? 0, ...stepOf(name, protocol) }));
   const naiveBytes = protocol === 'naive' ? 0 : (naive?.bytes ?? 0);
   const lines = [
     { bytes: naiveBytes, colour: 'amber', name: 'naive broadcast' },
     { bytes: lowerBoundBytes ?? 0, colour: 'green', name: 'lower bound' },
   ].filter(({ bytes }) => bytes > 0);
+  const all = { name: 'all messages', bytes: bytes.total, count: messages.total, phase: 'ink' };
   const largest = steps[0];
   const compared = [
     comparedWith(bytes.total, naiveBytes, 'naive broadcast'),
@@ -104,12 +105,9 @@ export function stepsFigure(report: Report): Figure | null {
   ].filter((part) => agreement && part);
   return {
     name: 'steps',
-    finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.size ?? 0)}.`,
+    finding: `${byteSize(bytes.total)} in all${compared.length > 0 ? `, ${compared.join(' and ')}` : ''}. The largest message type is ${largest?.name ?? 'none'} with ${byteSize(largest?.bytes ?? 0)}.`,
     data: {
-      rows: [
-        { name: 'all messages', bytes: bytes.total, count: messages.total, colour: 'ink' },
-        ...steps.map(({ name, size, count, phase }) => ({ name, bytes: size, count, colour: phase })),
-      ].map(({ name, bytes, count, colour }) => ({
+      rows: [all, ...steps].map(({ name, bytes, count, phase: colour }) => ({
         name,
         bytes,
         colour,
@@ -122,7 +120,7 @@ export function stepsFigure(report: Report): Figure | null {
     table: dataTable(
       ['Message type', 'What it carries', ['Messages'], ['Bytes']],
       steps.map(
-        ({ name, size: bytes, count, meaning }) =>
+        ({ name, bytes, count, meaning }) =>
           html`<tr><td><b>${name}</b></td><td>${meaning}</td>${numberCell(count)}${bytesCell(bytes)}</tr>`,
       ),
       'Messages and bytes of every message type',

@@ -73,10 +73,9 @@ export function resultTiles(
     const open = openKeys(report);
     shown.push([grouped(differences.rowsAgreed), `rows agreed${restOfRows(report, differences)}`]);
     shown.push([grouped(open), openTile(report)]);
-    const [most, second] = differences.byBank;
+    const [most] = differences.byBank;
     if (reportOf !== null) shown.push(ownTile(differences.byBank.find(({ bank }) => bank === reportOf)));
-    else if (most)
-      shown.push([grouped(most.keys), mostTile(most, differences.byBank, second?.keys === most.keys)]);
+    else if (most) shown.push([grouped(most.keys), mostTile(most, differences.byBank)]);
     if (differences.tolerated > 0)
       shown.push([grouped(differences.tolerated), 'values within tolerance: no breaks']);
   }
@@ -87,22 +86,17 @@ export function resultTiles(
 }
 
 /** Returns the tile with the number of keys on which the reader's own bank differs. */
-const ownTile = (own: BankTotal | undefined): [string, string] =>
-  own
-    ? [
-        grouped(own.keys),
-        `${own.keys === 1 ? 'key' : 'keys'} on which you differ: ${fieldsInWords(own, 'you')}`,
-      ]
-    : ['0', 'keys on which you differ'];
+function ownTile(own: BankTotal | undefined): [string, string] {
+  const fields = own ? `: ${fieldsInWords(own, 'you')}` : '';
+  return [grouped(own?.keys ?? 0), `${own?.keys === 1 ? 'key' : 'keys'} on which you differ${fields}`];
+}
 
-/**
- * Returns the caption of the tile for the bank that differs most. `isShared` means that several banks tie.
- */
-function mostTile(most: BankTotal, all: readonly BankTotal[], isShared: boolean): string {
+/** Returns the caption of the tile for the bank that differs most, or for all that tie. */
+function mostTile(most: BankTotal, all: readonly BankTotal[]): string {
   const keys = most.keys === 1 ? 'key' : 'keys';
-  if (!isShared)
-    return `${keys} on which ${quotedName(most.bank)} differs, more than any other: ${fieldsInWords(most)}`;
   const equal = all.filter((each) => each.keys === most.keys);
+  if (equal.length === 1)
+    return `${keys} on which ${quotedName(most.bank)} differs, more than any other: ${fieldsInWords(most)}`;
   return `${keys} on which each of ${counted(equal.length, 'bank')} differs, more than any other: ${fewNames(equal.map(({ bank }) => bank))}`;
 }
 
@@ -125,16 +119,14 @@ export const tileList = (shown: readonly (readonly [string, string])[]): Html =>
 export function costTiles(report: Report): Html {
   const { bytes, naive, rounds, views, messages, disclosed, agreement, certificateBytes } = report;
   const isNaive = report.protocol === 'naive';
-  const saving =
-    isNaive || !isSound(report) || !naive ? null : comparedWith(bytes.total, naive.bytes, 'naive broadcast');
-  const compressedBytes = naive?.compressedBytes ?? 0;
-  const compressed = saving && comparedWith(bytes.total, compressedBytes, 'compressed naive broadcast');
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
     [byteSize(bytes.total), `sent in ${counted(messages.total, 'message')}`],
   ];
-  if (saving) shown.push(comparisonTile(saving, naive!.bytes));
-  if (compressed) shown.push(comparisonTile(compressed, compressedBytes));
+  if (!isNaive && isSound(report) && naive) {
+    shown.push(...comparisonTile(bytes.total, naive.bytes, 'naive broadcast'));
+    shown.push(...comparisonTile(bytes.total, naive.compressedBytes ?? 0, 'compressed naive broadcast'));
+  }
   if (agreement)
     shown.push([
       counted(rounds, 'round'),
@@ -153,8 +145,8 @@ export function costTiles(report: Report): Html {
   return html`${tileList(shown)}${root}`;
 }
 
-/** Splits a comparison such as "43× less than naive broadcast" into the figure and the caption of a tile. */
-function comparisonTile(comparison: string, baselineBytes: number): [string, string] {
-  const cut = comparison.indexOf(' than ');
-  return [comparison.slice(0, cut), `${comparison.slice(cut + 1)} (${byteSize(baselineBytes)})`];
+/** Returns the tile "43× less", "than naive broadcast", or none if the baseline was not measured. */
+function comparisonTile(bytes: number, baseline: number, name: string): [string, string][] {
+  const figure = comparedWith(bytes, baseline, name)?.split(' than ')[0];
+  return figure ? [[figure, `than ${name} (${byteSize(baseline)})`]] : [];
 }

@@ -74,7 +74,7 @@ const scriptElement = ({ kind, text }: PageScript): Html =>
   html`<script${kind === 'module' ? html` type="module"` : ''}>${trusted(text)}</script>\n`;
 
 function policy(scripts: readonly PageScript[]): string {
-  const sources = scripts.map(({ source }) => source).join(' ');
+  const sources = scripts.map(({ text }) => hashSource(text)).join(' ');
   return `default-src 'none'; script-src ${sources}; style-src ${hashSource(STYLE.markup)}; base-uri 'none'; form-action 'none'`;
 }
 

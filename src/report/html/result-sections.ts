@@ -58,8 +58,7 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
   const breaks = agreement ? result.breaks : null;
   const breaksFile = hasFiles ? 'breaks.csv' : result.breaksFile;
   const rest = breaksFile ? ` in ${breaksFile}` : '; `--breaks FILE.csv` writes all';
-  const isHeldByAll = keys.unanimous === keys.total;
-  const context = { banks, rest, isHeldByAll, isEmpty: keys.total === 0, reportOf };
+  const table = breaks && breaksTable(breaks, { banks, rest, keys, reportOf });
   const totals = differences?.byField.length ? totalsTables(differences) : null;
   const decisions = decided?.length
     ? decisionsTable(decided, banks, hasFiles ? ' in explain.jsonl' : '')
@@ -67,9 +66,7 @@ export function resultSections({ agreement, banks, keys }: ResultSummary, result
   return [
     ...section('totals', 'Differences by bank and field', totals),
     ...section('patterns', 'Patterns in the breaks', patterns.length > 0 && patternsList(patterns)),
-    ...(breaks
-      ? section('differences', `Breaks (${grouped(breaks.length)})`, breaksTable(breaks, context))
-      : []),
+    ...section('differences', `Breaks (${grouped(breaks?.length ?? 0)})`, table),
     ...section('decided', `Disputed fields, decided (${grouped(decided?.length ?? 0)})`, decisions),
   ];
 }

@@ -5,8 +5,6 @@ import { readFileSync } from 'node:fs';
 export interface PageScript {
   readonly kind: 'classic' | 'module';
   readonly text: string;
-  /** The source expression that allows it in a Content-Security-Policy: `'sha256-…'`, with the quotes. */
-  readonly source: string;
 }
 
 /** The bundle of Chart.js that the build creates. This relative path is valid from both `src` and `dist`. */
@@ -26,10 +24,7 @@ export function pageScripts(drawing: URL = new URL('./charts.js', import.meta.ur
 export const hashSource = (text: string): string =>
   `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
-function inline(kind: PageScript['kind'], code: string): PageScript {
-  const text = scriptText(code);
-  return { kind, text, source: hashSource(text) };
-}
+const inline = (kind: PageScript['kind'], code: string): PageScript => ({ kind, text: scriptText(code) });
 
 /**
  * Escapes code for a `<script>` element. A `<` that would end the element or open a comment becomes `\x3c`,

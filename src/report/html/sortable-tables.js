@@ -66,13 +66,9 @@ function makeSearchable(form) {
   const count = form.querySelector('output');
   const apply = () => {
     const words = box.value.toLowerCase().split(/\s+/).filter(Boolean);
-    let shown = 0;
-    for (const { row, text } of rows) {
-      const isShown =
-        words.every((word) => text.includes(word)) && (!states?.value || row.dataset.state === states.value);
-      row.hidden = !isShown;
-      if (isShown) shown++;
-    }
+    const fitsState = (row) => !states?.value || row.dataset.state === states.value;
+    for (const { row, text } of rows) row.hidden = !(fitsState(row) && words.every((word) => text.includes(word)));
+    const shown = rows.filter(({ row }) => !row.hidden).length;
     count.textContent = `${shown.toLocaleString('en')} of ${rows.length.toLocaleString('en')} shown`;
   };
   form.addEventListener('input', apply);

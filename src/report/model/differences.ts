@@ -87,16 +87,8 @@ export const WHOLE_RECORD = {
 } as const;
 
 /** Computes the totals of a result's breaks. */
-export function differencesOf({
-  breaks,
-  tolerated,
-  rowCounts,
-  composed = 0,
-  unopened = [],
-  similarKeys = [],
-  notCompared = [],
-  unfilled = null,
-}: Omit<NamedOutcome, 'schema' | 'explanations'>): Differences {
+export function differencesOf(outcome: Omit<NamedOutcome, 'schema' | 'explanations'>): Differences {
+  const { breaks, tolerated, rowCounts } = outcome;
   const keysIn = (...states: NamedBreak['state'][]): Set<string> =>
     new Set(breaks.filter(({ state }) => states.includes(state)).map(({ id }) => id));
   const open = keysIn('unresolved', 'unvouched');
@@ -111,54 +103,49 @@ export function differencesOf({
     decided: [...keysIn('divergent')].filter((id) => !open.has(id)).length,
     rows: rowCounts.all,
     rowsAgreed: rowCounts.complete,
-    composed,
+    composed: outcome.composed ?? 0,
     tolerated: tolerated.reduce((sum, { banks }) => sum + banks.length, 0),
-    unopened,
-    unvouchedOf: holdersOf(breaks.filter(({ state }) => state === 'unvouched')),
+    unopened: outcome.unopened ?? [],
+    unvouchedOf: tally(breaks, ({ state, holders }) => (state === 'unvouched' ? holders : [])),
     byField: fields
       .map((field) => fieldTotal(field, breaks, toleratedIn(field)))
       .sort(
         (a, b) => b.open + b.decided - a.open - a.decided || compareKeyText(a.field ?? '', b.field ?? ''),
       ),
     byBank: bankTotals(breaks),
-    similarKeys,
-    notCompared,
-    unfilled,
+    similarKeys: outcome.similarKeys ?? [],
+    notCompared: outcome.notCompared ?? [],
+    unfilled: outcome.unfilled ?? null,
   };
-}
-
-function holdersOf(breaks: readonly NamedBreak[]): Tally[] {
-  const holders = new Tallies();
-  for (const each of breaks) for (const bank of each.holders) holders.add(bank, each.id);
-  return holders.sorted();
 }
 
 function fieldTotal(field: string | null, all: readonly NamedBreak[], tolerated: number): FieldTotal {
   const breaks = all.filter((each) => each.field === field);
   const idsOf = (isOpen: boolean): Set<string> =>
     new Set(breaks.filter(({ state }) => (state === 'divergent') !== isOpen).map(({ id }) => id));
-  const banks = new Tallies();
   let largest: FieldTotal['largest'] = null;
   for (const each of breaks) {
-    for (const bank of each.dissenters) banks.add(bank, each.id);
     const { difference } = each;
     if (difference && difference.units > (largest?.units ?? 0n))
       largest = { ...difference, key: shownKey(each) };
   }
   const open = idsOf(true);
   const decided = [...idsOf(false)].filter((id) => !open.has(id)).length;
-  return { field, open: open.size, decided, tolerated, largest, banks: banks.sorted() };
+  return {
+    field,
+    open: open.size,
+    decided,
+    tolerated,
+    largest,
+    banks: tally(breaks, (each) => each.dissenters),
+  };
 }
 
 function bankTotals(breaks: readonly NamedBreak[]): BankTotal[] {
-  const all = new Tallies();
-  const inWhat = new Map<string, Tallies>();
-  for (const each of breaks)
-    for (const bank of each.dissenters) {
-      all.add(bank, each.id);
-      getOrInsert(inWhat, bank, () => new Tallies()).add(each.field ?? wholeOf(each, bank), each.id);
-    }
-  return all.sorted().map(({ name, keys }) => ({ bank: name, keys, fields: inWhat.get(name)!.sorted() }));
+  return tally(breaks, (each) => each.dissenters).map(({ name: bank, keys }) => {
+    const own = breaks.filter(({ dissenters }) => dissenters.includes(bank));
+    return { bank, keys, fields: tally(own, (each) => [each.field ?? wholeOf(each, bank)]) };
+  });
 }
 
 function wholeOf({ about, holders, isRepeat }: NamedBreak, bank: string): string {
@@ -167,28 +154,21 @@ function wholeOf({ about, holders, isRepeat }: NamedBreak, bank: string): string
   return holders.includes(bank) ? WHOLE_RECORD.extra : WHOLE_RECORD.lacks;
 }
 
-/** Counts distinct keys for each name. */
-class Tallies {
-  readonly #ids = new Map<string, Set<string>>();
-
-  add(name: string, id: string): void {
-    getOrInsert(this.#ids, name, () => new Set()).add(id);
-  }
-
-  /** Returns the counts, sorted by most keys and then by name. */
-  sorted(): Tally[] {
-    return [...this.#ids]
-      .map(([name, ids]) => ({ name, keys: ids.size }))
-      .sort((a, b) => b.keys - a.keys || (a.name < b.name ? -1 : 1));
-  }
+/** Counts the distinct keys of the breaks for each name, sorted by most keys and then by name. */
+function tally(breaks: readonly NamedBreak[], namesOf: (each: NamedBreak) => readonly string[]): Tally[] {
+  const ids = new Map<string, Set<string>>();
+  for (const each of breaks)
+    for (const name of namesOf(each)) getOrInsert(ids, name, () => new Set()).add(each.id);
+  return [...ids]
+    .map(([name, { size }]) => ({ name, keys: size }))
+    .sort((a, b) => b.keys - a.keys || (a.name < b.name ? -1 : 1));
 }
 
 /**
  * Returns the properties that a run's JSON output adds to its report: the bank that it is written for, the
  * totals of the breaks, and the patterns.
  */
-export function detailsJson(details: OutcomeDetails): object {
-  const { byField, ...rest } = differencesOf(details);
+export function detailsJson(details: OutcomeDetails, { byField, ...rest } = differencesOf(details)): object {
   const fields = byField.map(({ largest, ...others }) => ({
     ...others,
     largest: largest && { key: largest.key, difference: largest.text },

@@ -5,11 +5,11 @@ import { getOrInsert, groupBy } from '../../data/maps.js';
 import type { Outcome, OutcomeRow } from '../../data/outcome/outcome.js';
 import { countRows } from '../../data/outcome/result.js';
 import type { EpochRecord } from '../../protocol/local/epoch-record.js';
-import { maxBytesPerBank, type Volume } from '../../protocol/local/traffic.js';
-import { resolutionOf, resultRootOf, totalsOf } from '../../protocol/seal/seal.js';
+import { maxBytesPerBank, type Traffic, type Volume } from '../../protocol/local/traffic.js';
+import { resolutionOf, resultRootOf, type Seal, totalsOf } from '../../protocol/seal/seal.js';
 import { oprfReport } from './oprf-report.js';
 import { proofReports, totalsWithheldByProofs } from './proofs-report.js';
-import type { DifferenceReport, EpochReport, SuspicionReport } from './report.js';
+import type { DifferenceReport, EpochReport, KeyCounts, SuspicionReport } from './report.js';
 import { uncertifiedInWords } from './resolution-words.js';
 import { type ReportedManifest, statisticsReport, statisticsWithheld } from './statistics-report.js';
 
@@ -25,18 +25,14 @@ export function epochReport(
   const first = sealed.find(({ outcome }) => outcome) ?? sealed[0];
   const seal = first?.seal;
   const resolution = seal && resolutionOf(manifest, seal).resolution;
-  const totals = seal
-    ? totalsOf(seal)
-    : { unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
-  const total = totals.unanimous + totals.settled + totals.disputed + totals.unvouched;
+  const keys = keyCounts(seal);
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
   const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
   const roundsToStart = record.start?.delays ?? 0;
-  const { traffic } = record;
   const proven = record.sealed.find((sealed, bank) => sealed?.proofs && honest.includes(bank));
   return {
     epoch: record.epoch,
-    records: total,
+    records: keys.total,
     agreement: record.complete && roots.size === 1,
     resultRoot: seal ? toHex(resultRootOf(seal)) : '',
     ...(resolution && {
@@ -47,15 +43,10 @@ export function epochReport(
     roundsToSeal: seal && sealed.length === honest.length ? roundsToStart + Math.max(...sealDelays) : null,
     views: record.views,
     slots: record.slots,
-    messages: { total: traffic.total.messages, byStep: stepCounts(traffic.byLabel, 'messages') },
-    bytes: {
-      total: traffic.total.bytes,
-      maxPerBank: maxBytesPerBank(traffic),
-      byStep: stepCounts(traffic.byLabel, 'bytes'),
-    },
+    ...trafficFigures(record.traffic),
     lowerBoundBytes: null,
     certificateBytes: seal ? encode(certificateCodec(record.datasets.length), seal.commit).length : 0,
-    keys: { total, ...totals },
+    keys,
     reconcileCalls: outcome?.reconcileCalls ?? 0,
     disclosed: {
       rawRecords: record.disclosed.reduce((sum, keys) => sum + keys.size, 0),
@@ -79,16 +70,22 @@ export function epochReport(
   };
 }
 
-/** Returns the number of messages or of bytes for each message type, with the types in alphabetical order. */
-export function stepCounts(
-  byLabel: Readonly<Record<string, Volume>>,
-  figure: 'messages' | 'bytes',
-): Record<string, number> {
-  return Object.fromEntries(
-    Object.entries(byLabel)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([step, count]) => [step, count[figure]]),
-  );
+/** Returns the keys of a seal by class. Without a seal there are none. */
+export function keyCounts(seal?: Seal): KeyCounts {
+  if (!seal) return { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
+  const totals = totalsOf(seal);
+  return { total: totals.unanimous + totals.settled + totals.disputed + totals.unvouched, ...totals };
+}
+
+/** Returns the messages and the bytes, with the steps in alphabetical order. */
+export function trafficFigures(traffic: Traffic): Pick<EpochReport, 'messages' | 'bytes'> {
+  const steps = Object.entries(traffic.byLabel).sort(([a], [b]) => (a < b ? -1 : 1));
+  const byStep = (figure: keyof Volume) =>
+    Object.fromEntries(steps.map(([step, sum]) => [step, sum[figure]]));
+  return {
+    messages: { total: traffic.total.messages, byStep: byStep('messages') },
+    bytes: { total: traffic.total.bytes, maxPerBank: maxBytesPerBank(traffic), byStep: byStep('bytes') },
+  };
 }
 
 /** Returns the number of cells that have a decided value. */

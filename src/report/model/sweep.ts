@@ -65,16 +65,13 @@ export interface SweepRow extends SweepPoint {
   readonly lowerBoundBytes: number;
 }
 
+const NAMES = ['profile', 'statistics', 'adversary'] as const;
+const NUMBERS = ['banks', 'records', 'divergence', 'disputed'] as const;
+
+/** The settings of a point, in the order in which a sentence names them. */
+export const READING_ORDER = [...NUMBERS, ...NAMES];
 /** The settings of a point, in the order in which the rows are sorted. */
-export const SWEEP_AXES = [
-  'profile',
-  'statistics',
-  'adversary',
-  'banks',
-  'records',
-  'divergence',
-  'disputed',
-] as const;
+export const SWEEP_AXES = [...NAMES, ...NUMBERS];
 export type SweepAxis = (typeof SWEEP_AXES)[number];
 
 /** The settings that are numbers, so that a break-even point can lie between two of their values. */
@@ -146,15 +143,8 @@ export function sweepResult(
   const breakEvens = baselinesOf(rows).flatMap((baseline) =>
     NUMERIC_AXES.flatMap((axis) => breakEvensAlong(comparableRows(totals, baseline), axis, baseline)),
   );
-  return {
-    version: 2,
-    seed,
-    churn,
-    network,
-    rows,
-    breakEvens,
-    breakEvenEpochs: runsOf(rows).flatMap(breakEvenEpochsOf),
-  };
+  const breakEvenEpochs = runsOf(rows).flatMap(breakEvenEpochsOf);
+  return { version: 2, seed, churn, network, rows, breakEvens, breakEvenEpochs };
 }
 
 /** Returns whether any run has more than one epoch. */
@@ -221,14 +211,7 @@ function breakEvensAlong(rows: readonly SweepRow[], axis: NumericAxis, baseline:
   );
 }
 
-function pointOf({
-  banks,
-  records,
-  divergence,
-  disputed,
-  profile,
-  statistics,
-  adversary,
-}: SweepPoint): SweepPoint {
+function pointOf(row: SweepRow): SweepPoint {
+  const { banks, records, divergence, disputed, profile, statistics, adversary } = row;
   return { banks, records, divergence, disputed, profile, statistics, adversary };
 }

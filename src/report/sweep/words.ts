@@ -9,6 +9,7 @@ import {
   comparableRows,
   hasLaterEpochs,
   isNumeric,
+  READING_ORDER,
   runsOf,
   runTotals,
   SWEEP_AXES,
@@ -35,17 +36,6 @@ export const OPRF_NOTE =
 /** The caveat for a sweep that compares with a broadcast of changed rows. */
 export const CHANGES_NOTE =
   'A broadcast of changed rows shows every record to every bank, and every bank must keep a copy of each other bank’s table. It gives no seal, and no agreement if a Byzantine bank sends different rows to different banks.';
-
-/** The order in which a sentence names all settings. */
-const READING_ORDER = [
-  'banks',
-  'records',
-  'divergence',
-  'disputed',
-  'profile',
-  'statistics',
-  'adversary',
-] as const;
 
 /** Formats a share as a percentage with as many digits as it needs: `0.5%`. */
 const percentage = (share: number): string => `${Number((share * 100).toPrecision(12))}%`;
@@ -106,12 +96,9 @@ export function baselineFindings({ rows, breakEvens }: SweepResult): BaselineFin
     const own = breakEvens.filter((each) => each.baseline === baseline);
     const tally = `${scope}Concordat sends less than ${BASELINE_NAMES[baseline]} in ${grouped(wins)} of ${counted(compared.length, 'run')}.`;
     // The break-even epochs are listed with each run, so the absence of other break-even points is not worth a sentence.
-    if (own.length === 0 && hasLaterEpochs(rows)) return { summary: tally, breakEvens: [] };
-    return {
-      summary:
-        own.length === 0 ? `${tally} This grid contains no break-even point.` : `${tally} It breaks even:`,
-      breakEvens: own.map((each) => breakEvenInWords(each, varying)),
-    };
+    const absence = hasLaterEpochs(rows) ? '' : ' This grid contains no break-even point.';
+    const summary = `${tally}${own.length > 0 ? ' It breaks even:' : absence}`;
+    return { summary, breakEvens: own.map((each) => breakEvenInWords(each, varying)) };
   });
 }
 

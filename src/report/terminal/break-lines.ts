@@ -1,9 +1,9 @@
 import { countOccurrences } from '../../data/maps.js';
-import { URGENCY } from '../model/break-order.js';
+import { countsByState } from '../model/break-order.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
-import { counted, grouped } from '../text/numbers.js';
+import { firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 
 /**
@@ -12,21 +12,13 @@ import type { Paint } from '../text/paint.js';
  */
 export function breakLines(outcome: OutcomeDetails, paint: Paint): string[] {
   const { breaks, patterns = [] } = outcome;
-  const texts = [breaksInWords(breaks), ...reasonsInWords(breaks)];
+  const counts = countsByState(breaks).replace('divergent', '$& (decided against some bank)');
+  const texts = [counts || 'none', ...reasonsInWords(breaks)];
   if (breaks.length > 0) texts.push(whoseInWords(outcome));
   const shown = patterns.slice(0, MAX_REASONS).map(patternInWords);
   const rest = patterns.length - MAX_REASONS;
   if (rest > 0) shown.push(`and ${grouped(rest)} more in report.html`);
   return labelledLines([...listed('Breaks', texts), ...listed('Patterns', shown)], paint);
-}
-
-/** Counts the lines of breaks.csv by state. */
-function breaksInWords(breaks: OutcomeDetails['breaks']): string {
-  const found = URGENCY.map(
-    (state) => [breaks.filter((each) => each.state === state).length, state] as const,
-  ).filter(([count]) => count > 0);
-  const meant = { unresolved: '', unvouched: '', divergent: ' (decided against some bank)' };
-  return found.map(([count, state]) => `${grouped(count)} ${state}${meant[state]}`).join(', ') || 'none';
 }
 
 const whoseInWords = ({ reportOf = null }: OutcomeDetails): string =>
@@ -41,7 +33,6 @@ const MAX_REASONS = 5;
 function reasonsInWords(breaks: OutcomeDetails['breaks']): string[] {
   const reasons = breaks.filter(({ state }) => state === 'unresolved').map(({ reason }) => reason);
   const sorted = [...countOccurrences(reasons)].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
-  const shown = sorted.slice(0, MAX_REASONS).map(([reason, count]) => `${grouped(count)} × ${reason}`);
-  const rest = sorted.length - MAX_REASONS;
-  return rest > 0 ? [...shown, `and ${counted(rest, 'other reason')}`] : shown;
+  const lines = sorted.map(([reason, count]) => `${grouped(count)} × ${reason}`);
+  return firstFew(lines, MAX_REASONS, 'reason');
 }

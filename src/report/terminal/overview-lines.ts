@@ -28,7 +28,8 @@ function headlineLines({ topic, headline, tone }: Answer, paint: Paint): string[
   );
 }
 
-const colourOf = (tone: Answer['tone'], paint: Paint): ((text: string) => string) =>
+/** Returns the function that colours a text of this tone. */
+export const colourOf = (tone: Answer['tone'], paint: Paint): ((text: string) => string) =>
   ({ good: paint.green, odd: paint.yellow, bad: paint.red, plain: String })[tone];
 
 /** The columns that a size such as `1.19 MB` takes at most. */

@@ -41,13 +41,22 @@ import {
   wrapped,
 } from '../text/layout.js';
 import { nextSteps } from '../text/next-steps.js';
-import { byteSize, counted, duration, grouped, groupedText, percent, ratio } from '../text/numbers.js';
+import {
+  byteSize,
+  counted,
+  duration,
+  firstFew,
+  grouped,
+  groupedText,
+  percent,
+  ratio,
+} from '../text/numbers.js';
 import { oprfFacts } from '../text/oprf-words.js';
 import { type DryRunCommand, overviewOfDryRun } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 import { proofFacts } from '../text/proof-words.js';
-import { overviewLines } from './overview-lines.js';
+import { colourOf, overviewLines } from './overview-lines.js';
 
 /**
  * The most banks that the table of banks lists, unless more attacked. In a larger consortium, honest banks that agreed
@@ -120,10 +129,7 @@ function resultFacts(report: Report, { differences }: Findings): Fact[] {
 /** Returns the facts on which keys are open and which banks differ. */
 function differenceFacts(report: Report, { differences }: Findings): Fact[] {
   if (!isSound(report) || differences === null) return [];
-  const { byBank } = differences;
-  const rest = byBank.length - MAX_DIFFERING;
-  const banks = byBank.slice(0, MAX_DIFFERING).map(bankInWords);
-  if (rest > 0) banks.push(`and ${counted(rest, 'other bank')}`);
+  const banks = firstFew(differences.byBank.map(bankInWords), MAX_DIFFERING, 'bank');
   return [['Open', openInWords(report)], ...listed('Differences', banks)];
 }
 
@@ -135,7 +141,7 @@ function headline(report: Report, title: string, paint: Paint, findings: Finding
   const { banks, faults, quorum, epochs, seed } = report;
   const excess = excessInWords(report);
   const { tone, mark, text } = verdictOf(report, findings);
-  const colour = { good: paint.green, odd: paint.yellow, bad: paint.red }[tone];
+  const colour = colourOf(tone, paint);
   const shown = truncated(printable(title), MAX_TITLE);
   const verdict = `${mark} ${text}`;
   const isOneLine = widthOf(shown) + widthOf(verdict) + 5 <= PAGE_WIDTH;
@@ -247,16 +253,11 @@ function keyLines(keys: KeyCounts, paint: Paint): string[] {
   const legend = ['█ unanimous', '▓ settled', '▒ disputed', '░ unvouched'].map(
     (name, i) => `${colours[i]!(name)} ${grouped(parts[i]!)}`,
   );
+  const fates = `${grouped(keys.disputed - keys.unresolved)} decided, ${grouped(keys.unresolved)} unresolved`;
   return [
     `  ${paint.bold('Keys'.padEnd(LABEL_WIDTH - 2))}${bars.map((bar, i) => colours[i]!(bar)).join('')}`,
     ' '.repeat(LABEL_WIDTH) + legend.join('  '),
-    ...(keys.disputed > 0
-      ? label(
-          '',
-          `of the disputed, ${grouped(keys.disputed - keys.unresolved)} decided, ${grouped(keys.unresolved)} unresolved`,
-          paint,
-        )
-      : []),
+    ...(keys.disputed > 0 ? label('', `of the disputed, ${fates}`, paint) : []),
   ];
 }
 
@@ -361,18 +362,12 @@ const MAX_FIELDS = 6;
 function statisticsFacts(statistics: Report['statistics']): Fact[] {
   if (statistics === null) return [];
   const { basis, banks, fields } = statistics;
-  const rest = fields.length - MAX_FIELDS;
-  const lines = [
-    `totals of ${counted(banks.length, 'bank')}, ${basis}`,
-    ...fields
-      .slice(0, MAX_FIELDS)
-      .map(
-        ({ field, count, sum, mean }) =>
-          `${field}: ${groupedText(count)} values, sum ${groupedText(sum)}, mean ${groupedText(mean ?? 'none')}`,
-      ),
-    ...(rest > 0 ? [`and ${counted(rest, 'other field')}`] : []),
-  ];
-  return listed('Statistics', lines);
+  const lines = fields.map(
+    ({ field, count, sum, mean }) =>
+      `${field}: ${groupedText(count)} values, sum ${groupedText(sum)}, mean ${groupedText(mean ?? 'none')}`,
+  );
+  const heading = `totals of ${counted(banks.length, 'bank')}, ${basis}`;
+  return listed('Statistics', [heading, ...firstFew(lines, MAX_FIELDS, 'field')]);
 }
 
 function accuracyOf({ accuracy, resolvedCells, truthCells }: Report): string {

@@ -18,19 +18,10 @@ import { proofKeyFacts } from './proof-words.js';
 
 /** Returns the terminal lines that describe a consortium to a person whose bank is about to join it. */
 export function consortiumLines(
-  {
-    protocol,
-    name,
-    banks,
-    faults,
-    schema,
-    parameters,
-    proofs,
-    oprf,
-    emptyStart,
-  }: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
+  terms: Omit<ManifestProposal, 'banks' | 'profile'> & Pick<Shareholders, 'banks'>,
   paint: Paint,
 ): string[] {
+  const { protocol, name, banks, faults, schema, parameters, proofs, emptyStart } = terms;
   const purpose = schema.matching === undefined ? '' : ' for bilateral matching';
   const table =
     isTable(schema) || purpose
@@ -47,7 +38,7 @@ export function consortiumLines(
     ['Schema', table],
     ['Table', emptyStart ? 'starts empty, as the manifest declares' : null],
     ['Parameters', settings.map(([key, value]) => `${key} ${value}`).join(', ')],
-    ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts({ banks, faults, oprf })]),
+    ...(purpose ? [] : [...proofKeyFacts(proofs), ...profileFacts(terms)]),
   ];
   return labelledLines(facts, paint);
 }

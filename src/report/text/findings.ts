@@ -1,8 +1,8 @@
-import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
+import { quotedName } from '../../data/resolve/bank-names.js';
 import { type BankTotal, type Differences, WHOLE_RECORD } from '../model/differences.js';
 import type { BankReport, Report } from '../model/report.js';
 import { excessInWords } from './bank-words.js';
-import { counted, grouped } from './numbers.js';
+import { counted, fewInWords, grouped } from './numbers.js';
 import type { ParseWarning } from './parse-warnings.js';
 
 /**
@@ -86,17 +86,16 @@ export function verdictOf(
   const isEmpty = report.keys.total === 0 || differences?.rows === 0;
   const similar = Math.max(0, ...(differences?.similarKeys ?? []).map(({ keys }) => keys));
   const groups = differences?.notCompared.length ?? 0;
+  const doubted = new Set(parseWarnings.map(({ field }) => field)).size;
   const left = [
-    ...(isExcess ? ['without guarantees'] : []),
-    ...(isEmpty ? ['the table is empty'] : []),
-    ...(open > 0 ? [`${counted(open, 'key')} open`] : []),
-    ...(similar > 0 ? [`${counted(similar, 'key')} written differently`] : []),
-    ...(groups > 0 && similar === 0 ? [`${groups} groups of banks not compared`] : []),
-    ...(skippedRows > 0 ? [`${counted(skippedRows, 'row')} left out`] : []),
-    ...(parseWarnings.length > 0
-      ? [`${counted(new Set(parseWarnings.map(({ field }) => field)).size, 'field')} in doubt`]
-      : []),
-  ];
+    isExcess && 'without guarantees',
+    isEmpty && 'the table is empty',
+    open > 0 && `${counted(open, 'key')} open`,
+    similar > 0 && `${counted(similar, 'key')} written differently`,
+    groups > 0 && similar === 0 && `${groups} groups of banks not compared`,
+    skippedRows > 0 && `${counted(skippedRows, 'row')} left out`,
+    doubted > 0 && `${counted(doubted, 'field')} in doubt`,
+  ].filter(Boolean);
   if (left.length === 0) return { tone: 'good', mark: '✔', text: 'agreed' };
   return { tone: 'odd', mark: '!', text: `agreed, ${left.join(', ')}` };
 }
@@ -136,10 +135,7 @@ export const MAX_NAMED_BANKS = 4;
 
 /** Lists the first few names and counts the rest. */
 export function fewNames(names: readonly string[]): string {
-  const rest = names.length - MAX_NAMED_BANKS;
-  return rest > 0
-    ? `${listedNames(names.slice(0, MAX_NAMED_BANKS))} and ${grouped(rest)} more`
-    : listedNames(names);
+  return fewInWords(names.map(quotedName), MAX_NAMED_BANKS);
 }
 
 /** Describes on how many keys a bank differs, and in which fields. */
@@ -153,18 +149,15 @@ export const bankInWords = (total: BankTotal): string =>
 export function fieldsInWords({ fields }: BankTotal, whom: 'it' | 'you' = 'it'): string {
   const nameOf = (name: string): string =>
     name === WHOLE_RECORD.lacks && whom === 'you' ? 'records you lack' : name;
-  const named = fields.slice(0, MAX_FIELDS).map(({ name, keys }) => `${nameOf(name)} (${grouped(keys)})`);
-  const rest = fields.length - MAX_FIELDS;
-  return `${named.join(', ')}${rest > 0 ? ` and ${grouped(rest)} more` : ''}`;
+  const named = fields.map(({ name, keys }) => `${nameOf(name)} (${grouped(keys)})`);
+  return fewInWords(named, MAX_FIELDS);
 }
 
 /** Describes the differences within tolerance, or returns null if there are none. */
 export function toleratedInWords({ tolerated, byField }: Differences): string | null {
   if (tolerated === 0) return null;
-  const fields = byField.filter((field) => field.tolerated > 0).map(({ field }) => field);
-  const named = fields.slice(0, MAX_FIELDS).join(', ');
-  const rest = fields.length > MAX_FIELDS ? ` and ${counted(fields.length - MAX_FIELDS, 'other field')}` : '';
-  return `${counted(tolerated, 'value')} of ${named}${rest} within tolerance of the agreed ones: no breaks`;
+  const fields = byField.filter((field) => field.tolerated > 0).map(({ field }) => field!);
+  return `${counted(tolerated, 'value')} of ${fewInWords(fields, MAX_FIELDS, 'field')} within tolerance of the agreed ones: no breaks`;
 }
 
 /** Describes on how many keys a bank differs from the result; empty for none. */

@@ -1,5 +1,5 @@
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
-import type { BankTotal, Differences, Tally } from '../model/differences.js';
+import type { BankTotal, Differences } from '../model/differences.js';
 import { isAttacker } from './bank-words.js';
 import {
   type Findings,
@@ -10,7 +10,7 @@ import {
   openKeys,
   type ResultSummary,
 } from './findings.js';
-import { counted, grouped } from './numbers.js';
+import { counted, fewInWords, grouped } from './numbers.js';
 import { similarKeysInWords } from './similar-keys.js';
 
 /**
@@ -18,12 +18,8 @@ import { similarKeysInWords } from './similar-keys.js';
  * that is known to have attacked.
  */
 export function nextSteps(report: ResultSummary, findings: Findings): string[] {
-  if (!isSound(report))
-    return [
-      report.agreement
-        ? 'Do not use this result: the violations show what went wrong'
-        : 'Find out which banks were silent or differ too much, and run it again',
-    ];
+  if (!report.agreement) return ['Find out which banks were silent or differ too much, and run it again'];
+  if (!isSound(report)) return ['Do not use this result: the violations show what went wrong'];
   const { differences, skippedRows, parseWarnings = [], reportOf = null } = findings;
   const steps = [
     ...(report.keys.total === 0 ? ['Check whether these are the right files: none has a row'] : []),
@@ -103,7 +99,8 @@ function stepsOfOpenKeys(
   if (keys.unvouched > own && (asked.length > 0 || !hasAttackers)) {
     // The total would include the keys that only attackers hold.
     const which = hasAttackers ? 'unvouched keys' : counted(keys.unvouched - own, 'unvouched key');
-    steps.push(`Ask ${holdersInWords(asked)} about ${which} that the others lack, in ${breaksLocation}`);
+    const whom = fewNames(asked.map(({ name }) => name)) || 'the holders';
+    steps.push(`Ask ${whom} about ${which} that the others lack, in ${breaksLocation}`);
   }
   const unopened = (differences?.unopened ?? []).filter(({ bank }) => !attackers.includes(bank));
   for (const { bank, keys: claimed } of unopened)
@@ -113,19 +110,14 @@ function stepsOfOpenKeys(
   return steps;
 }
 
-const holdersInWords = (holders: readonly Tally[]): string =>
-  holders.length === 0 ? 'the holders' : fewNames(holders.map(({ name }) => name));
-
 /** Returns the steps for banks that were proven faulty, differed too much, or did not take part. */
 function stepsOfBanks(report: ResultSummary): string[] {
   const { perBank, tooDifferent = [] } = report;
   const attackers = knownAttackers(report);
   const proven = perBank.filter(({ state }) => state === 'faulty').map(({ id }) => id);
   const unlike = tooDifferent.map(({ bank }) => bank).filter((bank) => !attackers.includes(bank));
-  const away = perBank
-    .filter(({ id, state }) => (state === 'silent' || state === 'behind') && !unlike.includes(id))
-    .map(({ id }) => id)
-    .filter((id) => !attackers.includes(id));
+  const absent = perBank.filter(({ state }) => state === 'silent' || state === 'behind').map(({ id }) => id);
+  const away = absent.filter((id) => !unlike.includes(id) && !attackers.includes(id));
   return [
     ...(proven.length > 0 ? [`Read what is proven against ${listedNames(proven)}`] : []),
     ...(unlike.length > 0
@@ -158,13 +150,11 @@ function stepsOfDifferences(
     return [
       `Let ${quotedName(first.bank)} correct or explain ${differingKeys(first)} on which it differs: ${fieldsInWords(first)}`,
     ];
-  const named = banks
-    .slice(0, MAX_NAMED_BANKS)
-    .map(({ bank, keys }, i) => `${quotedName(bank)} (${i === 0 ? counted(keys, 'key') : grouped(keys)})`);
-  const rest = banks.length - MAX_NAMED_BANKS;
-  return [
-    `Let ${named.join(', ')}${rest > 0 ? ` and ${counted(rest, 'other bank')}` : ''} correct or explain where they differ, in ${breaksLocation}`,
-  ];
+  const named = banks.map(
+    ({ bank, keys }, i) => `${quotedName(bank)} (${i === 0 ? counted(keys, 'key') : grouped(keys)})`,
+  );
+  const who = fewInWords(named, MAX_NAMED_BANKS, 'bank');
+  return [`Let ${who} correct or explain where they differ, in ${breaksLocation}`];
 }
 
 const differingKeys = ({ keys }: BankTotal): string => (keys === 1 ? 'the key' : `the ${grouped(keys)} keys`);

@@ -71,3 +71,18 @@ export function duration(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
+
+/**
+ * Returns the first `most` texts, followed by one that counts the rest, if any: `and 3 more`.
+ * @param noun makes that `and 3 other banks`
+ */
+export function firstFew(texts: readonly string[], most: number, noun?: string): string[] {
+  const rest = texts.length - most;
+  if (rest <= 0) return [...texts];
+  return [...texts.slice(0, most), `and ${noun ? counted(rest, `other ${noun}`) : `${grouped(rest)} more`}`];
+}
+
+/** Joins {@link firstFew} into a phrase: `a, b and 3 more`. */
+export function fewInWords(texts: readonly string[], most: number, noun?: string): string {
+  return [texts.slice(0, most).join(', '), ...firstFew(texts, most, noun).slice(most)].join(' ');
+}

@@ -3,12 +3,8 @@ export type Paint = Readonly<Record<Style, (text: string) => string>>;
 
 type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'blue';
 
-/** The environment variables that control colour. */
-export interface PaintEnvironment {
-  readonly NO_COLOR?: string | undefined;
-  readonly FORCE_COLOR?: string | undefined;
-  readonly TERM?: string | undefined;
-}
+/** The environment variables, some of which control colour. */
+type PaintEnvironment = Readonly<Record<string, string | undefined>>;
 
 /**
  * Returns ANSI colours for a terminal that is not `dumb`, and no colours for other streams. A non-empty

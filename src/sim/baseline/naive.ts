@@ -7,7 +7,7 @@ import { expectTolerance, quorum } from '../../consortium/manifest/quorum.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { Dataset, Entry } from '../../data/records/dataset.js';
 import type { Random } from '../../protocol/local/random.js';
-import { maxBytesPerBank, type Traffic } from '../../protocol/local/traffic.js';
+import type { Traffic } from '../../protocol/local/traffic.js';
 import type { NetworkModel } from '../../virtual/network.js';
 import type { TraceEvent } from '../../virtual/trace.js';
 import {
@@ -50,8 +50,6 @@ export interface NaiveResult {
   readonly bytes: number;
   /** The bytes with which every bank that is not silent would send its dataset only once, as to a hub. */
   readonly uploadBytes: number;
-  /** The most bytes that one bank sent and received together. */
-  readonly maxPerBank: number;
   /** The traffic by message type (`records`, `digest`) and by bank. */
   readonly traffic: Traffic;
   /** The longest chain of message delays: 2, or more if datasets arrived late. */
@@ -104,7 +102,6 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     records: agreed ? active[0]!.records : [],
     ...traffic.total,
     uploadBytes: uploads.reduce((sum, { length }) => sum + length, 0),
-    maxPerBank: maxBytesPerBank(traffic),
     traffic,
     rounds: Math.max(0, ...nodes.map((_, i) => world.depthOf(i))),
     timeMs: world.now,

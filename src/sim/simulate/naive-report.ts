@@ -5,7 +5,7 @@ import { freshBytes } from '../../protocol/local/consortium.js';
 import { Random } from '../../protocol/local/random.js';
 import type { Traffic } from '../../protocol/local/traffic.js';
 import { cryptographyOf, wallClock } from '../../report/model/dry-run-report.js';
-import { stepCounts } from '../../report/model/epoch-report.js';
+import { keyCounts, trafficFigures } from '../../report/model/epoch-report.js';
 import type { SimulationReport } from '../../report/model/report.js';
 import { describeNetwork } from '../../virtual/network.js';
 import type { Adversary } from '../adversaries/adversary.js';
@@ -67,15 +67,10 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       roundsToSeal: null,
       views: 0,
       slots: 0,
-      messages: { total: result.messages, byStep: stepCounts(result.traffic.byLabel, 'messages') },
-      bytes: {
-        total: result.bytes,
-        maxPerBank: result.maxPerBank,
-        byStep: stepCounts(result.traffic.byLabel, 'bytes'),
-      },
+      ...trafficFigures(result.traffic),
       lowerBoundBytes: 0,
       certificateBytes: 0,
-      keys: { total, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 },
+      keys: { ...keyCounts(), total },
       reconcileCalls: 0,
       disclosed: {
         rawRecords: disclosedBy.reduce((sum, size) => sum + size, 0),

@@ -4,6 +4,7 @@ import { decode } from '../../../src/crypto/encoding/encoding.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
+import { maxBytesPerBank } from '../../../src/protocol/local/traffic.js';
 import { type NaiveOptions, type NaiveResult, runNaive } from '../../../src/sim/baseline/naive.js';
 import { NaiveMessages, naiveCodec } from '../../../src/sim/baseline/naive-messages.js';
 import { NaiveUnion } from '../../../src/sim/baseline/naive-union.js';
@@ -78,7 +79,8 @@ describe('runNaive', () => {
   });
 
   it('counts what each bank sent and received', () => {
-    const { traffic, maxPerBank, bytes } = run();
+    const { traffic, bytes } = run();
+    const maxPerBank = maxBytesPerBank(traffic);
     for (const [bank, { bytes: sent }] of traffic.sent.entries())
       expect(sent + traffic.received[bank]!.bytes).toBeLessThanOrEqual(maxPerBank);
     expect(maxPerBank).toBeGreaterThan((2 * bytes) / 7 - 1);
