@@ -43,11 +43,8 @@ export function exceededLimits(
       ) ??
       countedOrNull(report.tooDifferent?.length ?? 0, 'bank differs too much', 'banks differ too much'),
   };
-  for (const failure of FAILURES) {
-    const count = counts[failure];
-    if (failOn.includes(failure) && count !== null) found.push(`--fail-on ${failure}: ${count}`);
-  }
-  return found;
+  const failed = FAILURES.filter((failure) => failOn.includes(failure) && counts[failure] !== null);
+  return [...found, ...failed.map((failure) => `--fail-on ${failure}: ${counts[failure]}`)];
 }
 
 const countedOrNull = (count: number, noun: string, nouns?: string): string | null =>

@@ -80,11 +80,11 @@ export async function runInThread(args: readonly string[]): Promise<number> {
   progress.show('starting');
   const ticking = setInterval(progress.tick, TICK_MS);
 
-  let deferred: (typeof STOP_SIGNALS)[number] | null = null;
+  let deferred: { signal: string; exitCode: number } | undefined;
   for (const [signal, exitCode] of STOP_SIGNALS)
     process.on(signal, () => {
       if (!phase.tryStop()) {
-        deferred = [signal, exitCode] as (typeof STOP_SIGNALS)[number];
+        deferred = { signal, exitCode };
         return;
       }
       progress.clear();
@@ -96,7 +96,8 @@ export async function runInThread(args: readonly string[]): Promise<number> {
   clearInterval(ticking);
   progress.clear();
   if (error !== null) return failed(error);
-  return deferred === null ? code : stopped(deferred);
+  if (deferred) process.stderr.write(stoppedAfterWriting(deferred.signal));
+  return deferred?.exitCode ?? code;
 }
 
 function failed(error: unknown): number {
@@ -106,9 +107,4 @@ function failed(error: unknown): number {
     : failureLine(error);
   process.stderr.write(`concordat: ${line}\n`);
   return isFull ? 2 : 1;
-}
-
-function stopped([signal, code]: (typeof STOP_SIGNALS)[number]): number {
-  process.stderr.write(stoppedAfterWriting(signal));
-  return code;
 }

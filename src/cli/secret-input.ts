@@ -1,6 +1,6 @@
 // Reads passwords and mnemonics from a file, the environment, standard input or a prompt that does not echo.
-import { StringDecoder } from 'node:string_decoder';
-import { ConcordatError } from '../crypto/encoding/error.js';
+import { on } from 'node:events';
+import type { Readable } from 'node:stream';
 import { passwordLength } from '../crypto/keys/keystore.js';
 import {
   findPassword,
@@ -9,7 +9,7 @@ import {
   PASSWORD_VARIABLE,
   PIN_VARIABLE,
 } from '../host/keys/keystore.js';
-import { type InputOutputError, inputError, usageError } from '../system/errors.js';
+import { inputError, usageError } from '../system/errors.js';
 import { readText } from '../system/input.js';
 import { progressOn } from './progress.js';
 
@@ -61,69 +61,45 @@ async function askPassword(isNew: boolean): Promise<string | null> {
  * @throws `INPUT_UNREADABLE`
  */
 export async function readMnemonic(file: string): Promise<string> {
-  const text =
-    file !== '-'
-      ? readText(file, MAX_SECRET_BYTES)
-      : process.stdin.isTTY
-        ? await askHidden('The 24 words: ')
-        : await standardInput();
+  const text = file === '-' ? await mnemonicFromStdin() : readText(file, MAX_SECRET_BYTES);
   return text.trim().split(/\s+/).join(' ');
 }
 
-async function standardInput(): Promise<string> {
-  const decoder = new StringDecoder('utf8');
+async function mnemonicFromStdin(): Promise<string> {
+  if (process.stdin.isTTY) return askHidden('The 24 words: ');
   let text = '';
-  for await (const chunk of process.stdin) {
-    text += decoder.write(chunk as Buffer);
+  for await (const chunk of process.stdin.setEncoding('utf8')) {
+    text += chunk;
     if (text.length > MAX_SECRET_BYTES) inputError('-', `more than ${MAX_SECRET_BYTES} bytes`);
   }
-  return text + decoder.end();
+  return text;
 }
 
 /** The part of a terminal that {@link askHidden} reads from. */
-export interface HiddenInput {
-  setRawMode(isRaw: boolean): unknown;
-  resume(): unknown;
-  pause(): unknown;
-  on(event: 'data', listener: (chunk: Buffer) => void): unknown;
-  off(event: 'data', listener: (chunk: Buffer) => void): unknown;
-}
+type HiddenInput = Readable & { setRawMode(isRaw: boolean): unknown };
 
 /** Prompts on standard error and reads a line from the terminal without echoing it. */
-export function askHidden(
+export async function askHidden(
   question: string,
   input: HiddenInput = process.stdin,
   output: { write(text: string): unknown } = process.stderr,
 ): Promise<string> {
-  const decoder = new StringDecoder('utf8');
-  let typed: string[] = [];
+  const typed: string[] = [];
   output.write(question);
-  return new Promise((resolve, reject) => {
-    const end = (settle: () => void): void => {
-      input.off('data', listen);
-      input.setRawMode(false);
-      input.pause();
-      output.write('\n');
-      settle();
-    };
-    const listen = (chunk: Buffer): void => {
-      for (const character of decoder.write(chunk)) {
-        if (character === '\r' || character === '\n' || character === '\u0004') {
-          end(() => resolve(typed.join('')));
-          return;
-        }
+  input.setRawMode(true);
+  try {
+    for await (const [text] of on(input.setEncoding('utf8').resume(), 'data'))
+      for (const character of text as string) {
+        if (character === '\r' || character === '\n' || character === '\u0004') return typed.join('');
         // In raw mode the terminal does not turn Ctrl-C into a signal.
-        if (character === '\u0003') {
-          const detail: InputOutputError = { code: 'USAGE_INVALID', reason: 'interrupted' };
-          end(() => reject(new ConcordatError<InputOutputError>(detail, detail.reason)));
-          return;
-        }
-        if (character === '\u007f' || character === '\b') typed = typed.slice(0, -1);
+        if (character === '\u0003') usageError('interrupted');
+        if (character === '\u007f' || character === '\b') typed.pop();
         else if (character >= ' ' && typed.length < MAX_SECRET_BYTES) typed.push(character);
       }
-    };
-    input.setRawMode(true);
-    input.on('data', listen);
-    input.resume();
-  });
+    return usageError('interrupted');
+  } finally {
+    input.setRawMode(false);
+    input.pause();
+    output.write('\n');
+  }
 }

@@ -20,6 +20,7 @@ import {
   type ReceiptError,
   readReceipt,
 } from '../../protocol/seal/receipts/receipt.js';
+import { TABLE_FILE } from '../../report/files/table-csv.js';
 import {
   readSignatures,
   readTree,
@@ -34,7 +35,7 @@ import { usageError } from '../../system/errors.js';
 import { readJson, sizeOfInput } from '../../system/input.js';
 import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
 import { repeated } from '../options.js';
-import { printLines } from '../output.js';
+import { type JsonFlag, printLines } from '../output.js';
 
 type GivenFlags = Partial<ReceiptFlags> & Pick<ReceiptFlags, 'out'>;
 
@@ -83,7 +84,7 @@ export function define(command: Command): void {
 /** The size in bytes of a tree file above which its base is rebuilt on disk. */
 const MAX_TREE_IN_MEMORY = 2 ** 25;
 
-interface ReceiptFlags {
+interface ReceiptFlags extends JsonFlag {
   readonly key: readonly string[];
   readonly manifest?: string;
   readonly absent?: boolean;
@@ -91,7 +92,6 @@ interface ReceiptFlags {
   readonly oprfFrom?: string;
   readonly signers?: readonly string[];
   readonly out: string;
-  readonly json?: boolean;
 }
 
 /**
@@ -107,18 +107,8 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
     ...(flags.signers ?? []),
   ];
   expectFile(out);
-  expectNoInput(
-    dirname(out),
-    [basename(out)],
-    [
-      manifestFile,
-      sealFile,
-      join(folder, 'reconciled.csv'),
-      treeFile,
-      join(folder, LIST_FILE),
-      ...signerFiles,
-    ],
-  );
+  const resultFiles = [TABLE_FILE, TREE_FILE, LIST_FILE].map((name) => join(folder, name));
+  expectNoInput(dirname(out), [basename(out)], [manifestFile, sealFile, ...resultFiles, ...signerFiles]);
   const manifestJson = readJson(manifestFile);
   const suite = defaultSuite(await loadBls());
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
@@ -183,18 +173,12 @@ async function receiptFor(
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     const { digest } = error.detail as ReceiptError;
-    if (digest) {
-      if (!node)
-        usageError(
-          `${error.message}: request one with --node, or take it from an earlier receipt with --oprf-from`,
-        );
-
-      return receiptFor(issuer, flags, await requestOprfTranscript(node, digest));
-    }
-    return usageError(
-      error.code === 'RECEIPT_KEY_ABSENT'
-        ? `${error.message}: give --absent to allow it`
-        : `--key: ${error.message}`,
-    );
+    if (digest && node) return receiptFor(issuer, flags, await requestOprfTranscript(node, digest));
+    if (digest)
+      usageError(
+        `${error.message}: request one with --node, or take it from an earlier receipt with --oprf-from`,
+      );
+    if (error.code === 'RECEIPT_KEY_ABSENT') usageError(`${error.message}: give --absent to allow it`);
+    return usageError(`--key: ${error.message}`);
   }
 }

@@ -27,6 +27,7 @@ import { isSound } from '../../report/text/findings.js';
 import { jsonText } from '../../report/text/formats.js';
 import { label } from '../../report/text/layout.js';
 import { counted } from '../../report/text/numbers.js';
+import type { Paint } from '../../report/text/paint.js';
 import { noticeLines, parseWarningsFor, parseWarningsOf } from '../../report/text/parse-warnings.js';
 import { printable } from '../../report/text/printable.js';
 import {
@@ -54,7 +55,7 @@ import {
   whereOption,
   wholeNumber,
 } from '../options.js';
-import { type JsonFlag, stdoutPaint, warn } from '../output.js';
+import { type JsonFlag, printPage, warn } from '../output.js';
 import { progressOn } from '../progress.js';
 import { exceededLimits, FAILURES, type Failure } from '../result-limits.js';
 
@@ -197,12 +198,13 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       ...(flags.seed !== undefined && { seed: flags.seed }),
       ...(flags.for !== undefined && { reportOf: flags.for }),
     });
-    const outcome = isSound(epoch.report) ? withRepeatBreaks(epoch, tables.repeats) : epoch;
+    const isUsable = isSound(epoch.report);
+    const outcome = isUsable ? withRepeatBreaks(epoch, tables.repeats) : epoch;
     const { report } = outcome;
     expectSealedBy(flags.for, outcome);
     const findings = findingsOf(outcome, tables);
     // A failed run writes nothing, so that it cannot replace the files of a successful one.
-    const files = isSound(report)
+    const files = isUsable
       ? outputFiles(outcome, tables, findings, commandOf(bankFiles, flags), flags)
       : new Map();
     progress.show('writing the result');
@@ -210,28 +212,23 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, files);
     }
-    const exceeded = isSound(report)
-      ? exceededLimits(flags, report, findings.differences, all.badRows.length)
-      : [];
+    const exceeded = isUsable ? exceededLimits(flags, report, findings.differences, all.badRows.length) : [];
     progress.clear();
-    process.stdout.write(
-      flags.json
-        ? jsonText({
-            ...report,
-            ...detailsJson(outcome),
-            files: [...files.keys()].map((name) => join(flags.out, name)),
-            notices: tables.notices,
-            skippedRows: tables.badRows,
-            skippedByBank: Object.fromEntries(tables.skippedByBank),
-            parseWarnings: findings.parseWarnings,
-            beyondLimits: exceeded,
-          })
-        : terminalText(outcome, tables, findings, flags),
-    );
+    const document = {
+      ...report,
+      ...detailsJson(outcome, findings.differences),
+      files: [...files.keys()].map((name) => join(flags.out, name)),
+      notices: tables.notices,
+      skippedRows: tables.badRows,
+      skippedByBank: Object.fromEntries(tables.skippedByBank),
+      parseWarnings: findings.parseWarnings,
+      beyondLimits: exceeded,
+    };
+    printPage(flags, document, (paint) => terminalLines(outcome, tables, findings, flags, paint));
     failUnlessSound(report);
-    if (isSound(report) && outcome.rowCounts.all === 0 && !flags.failOn?.includes('empty'))
-      process.stderr.write('concordat: the agreed table is empty\n');
-    for (const text of exceeded) process.stderr.write(`concordat: ${text}\n`);
+    if (isUsable && outcome.rowCounts.all === 0 && !flags.failOn?.includes('empty'))
+      warn('the agreed table is empty');
+    for (const text of exceeded) warn(text);
     if (exceeded.length > 0) process.exitCode = 1;
   } finally {
     progress.clear();
@@ -299,23 +296,16 @@ function expectSealedBy(reader: string | undefined, { report }: ReconcileOutcome
 
 /** Returns the command line that repeats this run. It keeps `--out`, so that repeating it overwrites no other run's files. */
 function commandOf(files: readonly string[], flags: ReconcileFlags): string {
-  const { out, json: _json, adversary = [], maxBadRows, maxBreaks, failOn, neutralise, ...same } = flags;
-  const assigned = adversary.map(({ bank, adversary }) => `${bank}=${adversary}`);
-  const elsewhere = out === DEFAULT_OUT ? {} : { out };
-  return commandLine(
-    'reconcile',
-    {
-      ...same,
-      verbose: undefined,
-      ...elsewhere,
-      adversary: assigned,
-      maxBadRows: maxBadRows?.text,
-      maxBreaks: maxBreaks?.text,
-      failOn: failOn?.join(','),
-      ...(neutralise === 'breaks' ? {} : { neutralise }),
-    },
-    files,
-  );
+  const { out, json, verbose, adversary = [], maxBadRows, maxBreaks, failOn, neutralise, ...same } = flags;
+  const rewritten = {
+    out: out === DEFAULT_OUT ? undefined : out,
+    adversary: adversary.map(({ bank, adversary }) => `${bank}=${adversary}`),
+    maxBadRows: maxBadRows?.text,
+    maxBreaks: maxBreaks?.text,
+    failOn: failOn?.join(','),
+    neutralise: neutralise === 'breaks' ? undefined : neutralise,
+  };
+  return commandLine('reconcile', { ...same, ...rewritten }, files);
 }
 
 function outputFiles(
@@ -354,13 +344,13 @@ function outputFiles(
   return files.set('report.html', page);
 }
 
-function terminalText(
+function terminalLines(
   outcome: ReconcileOutcome,
   tables: BankTables,
   findings: Findings,
   { out, verbose }: ReconcileFlags,
-): string {
-  const paint = stdoutPaint();
+  paint: Paint,
+): string[] {
   const notices = noticeLines(tables);
   if (outcome.composed)
     notices.unshift(
@@ -371,12 +361,12 @@ function terminalText(
     ? purposes.map(([name, purpose]) => `  ${name.padEnd(15)} ${purpose}`)
     : ['reconciled.csv, breaks.csv, report.html and more: see --verbose'];
   const written = isSound(outcome.report) ? [out, ...files] : ['nothing: existing files are unchanged'];
-  return `${[
+  return [
     ...summarise(outcome.report, outcome.schema.name, paint, findings, { verbose }),
     ...(isSound(outcome.report) ? breakLines(outcome, paint) : []),
     ...notices.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint)),
     ...written.map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`),
-  ].join('\n')}\n\n`;
+  ];
 }
 
 function findingsOf(outcome: ReconcileOutcome, tables: BankTables) {

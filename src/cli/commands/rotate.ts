@@ -88,11 +88,8 @@ async function start(path: string, flags: StepFlags & { bank: string; old?: stri
     if (old !== undefined) current = await open(old);
     if (current) expectSameKind(current, next);
     const request = rotationRequest(manifest, bank, next, current, suite, flags.newKey);
-    const folder = new RotationFolder(
-      { folder: path, shares },
-      new KeyRotation(manifest, request, suite),
-      suite,
-    );
+    const rotation = new KeyRotation(manifest, request, suite);
+    const folder = new RotationFolder({ folder: path, shares }, rotation, suite);
     folder.writeRequest();
     const files = [folder.requestFile, folder.approve(next)];
     const advice =

@@ -6,8 +6,9 @@ import { pageDetails, reportPage } from '../../report/html/report-page.js';
 import { detailsJson, differencesOf } from '../../report/model/differences.js';
 import { dryRunDetails } from '../../report/model/dry-run-report.js';
 import { summarise } from '../../report/terminal/summary.js';
+import { labelledLines, listed } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
-import { label, widthOf, wrapped } from '../../report/text/layout.js';
+import { widthOf, wrapped } from '../../report/text/layout.js';
 import { adversaries } from '../../sim/adversaries/adversaries.js';
 import { type GeneratedOptions, planOnGeneratedData } from '../../sim/simulate/generated-plan.js';
 import { runConsortium } from '../../sim/simulate/measured-consortium.js';
@@ -16,7 +17,7 @@ import { usageError } from '../../system/errors.js';
 import { expectFile, writeFile } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import { choice, commandLine, decimalNumber, names, PROTOCOLS, wholeNumber } from '../options.js';
-import { type JsonFlag, printJson, stdoutPaint } from '../output.js';
+import { type JsonFlag, printPage } from '../output.js';
 import { progressOn } from '../progress.js';
 import { addNetworkOptions, type ScenarioFlags, withLibraryNames } from '../scenario-flags.js';
 
@@ -104,11 +105,7 @@ async function run(flags: SimulateFlags): Promise<void> {
       title: `Simulation of ${report.banks} banks`,
       report,
       isSimulation: true,
-      command: commandLine(
-        'simulate',
-        { ...flags, report: undefined, breaks: undefined, json: undefined, verbose: undefined },
-        [],
-      ),
+      command: commandLine('simulate', { ...others, protocol }, []),
       ...pageDetails(details, defaults),
       notices: [],
       hasFiles: false,
@@ -118,17 +115,11 @@ async function run(flags: SimulateFlags): Promise<void> {
   }
   if (breaksFile !== undefined) writeFile(breaksFile, [...breaksCsv(details?.breaks ?? [])].join(''));
   progress.clear();
-  if (json) printJson({ ...report, ...(details && detailsJson(details)) });
-  else {
-    const paint = stdoutPaint();
-    const findings = {
-      differences: details && differencesOf(details),
-      skippedRows: 0,
-      breaksLocation: breaksFile ?? 'the file of `--breaks FILE.csv`',
-    };
-    const lines = summarise(report, 'Simulation', paint, findings, { command: 'simulate', verbose });
-    for (const [i, file] of files.entries()) lines.push(...label(i === 0 ? 'Written' : '', file, paint));
-    process.stdout.write(`${lines.join('\n')}\n\n`);
-  }
+  const breaksLocation = breaksFile ?? 'the file of `--breaks FILE.csv`';
+  const findings = { differences: details && differencesOf(details), skippedRows: 0, breaksLocation };
+  printPage(flags, { ...report, ...(details && detailsJson(details, findings.differences!)) }, (paint) => [
+    ...summarise(report, 'Simulation', paint, findings, { command: 'simulate', verbose }),
+    ...labelledLines(listed('Written', files), paint),
+  ]);
   failUnlessSound(report);
 }

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { askHidden, type HiddenInput } from '../../../src/cli/secret-input.js';
+import { askHidden } from '../../../src/cli/secret-input.js';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
@@ -213,24 +214,13 @@ describe('new files', () => {
 
 describe('a hidden question', () => {
   function terminal() {
-    let listener: ((chunk: Buffer) => void) | undefined;
     const modes: boolean[] = [];
-    const input: HiddenInput = {
-      setRawMode: (isRaw) => modes.push(isRaw),
-      resume: () => {},
-      pause: () => {},
-      on: (_, given) => {
-        listener = given;
-      },
-      off: () => {
-        listener = undefined;
-      },
-    };
+    const input = Object.assign(new PassThrough(), { setRawMode: (isRaw: boolean) => modes.push(isRaw) });
     return {
       input,
       modes,
-      type: (bytes: Buffer | string) => listener?.(Buffer.from(bytes)),
-      isAsking: () => listener !== undefined,
+      type: (bytes: Buffer | string) => input.write(bytes),
+      isAsking: () => input.listenerCount('data') > 0,
     };
   }
 
