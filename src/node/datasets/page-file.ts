@@ -1,4 +1,6 @@
 import { createCipheriv } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../../host/storage/log-error.js';
 import { closerOf, closeSync, openSync, readSync, rmSync, writeSync } from '../../system/files.js';
@@ -122,3 +124,15 @@ export class PageFile implements Pages {
     return gmac.getAuthTag();
   }
 }
+
+/** The place and the limit for data that does not fit in memory. */
+export interface ScratchOptions {
+  /** The folder for scratch files, which are unlinked as soon as they exist. The default is the temporary folder. */
+  readonly folder?: string | undefined;
+  /** The size in bytes above which data spills to disk; 64 MiB by default. */
+  readonly memoryBytes?: number | undefined;
+}
+
+/** Returns empty pages that spill to a scratch file. */
+export const scratchPages = ({ folder = tmpdir(), memoryBytes = 2 ** 26 }: ScratchOptions): PageFile =>
+  new PageFile(join(folder, `concordat.tmp-${randomBytes(6).toString('hex')}`), memoryBytes);

@@ -1,7 +1,5 @@
 /** Reads a source or a program's rows into a dataset of any size. Above a limit, it spills to scratch files. */
 
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { DigestCache } from '../../data/paged/digest-cache.js';
@@ -14,16 +12,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import { PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import type { Source } from '../../sources/source.js';
 import { type ReadTable, TableLoader } from '../../sources/table/table-loader.js';
-import { randomBytes } from '../../system/random.js';
-import { PageFile, StorageFault } from './page-file.js';
-
-/** The place and the limit for data that does not fit in memory. */
-export interface ScratchOptions {
-  /** The folder for scratch files, which are unlinked as soon as they exist. The default is the temporary folder. */
-  readonly folder?: string | undefined;
-  /** The size in bytes above which data spills to disk; 64 MiB by default. */
-  readonly memoryBytes?: number | undefined;
-}
+import { type ScratchOptions, StorageFault, scratchPages } from './page-file.js';
 
 /** A failure to store a dataset on disk. `reason` is `damaged` or a system code such as `ENOSPC`. */
 export type DatasetStorageError = {
@@ -32,10 +21,6 @@ export type DatasetStorageError = {
   readonly path: string;
   readonly reason: string;
 };
-
-/** Returns empty pages that spill to a scratch file. */
-export const scratchPages = ({ folder = tmpdir(), memoryBytes = 2 ** 26 }: ScratchOptions): PageFile =>
-  new PageFile(join(folder, `concordat.tmp-${randomBytes(6).toString('hex')}`), memoryBytes);
 
 /**
  * Like `readSource`, but for a dataset of any size. If the disk fails later, the dataset throws {@link StorageFault}.

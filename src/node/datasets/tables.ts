@@ -11,7 +11,8 @@ import type { ReadTable, TableFindings } from '../../sources/table/table-loader.
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { sizeOfInput } from '../../system/input.js';
-import { readDataset, type ScratchOptions } from './read-dataset.js';
+import type { ScratchOptions } from './page-file.js';
+import { readDataset } from './read-dataset.js';
 
 /** The result of reading one bank's file: its table or book, or the error. */
 export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile &

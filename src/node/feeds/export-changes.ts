@@ -1,7 +1,6 @@
 /** Turns the rows that differ between two exports into changes of records, if that equals reading the export whole. */
 
 import { toHex } from '../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { RecordChange } from '../../data/base/claims.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { searchKey } from '../../data/records/key-order.js';
@@ -13,7 +12,6 @@ import { readCsv } from '../../sources/readers/csv/read-csv.js';
 import { exclusionNotices } from '../../sources/table/row-filter.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { statSync } from '../../system/files.js';
-import { StorageFault } from '../datasets/page-file.js';
 import { excerptBytes, type RowChanges } from './export-copy.js';
 
 /** The earlier export's rules and keys. Its rows must be independent of each other. */
@@ -85,12 +83,6 @@ function updatedFacts(
 
 function recordsOf({ dataset: { store, rows } }: ReadTable): RecordChange[] {
   return Array.from(rows, (row) => ({ keyDigest: keyDigestAt(store, row), bytes: store.bytes(row) }));
-}
-
-/** Passes over an error of the input or the disk. The whole read that follows reports it, with the right line. */
-export function nullIfRefused(error: unknown): null {
-  if (isConcordatError(error) || error instanceof StorageFault) return null;
-  throw error;
 }
 
 /** Returns the settings by which a source is read, such as a dialect with its selection of rows, as comparable text. */

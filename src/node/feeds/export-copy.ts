@@ -5,12 +5,13 @@
 
 import { isUtf8 } from 'node:buffer';
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { decodeTable } from '../../sources/encodings/decode-text.js';
 import { isSingleByte } from '../../sources/encodings/encodings.js';
 import { SourceFile } from '../../sources/source-file.js';
 import { nextTurn } from '../../system/time.js';
-import { type ScratchOptions, scratchPages } from '../datasets/read-dataset.js';
+import { type ScratchOptions, StorageFault, scratchPages } from '../datasets/page-file.js';
 import { RowSet } from './row-set.js';
 
 /** The number of bytes that are read at a time. An export with a longer row is not compared. */
@@ -291,4 +292,10 @@ class RowScanner {
     const at = this.bytes.indexOf(byte, from);
     return at < 0 ? this.bytes.length : at;
   }
+}
+
+/** Passes over an error of the input or the disk. The whole read that follows reports it, with the right line. */
+export function nullIfRefused(error: unknown): null {
+  if (isConcordatError(error) || error instanceof StorageFault) return null;
+  throw error;
 }

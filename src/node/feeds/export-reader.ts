@@ -9,10 +9,10 @@ import { expectProvable } from '../../protocol/statistics/rows.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { csvPathOf } from '../../sources/open.js';
 import { nextTurn } from '../../system/time.js';
-import type { ScratchOptions } from '../datasets/read-dataset.js';
+import type { ScratchOptions } from '../datasets/page-file.js';
 import { type ExportSettings, locateExport, readLocated, type WholeRecords } from '../service/data-source.js';
-import { changesBetween, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
-import { ExportCopy } from './export-copy.js';
+import { changesBetween, rulesOf, versionOf } from './export-changes.js';
+import { ExportCopy, nullIfRefused } from './export-copy.js';
 
 /** A bank's records for an epoch, with the diagnostics from reading them. */
 export interface EpochRecords extends Pick<WholeRecords, 'notices' | 'skipped' | 'isCurrent' | 'expiresAt'> {

@@ -24,10 +24,10 @@ import { SourceFile } from '../../sources/source-file.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { lstatSync } from '../../system/files.js';
 import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
-import { StorageFault } from '../datasets/page-file.js';
-import { type DatasetStorageError, scratchPages } from '../datasets/read-dataset.js';
-import { changedTable, nullIfRefused, rulesOf, versionOf } from './export-changes.js';
-import { ExportCopy } from './export-copy.js';
+import { StorageFault, scratchPages } from '../datasets/page-file.js';
+import type { DatasetStorageError } from '../datasets/read-dataset.js';
+import { changedTable, rulesOf, versionOf } from './export-changes.js';
+import { ExportCopy, nullIfRefused } from './export-copy.js';
 
 /** The version of state files. Raise it whenever their layout or the meaning of a cell changes. */
 const FORMAT = 2;

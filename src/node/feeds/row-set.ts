@@ -4,7 +4,7 @@
  * themselves are on scratch pages, and are read only once they have left the export.
  */
 
-import { bytes as bytesCodec, Reader, Writer } from '../../crypto/encoding/encoding.js';
+import { Writer } from '../../crypto/encoding/encoding.js';
 import { SIPHASH_KEY_LENGTH, sipHashBytes, sipHashKey } from '../../crypto/hashes/siphash.js';
 import { randomBytes } from '../../system/random.js';
 import type { PageFile } from '../datasets/page-file.js';
@@ -13,9 +13,9 @@ import type { PageFile } from '../datasets/page-file.js';
 const HASH_WORDS = 3;
 /** The length after which a page ends with its current row. */
 const PAGE_BYTES = 2 ** 15;
+/** The bytes of the length that precedes each row on a page. */
+const LENGTH_BYTES = 4;
 const INITIAL_ENTRIES = 2 ** 8;
-
-const rowCodec = bytesCodec(2 ** 32, 'row');
 
 function enlarged(words: Uint32Array): Uint32Array {
   const larger = new Uint32Array(2 * words.length);
@@ -40,7 +40,7 @@ export class RowSet {
   #latest = -1;
   /** The first entry of each page, including the one that is being filled. */
   readonly #pageStarts = [0];
-  #openPage = new Writer();
+  readonly #openPage = new Writer();
 
   constructor(private readonly pages: PageFile) {}
 
@@ -85,10 +85,13 @@ export class RowSet {
       const end = this.#pageStarts[page + 1];
       const wanted = counts.subarray(start, end ?? this.size);
       if (wanted.every((count) => count === 0)) continue;
-      const reader = new Reader(end === undefined ? this.#openPage.view() : this.pages.read(page));
+      const bytes = end === undefined ? this.#openPage.view() : this.pages.read(page);
+      const lengths = new DataView(bytes.buffer, bytes.byteOffset);
+      let to = 0;
       for (const count of wanted) {
-        const row = rowCodec.read(reader);
-        for (let i = 0; i < count; i++) yield row;
+        const from = to + LENGTH_BYTES;
+        to = from + lengths.getUint32(to);
+        for (let i = 0; i < count; i++) yield bytes.slice(from, to);
       }
     }
   }
@@ -110,11 +113,12 @@ export class RowSet {
     this.unused++;
     for (let i = 0; i < HASH_WORDS; i++) this.#hashes[HASH_WORDS * entry + i] = this.#hash[i]!;
     this.#index(entry);
-    rowCodec.write(this.#openPage, row);
+    this.#openPage.uint(row.length, LENGTH_BYTES, 'row');
+    this.#openPage.bytes(row);
     if (this.#openPage.length >= PAGE_BYTES) {
       this.pages.append(this.#openPage.view());
       this.#pageStarts.push(this.size);
-      this.#openPage = new Writer();
+      this.#openPage.clear();
     }
     return entry;
   }

@@ -1,8 +1,7 @@
 /** The program of the thread that compares the banks' exports for `similar-exports.ts`. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import { nullIfRefused } from './export-changes.js';
-import { ExportCopy, type RowChanges } from './export-copy.js';
+import { ExportCopy, nullIfRefused, type RowChanges } from './export-copy.js';
 import type { ComparisonTask } from './similar-exports.js';
 
 const { first, others, dialect, maxBytes } = workerData as ComparisonTask;

@@ -12,7 +12,7 @@ import type { BadRow } from '../../sources/table-error.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, lstatSync, statSync } from '../../system/files.js';
 import { wallTime } from '../../system/time.js';
-import type { ScratchOptions } from '../datasets/read-dataset.js';
+import type { ScratchOptions } from '../datasets/page-file.js';
 import { collectTables, readTableFiles } from '../datasets/tables.js';
 import { bankError } from './bank-error.js';
 import type { NodeConfig } from './config.js';
