@@ -6,6 +6,7 @@ import {
   type IgnoredProperties,
   isRowObject,
   readField,
+  type TextReader,
   typeName,
   unknownPropertyReason,
 } from '../schema/row.js';
@@ -73,11 +74,13 @@ export function rowLoader(
 
 /**
  * Returns a function that checks a row and returns its values, in schema order.
+ * @param readText converts the properties that are texts
  * @throws `OPTION_INVALID` if an option is malformed
  */
 export function rowValues(
   schema: Schema,
   { ignore = [], normalise = true }: RowOptions,
+  readText: TextReader = normalise ? readValue : parseValue,
 ): (row: unknown) => Value[] {
   if (ignore !== true && !Array.isArray(ignore)) optionError('ignore', 'is neither a list of names nor true');
   if (typeof normalise !== 'boolean') optionError('normalise', 'is neither true nor false');
@@ -89,7 +92,7 @@ export function rowValues(
     if (known)
       for (const name of Object.keys(row))
         if (!known.has(name)) shapeError(`${quoteText(name)} ${unknownPropertyReason(schema, name)}`);
-    return fields.map((field) => readField(field, row, normalise ? readValue : parseValue));
+    return fields.map((field) => readField(field, row, readText));
   };
 }
 
@@ -113,7 +116,9 @@ export async function loadAsync(
   const iterator = Symbol.asyncIterator in rows ? rows[Symbol.asyncIterator]() : rows[Symbol.iterator]();
   const readAll = async (): Promise<void> => {
     for (let count = 1; !signal?.aborted; count++) {
-      const { done, value } = await iterator.next();
+      const next = iterator.next();
+      // Awaiting a synchronous source would allocate a promise for each row.
+      const { done, value } = 'then' in next ? await next : next;
       if (done || signal?.aborted) return;
       load(value);
       // A source that never waits for IO would otherwise keep timers, and so the signal, from ever firing.

@@ -149,8 +149,7 @@ export function compareKeys(
   // Key values are never null and have the type of their field, so `<` orders them.
   for (let k = 0; k < keyIndexes.length; k++) {
     const f = keyIndexes[k]!;
-    if (a[f]! < b[f]!) return -1;
-    if (a[f] !== b[f]) return 1;
+    if (a[f] !== b[f]) return a[f]! < b[f]! ? -1 : 1;
   }
   return 0;
 }
@@ -178,7 +177,7 @@ export function typeName(value: unknown): string {
 }
 
 /** A way to read a text: `readValue` normalises it first, and `parseValue` takes it as it is. */
-type TextReader = (field: Field, text: string) => Value;
+export type TextReader = (field: Field, text: string) => Value;
 
 /** Reads a text that a reconcile function gives. It uses no Unicode table, so every bank reads the same value. */
 export const readVerbatim: TextReader = (field, text) => parseValue(field, text, false);
