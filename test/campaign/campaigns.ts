@@ -70,6 +70,9 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
       const situations = Object.keys(MIN_BASE_COVERAGE) as BaseSituation[];
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
+        'the private profile': Boolean(scenario.oprf),
+        'protocol 8': scenario.protocol === 8,
+        'the private profile under protocol 8': Boolean(scenario.oprf) && scenario.protocol === 8,
         'a view change': verdict.viewChanged,
         ...crashCoverage(verdict),
         'a lost disk': verdict.lost > 0,
@@ -91,6 +94,8 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
+      'the private profile': 0.15,
+      'protocol 8': 0.1,
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'disputed keys': 0.2,

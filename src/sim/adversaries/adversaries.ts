@@ -64,7 +64,14 @@ import {
 import { falseAbridgement, lyingLeader, withheldCommitment, wrongRank } from './strategies/false-drafts.js';
 import { badEncoding, earlySlicesFlood, flood, replay } from './strategies/flooding.js';
 import { greedyGuesser, guessedRecords } from './strategies/guessing.js';
-import { censor, lateInclusion, reticent, twoFaced } from './strategies/inclusion.js';
+import {
+  censor,
+  lateInclusion,
+  reorderSlots,
+  reticent,
+  silentAsker,
+  twoFaced,
+} from './strategies/inclusion.js';
 import { forgeVrf, forkSchedule, grindSchedule, swapJustification } from './strategies/leader-election.js';
 import { crash, delay, selectiveSend, silent } from './strategies/omission.js';
 import {
@@ -184,6 +191,8 @@ const BUILT_IN = {
   'misquoted-commitment': misquotedCommitment,
   'misquoted-non-attester': misquotedNonAttester,
   'withheld-commitment': withheldCommitment,
+  'reorder-slots': reorderSlots,
+  'silent-asker': silentAsker,
 };
 
 /**

@@ -42,6 +42,7 @@ const LEADING: ReadonlySet<string> = new Set([
   'greedy-leader',
   'key-splitter',
   'lying-leader',
+  'reorder-slots',
   'slow-leader',
   'stale-certificate',
   'swap-justification',
@@ -81,6 +82,10 @@ export const ON_RESOLUTIONS = [
 const ON_SHARES = ['forge-stats', 'bad-shares', 'split-slices', 'withhold-slices'];
 /** The share of scenarios with statistics in which the Byzantine banks also attack the totals. */
 const TOTALS_SHARE = 0.3;
+/** Strategies against the notices to omitted banks. They have their own random stream, so other seeds keep their scenarios. */
+const ON_NOTICES = ['reorder-slots', 'silent-asker'];
+/** The share of scenarios in which the Byzantine banks also attack those notices. */
+const NOTICES_SHARE = 0.1;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -97,7 +102,7 @@ export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Sc
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
 export function drawScenario(seed: number, banks?: number): Scenario {
-  const drawn = withProtocol(drawWithoutRuns(seed, banks));
+  const drawn = withProtocol(withAttackOnNotices(drawWithoutRuns(seed, banks)));
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
@@ -135,7 +140,18 @@ function withAttackOnTotals(scenario: Scenario): Scenario {
   const random = new Random(seed).fork('totals');
   // While an honest bank is down, an extra Byzantine bank must not withhold anything.
   if (statistics === 'none' || outages?.length || !random.chance(TOTALS_SHARE)) return scenario;
-  const strategy = random.pick(oprf || provenRows ? ON_SHARES : ON_OPENINGS);
+  return withStrategy(scenario, random.pick(oprf || provenRows ? ON_SHARES : ON_OPENINGS));
+}
+
+/** In some scenarios without an outage, gives all Byzantine banks one more strategy, against the notices to omitted banks. */
+function withAttackOnNotices(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('notices');
+  if (scenario.outages?.length || !random.chance(NOTICES_SHARE)) return scenario;
+  return withStrategy(scenario, random.pick(ON_NOTICES));
+}
+
+/** Gives all Byzantine banks one more strategy. If it acts only as leader, one of them leads first. */
+function withStrategy(scenario: Scenario, strategy: string): Scenario {
   const byzantine = scenario.byzantine.map((member) => ({
     ...member,
     strategies: [...new Set([strategy, ...member.strategies])],
@@ -232,7 +248,7 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
           Object.keys(adversaries).filter(
             (name) =>
               ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS].includes(name) &&
-              ![...OPRF_STRATEGIES, ...BASE_STRATEGIES].includes(name) &&
+              ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES].includes(name) &&
               name !== 'stale-run',
           ),
         )

@@ -176,6 +176,30 @@ describe('late-inclusion', () => {
   });
 });
 
+describe('reorder-slots', () => {
+  it('has its draft of slot 1 refused, although that of slot 0 follows it', () => {
+    const { seen, attacker } = run('reorder-slots', { leads: true });
+    expect(sentOf(attacker, 'draft').map(({ message }) => message.draft.header.slot.index)).toEqual([
+      1, 1, 0, 0,
+    ]);
+    const refused = attacker.received.flatMap(({ message }) =>
+      message.type === 'refusal' ? [message.slot.index] : [],
+    );
+    expect(refused).toEqual([1, 1]);
+    expect(sealedBy(seen).inputs).toEqual([0, 1, 2, 3]);
+  });
+});
+
+describe('silent-asker', () => {
+  it('gets one copy of the draft from each input, however often it asks, and costs no view', () => {
+    const { seen, attacker } = run('silent-asker');
+    expect(sentOf(attacker, 'forward-request').length).toBeGreaterThanOrEqual(12);
+    expect(attacker.received.filter(({ message }) => message.type === 'forward')).toHaveLength(3);
+    expect(sealedBy(seen).inputs).not.toContain(attacker.bank);
+    expect(seen.record.views).toBe(1);
+  });
+});
+
 describe('reticent', () => {
   it('attests nothing, tells one bank what it holds, and is an input all the same', () => {
     const { seen, attacker } = run('reticent', { statistics: 'sharing' });

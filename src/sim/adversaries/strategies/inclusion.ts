@@ -9,6 +9,8 @@ import { inclusionRequestStatement } from '../../../protocol/wire/statements.js'
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import { honestBanks, isLeader, remember } from '../toolkit/attack-steps.js';
 import { decodeDraft, ownCommitment, ownData, signDraft } from '../toolkit/drafts.js';
+import { forgeDrafts } from '../toolkit/forged-leader.js';
+import { INCLUSION_MESSAGES } from './amplification.js';
 
 /** The types of message that a leader sends. */
 const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
@@ -68,8 +70,8 @@ export const censor = defineAdversary({
  */
 const MAX_LATENESS = { 'inclusion-request': 2, acknowledgement: 4 };
 
-/** Returns the one honest bank to which a strategy sends certain messages. It is drawn once. */
-const confidantOf = (context: AttackContext): number =>
+/** Returns the one honest bank that a strategy singles out. It is drawn once. */
+const targetOf = (context: AttackContext): number =>
   remember(context, 'confidant', () => context.random.pick(honestBanks(context)));
 
 /**
@@ -83,7 +85,7 @@ export const lateInclusion = defineAdversary({
   attack: (outgoing, context) => {
     const { manifest, random } = context;
     const { delta } = manifest.parameters;
-    const confidant = confidantOf(context);
+    const confidant = targetOf(context);
     return outgoing.flatMap((send) => {
       const { type } = context.decode(send.bytes);
       if (type === 'commitment') return [];
@@ -104,7 +106,7 @@ export const reticent = defineAdversary({
     'commits and deals its slices but attests no draft, then tells only one bank, late, which slices it holds',
   attack: (outgoing, context) => {
     const { manifest, random } = context;
-    const confidant = confidantOf(context);
+    const confidant = targetOf(context);
     return outgoing.flatMap((send) => {
       const message = context.decode(send.bytes);
       if (message.type === 'vote') return message.electorate === null ? [send] : [];
@@ -214,4 +216,45 @@ export const twoFaced = defineAdversary({
       if (message.type === 'omitted' && isLeader(context, message.slot.view)) return [];
       return message.type === 'forward' && isLeader(context, message.newView.view) ? [] : [send];
     }),
+});
+
+/** Leads with the core's first draft moved to slot 1, and withholds it from one honest bank. */
+const leadInSecondSlot = forgeDrafts((draft) => {
+  const { view, index } = draft.header.slot;
+  return index === 0 ? { ...draft, header: { ...draft.header, slot: { view, index: 1 } } } : null;
+}, targetOf);
+
+/**
+ * Has each attester tell an omitted bank of two drafts, the obsolete one last. That bank is censored unless its answer
+ * to the draft of the higher slot counts.
+ */
+export const reorderSlots = defineAdversary({
+  name: 'reorder-slots',
+  description: 'as leader, omits an honest bank, and sends the others its draft in slot 1 and then in slot 0',
+  accepts: (context) =>
+    context.received?.type !== 'commitment' || context.received.commitment.bank !== targetOf(context),
+  attack: (outgoing, context) => {
+    const obsolete = outgoing.filter(({ to, bytes }) => {
+      const message = context.decode(bytes);
+      return message.type === 'draft' && message.draft.header.slot.index === 0 && to !== targetOf(context);
+    });
+    const after = context.manifest.delta >> 1;
+    return [...leadInSecondSlot(outgoing, context), ...obsolete.map((send) => ({ ...send, after }))];
+  },
+});
+
+/** Draws a copy of a partial draft from every input, and makes all of them extend their wait in vain. */
+export const silentAsker = defineAdversary({
+  name: 'silent-asker',
+  description:
+    'forces a partial draft, asks every input for it again and again, and never requests inclusion',
+  attack: (outgoing, { input, received, decode, encode, manifest }) => {
+    const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
+    if (received?.type !== 'omitted' || input.type !== 'message') return kept;
+    const bytes = encode({ ...received, type: 'forward-request' });
+    return [
+      ...kept,
+      ...[0, 1, 2, 3].map((turn) => ({ to: input.from, bytes, after: turn * (manifest.delta >> 1) })),
+    ];
+  },
 });
