@@ -246,7 +246,8 @@ export class StatusBoard {
     const values: number[] = [];
     for (const bank of banks) {
       const status = this.statuses.get(bank);
-      if (status) values.push(of(status));
+      const value = status ? of(status) : 0;
+      if (value > 0) values.push(value);
     }
     return values.sort((a, b) => b - a)[this.thresholds.faults] ?? 0;
   }

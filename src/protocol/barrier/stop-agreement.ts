@@ -63,6 +63,7 @@ export class StopAgreement {
   #advanceRound(round: number, now: number): void {
     const { thresholds, self, delta } = this.options;
     const { faults, quorum, size } = thresholds;
+    if (this.#banksWith(round, ESTIMATE.run | ESTIMATE.stop).length <= faults) return;
     for (const value of DECISIONS)
       if (this.#banksWith(round, ESTIMATE[value]).length > faults) this.#set(round, ESTIMATE[value]);
     const accepted = DECISIONS.filter((value) => this.#banksWith(round, ESTIMATE[value]).length > 2 * faults);
