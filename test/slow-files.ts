@@ -243,6 +243,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/zk/prover.test.ts',
   'test/zk/templates.test.ts',
   'test/sim/hosts/oprf-scenario.test.ts',
+  'test/sim/hosts/node-traffic.test.ts',
   'test/cli/settings.test.ts',
   'test/replication/core/log/attacks.test.ts',
   'test/virtual/run-locally.test.ts',

@@ -39,6 +39,8 @@ export interface BankProcessOptions {
   /** The number of sealed epochs kept for banks that catch up, at least 2. By default all are kept. */
   readonly keepEpochs?: number | undefined;
   readonly bases: BaseStore;
+  /** The facts for the start barrier. Without them, the bank begins when {@link BankProcess.startEpoch} is called. */
+  readonly barrier?: BarrierHost | undefined;
   /** Creates the machine's OPRF part under the `private` profile, at first and after each crash. */
   readonly createOprf?: () => VirtualOprf | undefined;
   /** Computes the result when the core requests it; `reconcileOutcome` by default. */
@@ -62,25 +64,27 @@ interface ProcessStep extends Effects {
   readonly crash: CrashPoint | undefined;
 }
 
-/** A bank's request for an epoch at the start barrier. */
-interface EpochRequest {
-  /** The plain records that the bank reads. */
-  readonly dataset: Dataset;
-  /** The other banks at the barrier. */
-  readonly linked: readonly number[];
+/** The surroundings of a bank's start barrier. There is no schedule, so every epoch is requested. */
+interface BarrierHost {
+  /** Returns the bank's plain records for an epoch, or undefined unless that epoch is requested. */
+  readonly recordsOf: (epoch: number) => Dataset | undefined;
+  /** Returns the other banks whose link is up. */
+  readonly linked: () => readonly number[];
   readonly now: () => number;
-  /** Called when the barrier lets the bank begin. */
-  readonly onPassed: () => void;
 }
 
 /** The pause between an event and the barrier's decision, in milliseconds, as in a node. */
 const PAUSE_MS = 5;
+/** The interval between the barrier's decisions while nothing happens, in milliseconds, as in a node. */
+const POLL_MS = 200;
 
 /**
  * The virtual process of one honest bank: an {@link EpochMachine} with stores in memory, which crashes where a scenario
  * says so.
  */
 export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
+  /** Whether an adversary has stopped the bank. */
+  isHalted = false;
   protected readonly store: SimulatedStore;
   /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
   readonly #planned = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
@@ -88,12 +92,10 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   #offered = { epoch: -1, run: 0 };
   #machine: EpochMachine;
   #oprf: VirtualOprf | undefined;
-  /** The start barrier, while the bank is at it. */
-  #barrier: (MachineParts['barrier'] & EpochRequest) | null = null;
+  /** The time at which each bank sent the latest status that has arrived. */
+  readonly #statusTimes: number[] = [];
   /** The channels of the outgoing messages that are not the bank's. The host passes on only their bytes. */
   readonly #channels = new WeakMap<Uint8Array, MachineChannel>();
-  /** Whether a run that the barrier begins must wait for {@link BankProcess.startEpoch}. */
-  #holdsStart = false;
   /** The crash that interrupts the current step. */
   #crash: CrashPoint | undefined;
 
@@ -118,30 +120,17 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     return NO_EFFECTS;
   }
 
-  override message(from: number, bytes: Uint8Array, channel?: MachineChannel): NodeEffects {
-    return channel ? this.enqueue({ type: 'message', channel, from, bytes }) : super.message(from, bytes);
+  get hasBarrier(): boolean {
+    return this.options.barrier !== undefined;
   }
 
-  /** Goes to the start barrier of the bank's next epoch. It has no schedule, so the request names the only run. */
-  enterBarrier(request: EpochRequest): void {
-    const { manifest } = this.options;
-    const { delta } = manifest.parameters;
-    const core = new StartBarrier({
-      thresholds: manifest,
-      self: this.bank.index,
-      firstEpoch: this.bank.next.epoch,
-      delta,
-      provingTime: manifest.proofs?.provingTime ?? 0,
-      lingerMs: lingerMs(manifest),
-      pollMs: delta,
-      follow: [],
-      schedule: new Schedule(() => Number.POSITIVE_INFINITY, 0),
-      served: 0,
-      verify: () => false,
-    });
-    const facts = () => ({ linked: request.linked, mayEnter: true, isRequested: true, successor: null });
-    this.#barrier = { ...request, core, pauseMs: PAUSE_MS, facts };
-    this.#holdsStart = true;
+  override message(from: number, bytes: Uint8Array, channel?: MachineChannel, sentAt = 0): NodeEffects {
+    if (channel === 'start-barrier') {
+      // A node's links keep the order of messages, so a status never replaces a later one.
+      if (sentAt < (this.#statusTimes[from] ?? 0)) return NO_EFFECTS;
+      this.#statusTimes[from] = sentAt;
+    }
+    return channel ? this.enqueue({ type: 'message', channel, from, bytes }) : super.message(from, bytes);
   }
 
   /** Starts an epoch with this dataset as soon as the earlier epochs are sealed, or moves it to a later run. */
@@ -152,8 +141,6 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   /** Stores the dataset of a run without stepping the bank, which may be down. */
   provideDataset(epoch: number, dataset: Dataset, run = 0): void {
-    this.#barrier = null;
-    this.#holdsStart = false;
     if (run >= (this.#planned.get(epoch)?.run ?? 0)) this.#planned.set(epoch, { run, dataset });
   }
 
@@ -195,7 +182,7 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   protected step([input]: InputBatch<MachineInput>): ProcessStep | null {
     this.#crash = undefined;
-    const steps = this.#machine.step(input, { elapsed: this.#barrier?.now() ?? 0, wall: 0 });
+    const steps = this.#machine.step(input, { elapsed: this.options.barrier?.now() ?? 0, wall: 0 });
     const crash = this.#crash ?? this.#oprf?.crash;
     // Most messages of the barrier have no effect until its next decision.
     if (steps.length === 0 && !crash) return null;
@@ -236,13 +223,11 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   protected report({ startOutput, output }: ProcessStep): void {
     for (const each of startOutput) {
-      if (each.type === 'read') this.#provide(each.epoch, each.run, this.#barrier!.dataset);
+      if (each.type === 'read')
+        this.#provide(each.epoch, each.run, this.options.barrier!.recordsOf(each.epoch));
       if (each.type === 'declined') throw each.error;
     }
     for (const each of output) this.#onOutput(each);
-    if (this.#machine.state.run.name === 'none') return;
-    this.#barrier?.onPassed();
-    this.#barrier = null;
   }
 
   protected onCrash(effects: ProcessStep, crash: CrashPoint, isTorn: boolean): void {
@@ -260,19 +245,13 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   }
 
   #createMachine(bank: Bank): EpochMachine {
-    const process = this;
     this.#oprf = this.options.createOprf?.();
     return new EpochMachine({
       manifest: this.options.manifest,
       bank,
       oprf: this.#oprf ?? null,
-      get barrier() {
-        return process.#barrier;
-      },
+      barrier: this.#createBarrier(bank),
       simulation: {
-        get holdsStart() {
-          return process.#holdsStart;
-        },
         step: (input) => {
           if (input.type === 'start') this.options.onStart?.(bank.next.epoch, input.run ?? 0);
           return this.stepBank(input);
@@ -282,8 +261,38 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     });
   }
 
-  #provide(epoch: number, run: number, dataset: Dataset): void {
-    const snapshot = { claims: claimsOf(this.bases.empty, dataset), expiresAt: null, isCurrent: () => true };
+  #createBarrier({ index, next }: Bank): MachineParts['barrier'] {
+    const { manifest, barrier } = this.options;
+    if (!barrier) return null;
+    const { delta } = manifest.parameters;
+    const core = new StartBarrier({
+      thresholds: manifest,
+      self: index,
+      firstEpoch: next.epoch,
+      delta,
+      provingTime: manifest.provingTime,
+      oprfWaitMs: Infinity,
+      lingerMs: lingerMs(manifest),
+      // The time limit of a simulation grows with both terms, and the number of its idle decisions must not.
+      pollMs: Math.max(POLL_MS, Math.ceil((delta + manifest.provingTime) / 10)),
+      follow: [],
+      schedule: new Schedule(() => Infinity, 0),
+      served: 0,
+      verify: () => false,
+    });
+    const facts = (epoch: number) => {
+      const isRequested = barrier.recordsOf(epoch) !== undefined;
+      return this.isHalted
+        ? null
+        : { linked: barrier.linked(), mayEnter: true, isRequested, successor: null };
+    };
+    // A network model's Δ leaves little time for a pause.
+    return { core, pauseMs: Math.min(PAUSE_MS, Math.floor(delta / 20)), facts };
+  }
+
+  #provide(epoch: number, run: number, dataset: Dataset | undefined): void {
+    const claims = dataset && claimsOf(this.bases.empty, dataset);
+    const snapshot = claims ? { claims, expiresAt: null, isCurrent: () => true } : null;
     this.host.add({ type: 'records', epoch, run, snapshot });
   }
 

@@ -13,7 +13,7 @@ export type NetworkError = {
 
 /**
  * A period during which banks in different groups cannot reach each other. A bank that is in no group can
- * reach all banks.
+ * reach all banks. A simulation of epochs counts its times from the moment at which a bank begins the first view.
  * @category Networks
  * @stable
  */
@@ -144,6 +144,8 @@ export function healedAtMs(model: NetworkModel): number {
 
 /** Applies a network model to individual transmissions, and tracks the backlog on each bank's uplink. */
 export class Network {
+  /** The time from which the model's partitions and instability are counted. Neither applies before it. */
+  faultsFromMs = 0;
   /** The time at which each uplink becomes free, multiplied by the bandwidth so that it stays an integer. */
   readonly #uplinks: Float64Array;
   /** The latest in-order arrival time on each link, at index `from * banks + to`. */
@@ -162,8 +164,9 @@ export class Network {
 
   /** Puts `size` bytes on the uplink of `from` at time `now`, and draws the outcome. */
   transmit(now: number, from: number, to: number, size: number): Transmission {
-    const healed = this.#healedAt(this.#freeAt(now, from), from, to);
-    if (healed !== null) return { kind: 'held', retryAt: healed + this.model.retransmitMs };
+    const healed = this.#healedAt(this.#freeAt(now, from) - this.faultsFromMs, from, to);
+    if (healed !== null)
+      return { kind: 'held', retryAt: this.faultsFromMs + healed + this.model.retransmitMs };
     const left = this.#occupyUplink(now, from, size);
     const unstable = this.#unstableAt(now);
     if (unstable && this.random.chance(unstable.drop)) return { kind: 'dropped' };
@@ -208,7 +211,7 @@ export class Network {
 
   #unstableAt(at: number): Instability | null {
     const { unstable } = this.model;
-    return unstable && at < unstable.untilMs ? unstable : null;
+    return unstable && at >= this.faultsFromMs && at < this.faultsFromMs + unstable.untilMs ? unstable : null;
   }
 
   /**

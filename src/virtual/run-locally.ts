@@ -15,7 +15,7 @@ import {
   freshBytes,
   freshKeys,
 } from '../protocol/local/consortium.js';
-import type { EpochRecord } from '../protocol/local/epoch-record.js';
+import type { EpochRecord, RunningEpoch } from '../protocol/local/epoch-record.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import type { BankDataset, DryRunSetup } from '../protocol/local/options.js';
 import { dryRunProofTerms } from '../protocol/local/proof-host.js';
@@ -133,7 +133,8 @@ export async function runLocally(
   const codec = messageCodec(banks.length);
   const settings = { consortium, suite: setup.suite };
   const oprfs = manifest.oprf && banks.map((_, bank) => new VirtualOprf(settings, bank));
-  const virtual = new VirtualBanks({
+  const datasets = banks.map(({ dataset }) => dataset);
+  const virtual: VirtualBanks = new VirtualBanks({
     consortium,
     suite,
     random,
@@ -147,51 +148,49 @@ export async function runLocally(
         callFunction: call?.request,
         createOprf: () => oprfs?.[bank],
       }),
+    onBegin: () => {
+      if (!oprfs) return;
+      recordOprf(virtual.record, oprfs);
+      report('agreement');
+    },
     onOutput: (_, { type }) => type === 'agreed' && stage === 'agreement' && report('result'),
     onTrace: ({ kind }) => kind === 'deliver' && ++messages % PROGRESS_EVERY === 0 && report(stage),
   });
-  const datasets = banks.map(({ dataset }) => dataset);
   report(oprfs ? 'oprf' : 'agreement');
-  virtual.beginStart(0, datasets);
-  virtual.openOprfChannel();
-  virtual.enterBarrier([...banks.keys()]);
-  const { world, record, waiting } = virtual;
-  while (world.run({ until: () => waiting.size === 0, maxTimeMs: Infinity, maxEvents: 1 }) === 'events') {
-    invariant(!oprfs?.some(({ wait }) => wait), 'the allowances of a dry run pay for its datasets');
-    await pause();
-  }
-  virtual.endStart();
-  if (oprfs) {
-    const asked = oprfs.map(({ storage }) => storage.cache.size);
-    record.datasets = oprfs.map((oprf, bank) => oprf.withOutputs(datasets[bank]!)!);
-    record.oprf = {
-      asked,
-      got: asked,
-      days: 0,
-      daysWaited: 0,
-      sittingOut: [],
-      byzantineOutputs: 0,
-      crashes: 0,
-      guesses: 0,
-      suspicions: [],
-    };
-    report('agreement');
-  }
-  for (const [bank, node] of virtual.nodes.entries())
-    world.schedule(0, () => world.inject(bank, node.startEpoch(0, record.datasets[bank]!)));
+  virtual.requestEpoch(0, datasets);
+  const { world, record } = virtual;
   const until = () => record.finished.size === banks.length;
-  const maxTimeMs = world.now + TIME_LIMIT_DELTAS * (deltaMs + (manifest.proofs?.provingTime ?? 0));
-  while (world.run({ until, maxTimeMs, maxEvents: 1 }) === 'events') {
+  const limitMs = TIME_LIMIT_DELTAS * (deltaMs + manifest.provingTime);
+  const began = () => virtual.begun?.at ?? Infinity;
+  while (world.run({ until, maxTimeMs: began() + limitMs, maxEvents: 1 }) === 'events') {
+    invariant(!oprfs?.some(({ wait }) => wait), 'the allowances of a dry run pay for its datasets');
     await call?.finish(control.signal);
     await pause();
   }
   const failure = call?.error;
   if (failure && failure.detail.failure !== 'key') throw failure;
   if (failure) control.onError?.(failure);
-  const tookMs = world.scenarioMs;
+  const tookMs = world.now - began();
   const drainedAt = world.now + DRAIN_DELTAS * deltaMs;
   while (world.run({ maxTimeMs: drainedAt, maxEvents: 1 }) === 'events') await pause();
   if (until()) report('sealed');
   control.signal?.throwIfAborted();
   return { consortium, record: virtual.endEpoch(until(), tookMs) };
+}
+
+/** Adds the OPRF outputs to the record. On the local network, the barrier lets no bank begin before all have theirs. */
+function recordOprf(record: RunningEpoch, oprfs: readonly VirtualOprf[]): void {
+  const asked = oprfs.map(({ storage }) => storage.cache.size);
+  record.datasets = oprfs.map((oprf, bank) => oprf.withOutputs(record.datasets[bank]!)!);
+  record.oprf = {
+    asked,
+    got: asked,
+    days: 0,
+    daysWaited: 0,
+    sittingOut: [],
+    byzantineOutputs: 0,
+    crashes: 0,
+    guesses: 0,
+    suspicions: [],
+  };
 }

@@ -2,9 +2,8 @@
  * All banks of a consortium in one virtual world, with the record of their current epoch. A dry run uses them as they are,
  * and the simulator adds adversaries, crashes and invariant checks.
  *
- * Each bank is one `EpochMachine`, and the traffic of its three channels is counted together. Unlike real nodes, banks
- * that have passed the start barrier wait for the last one and then begin run 0 together. The checker thus knows all
- * datasets before the first commitment, and a seed gives the same seal with and without the barrier.
+ * Each bank is one `EpochMachine`. As among nodes, its three channels share one network, and it begins an epoch when its
+ * own start barrier says so.
  */
 
 import { type ChainState, genesisChain } from '../consortium/manifest/chain.js';
@@ -45,6 +44,8 @@ interface VirtualBanksOptions extends Pick<WorldOptions, 'network' | 'random' | 
   /** Decodes a message, or returns null if it is malformed. */
   readonly read: (bytes: Uint8Array) => Message | null;
   readonly createProcess: (bank: number, options: Omit<BankProcessOptions, 'bases'>) => BankProcess;
+  /** Called just before the first bank begins the current epoch. */
+  readonly onBegin: () => void;
   readonly onOutput: (bank: number, output: Output) => void;
 }
 
@@ -56,11 +57,11 @@ export class VirtualBanks {
   readonly nodes: readonly BankProcess[];
   readonly world: World;
   record!: RunningEpoch;
-  /** The banks that are at the start barrier. */
-  readonly waiting = new Set<number>();
+  /** The time at which the first bank began the current epoch, and its run, or null until then. */
+  begun: { readonly at: number; readonly run: number } | null = null;
   readonly #work: readonly SignatureCounts[];
-  #startDelays = 0;
-  #oprfRounds = 0;
+  /** The plain records of the current epoch. */
+  #datasets: readonly Dataset[] = [];
 
   constructor(private readonly options: VirtualBanksOptions) {
     const { manifest, secrets } = options.consortium;
@@ -85,6 +86,12 @@ export class VirtualBanks {
             ...(!adversaries?.has(index) && { incarnation: incarnations.bytes(INCARNATION_LENGTH) }),
             ...stored,
           }),
+        barrier: {
+          recordsOf: (epoch) => (epoch === this.record.epoch ? this.#datasets[index] : undefined),
+          linked: () => this.linked.filter((bank) => bank !== index),
+          now: () => this.world.now,
+        },
+        onStart: (epoch, run) => epoch === this.record.epoch && this.#onStart(index, run),
         prove: (request) => proofs.answer(index, request, this.record.proofCosts[index]!),
         onOutput: (bank, output) => this.#onOutput(bank, output),
       }),
@@ -99,39 +106,27 @@ export class VirtualBanks {
     });
   }
 
-  /** Begins the record of an epoch. The faults that are planned for the epochs wait until {@link endStart}. */
-  beginStart(epoch: number, datasets: readonly Dataset[]): void {
+  /** The banks that are up and run a start barrier. */
+  get linked(): number[] {
+    const { nodes, world } = this;
+    return [...nodes.keys()].filter((i) => nodes[i]!.hasBarrier && !nodes[i]!.isHalted && !world.isDown(i));
+  }
+
+  /** Begins the record of an epoch, and requests that epoch at every start barrier. */
+  requestEpoch(epoch: number, datasets: readonly Dataset[]): void {
     this.record = beginRecord({ epoch, datasets, before: this.world.traffic, work: this.#work });
-    this.#startDelays = 0;
+    this.#datasets = datasets;
+    this.begun = null;
     this.world.resetDepths();
-    this.world.isScenarioPaused = true;
+    for (const bank of this.linked) this.world.inject(bank, this.nodes[bank]!.enqueue({ type: 'resend' }));
   }
 
-  /** Opens the OPRF's channel anew, so that the network's partitions and instability recur on it. */
-  openOprfChannel(): void {
-    const { network, random } = this.options;
-    this.world.openChannel('oprf', network, random.fork('oprf').fork(`network/${++this.#oprfRounds}`));
-  }
-
-  /** Has these banks ask for the epoch at the start barrier. Its channel is reliable and ordered, as a node's links are. */
-  enterBarrier(banks: readonly number[]): void {
-    const { world, record } = this;
-    const { unstable: _, ...model } = this.options.network;
-    const reliable = { ...model, partitions: [], loss: 0, duplicate: 0, reorder: 0 };
-    world.openChannel('start-barrier', reliable, this.options.random.fork(`barrier/${record.epoch}`));
-    for (const bank of banks) {
-      this.waiting.add(bank);
-      this.nodes[bank]!.enterBarrier({
-        dataset: record.datasets[bank]!,
-        linked: banks.filter((other) => other !== bank),
-        now: () => world.now,
-        onPassed: () => {
-          this.waiting.delete(bank);
-          this.#startDelays = Math.max(this.#startDelays, world.depthOf(bank));
-        },
-      });
-      this.wake(bank);
-    }
+  /** Notes that the epoch begins, unless it has begun already. */
+  begin(run = 0): void {
+    if (this.begun) return;
+    this.begun = { at: this.world.now, run };
+    this.record.startTraffic = trafficBetween(this.record.before, this.world.traffic);
+    this.options.onBegin();
   }
 
   /** Steps a bank's machine, so that it acts on a change that was made to one of its parts. */
@@ -139,20 +134,18 @@ export class VirtualBanks {
     this.world.inject(bank, this.nodes[bank]!.enqueue({ type: 'decide' }));
   }
 
-  /** Records the cost of the start, after which the caller has the banks begin. */
-  endStart(): void {
-    const { world, record } = this;
-    record.start = { delays: this.#startDelays, traffic: trafficBetween(record.before, world.traffic) };
-    this.waiting.clear();
-    world.resetDepths();
-    world.isScenarioPaused = false;
-  }
-
   /** Completes the record of the epoch. */
   endEpoch(complete: boolean, tookMs: number): EpochRecord {
     const { traffic } = this.world;
     const evidence = this.nodes.map(({ bank }) => [...bank.evidence]);
     return endRecord(this.record, { complete, tookMs, traffic, work: this.#work, evidence });
+  }
+
+  #onStart(bank: number, run: number): void {
+    const { record, world } = this;
+    this.begin(run);
+    if (!this.options.adversaries?.has(bank) && !record.someoneAgreed)
+      record.startDelays = Math.max(record.startDelays, world.depthOf(bank, true));
   }
 
   #onOutput(bank: number, output: Output): void {

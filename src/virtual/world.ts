@@ -33,7 +33,10 @@ export type WorldError =
  * the node if requested.
  */
 export interface NodeEffects {
-  /** The messages to send. Receivers may share the same bytes, so nobody may modify them. See {@link World.openChannel}. */
+  /**
+   * The messages to send. Receivers may share the same bytes, so nobody may modify them. A message that names a side
+   * `channel` is counted under that name.
+   */
   readonly send: readonly (OutgoingMessage & { readonly channel?: string | undefined })[];
   /**
    * The timers to set. A timer fires `after` milliseconds from now and replaces an earlier one with the same
@@ -52,7 +55,7 @@ export interface SimNode {
   /** Called once, when the node starts. */
   start(): NodeEffects;
   /** Called when a message arrives. */
-  message(from: number, bytes: Uint8Array, channel?: string): NodeEffects;
+  message(from: number, bytes: Uint8Array, channel?: string, sentAt?: number): NodeEffects;
   /** Called when one of the node's timers fires. */
   timer(id: string): NodeEffects;
   /** Called when the node comes back up after a crash. Only nodes that can crash need it. */
@@ -106,7 +109,7 @@ export interface WorldLimits {
  */
 export type StopReason = 'done' | 'quiet' | 'time' | 'events';
 
-/** A set of links between all nodes. The main channel has no name. */
+/** One kind of traffic between all nodes. The main channel has no name. */
 interface Channel {
   readonly name?: string;
   readonly network: Network;
@@ -146,6 +149,8 @@ type Event =
 export class World {
   /** Whether {@link World.scenarioMs} stands still. */
   isScenarioPaused = false;
+  /** The network of all channels that have not been given one of their own. */
+  readonly network: Network;
   readonly #options: WorldOptions;
   readonly #main: Channel;
   readonly #channels = new Map<string, Channel>();
@@ -154,6 +159,7 @@ export class World {
   /** The active timers of each node. A queued timer event that is missing here was replaced or cancelled. */
   readonly #timers: readonly Map<string, Event>[];
   readonly #depths: number[];
+  readonly #sideDepths: number[];
   /** The number of times each node has crashed. */
   readonly #crashes: number[];
   readonly #down = new Set<number>();
@@ -175,10 +181,12 @@ export class World {
   constructor(options: WorldOptions) {
     const { nodes, network, random } = options;
     this.#options = options;
-    this.#main = { network: new Network(network, nodes.length, random), origin: 0, inFlight: 0 };
+    this.network = new Network(network, nodes.length, random);
+    this.#main = { network: this.network, origin: 0, inFlight: 0 };
     this.#meter = new TrafficMeter(nodes.length);
     this.#timers = nodes.map(() => new Map());
     this.#depths = nodes.map(() => 0);
+    this.#sideDepths = nodes.map(() => 0);
     this.#crashes = nodes.map(() => 0);
     for (const node of nodes.keys()) this.#queue.add(0, { type: 'start', node });
   }
@@ -188,16 +196,16 @@ export class World {
     return this.#now;
   }
 
-  /** The simulated time without the pauses. The main channel's partitions and instability follow this clock. */
+  /** The simulated time since the network's `faultsFromMs`, without the pauses. The main channel's partitions and instability follow this clock. */
   get scenarioMs(): number {
-    return this.#now - this.#main.origin;
+    return Math.max(0, this.#now - this.#main.origin - this.network.faultsFromMs);
   }
 
   /**
-   * Opens or replaces a channel beside the main one. Its messages are counted under its name, and its model's times
-   * are counted from now. It has its own randomness and bandwidth, so its traffic does not disturb the other channels.
+   * Moves a side channel to a new network of its own, whose model's times are counted from now. Campaigns use it to
+   * strike the OPRF and the epoch with the same faults.
    */
-  openChannel(name: string, model: NetworkModel, random: Random): void {
+  separateChannel(name: string, model: NetworkModel, random: Random): void {
     const network = new Network(model, this.#options.nodes.length, random);
     this.#channels.set(name, { name, network, origin: this.#now, inFlight: 0 });
   }
@@ -251,9 +259,10 @@ export class World {
    * Returns a node's depth in message delays: the length of the longest causal chain of messages that has
    * reached it. Messages that `countsAsDelay` excludes do not change the receiver's depth. The depth is
    * updated before the node's `message` method is called.
+   * @param onSide whether to count the messages of the side channels, which form chains of their own
    */
-  depthOf(node: number): number {
-    return this.#depths[node] ?? this.#noSuchNode(node);
+  depthOf(node: number, onSide = false): number {
+    return (onSide ? this.#sideDepths : this.#depths)[node] ?? this.#noSuchNode(node);
   }
 
   /** Runs an action in `ms` milliseconds, or immediately if `ms` is 0 or undefined. */
@@ -270,6 +279,7 @@ export class World {
   /** Resets all depths to 0. Messages that are already in flight no longer affect them. */
   resetDepths(): void {
     this.#depths.fill(0);
+    this.#sideDepths.fill(0);
     this.#depthGeneration++;
   }
 
@@ -357,10 +367,10 @@ export class World {
     if (this.#down.has(to) || crashes.to !== this.#crashes[to]) return;
     this.#meter.received(to, bytes.length);
     const countsAsDelay = this.#options.countsAsDelay?.(label) ?? true;
-    if (depthGeneration === this.#depthGeneration && countsAsDelay)
-      this.#depths[to] = Math.max(this.#depths[to]!, depth);
+    const depths = channel.name ? this.#sideDepths : this.#depths;
+    if (depthGeneration === this.#depthGeneration && countsAsDelay) depths[to] = Math.max(depths[to]!, depth);
     this.#options.onTrace?.({ at: this.#now, kind: 'deliver', from, to, label, bytes, sentAt });
-    this.inject(to, this.#options.nodes[to]!.message(from, bytes, channel.name));
+    this.inject(to, this.#options.nodes[to]!.message(from, bytes, channel.name, sentAt));
   }
 
   #send(from: number, to: number, bytes: Uint8Array, channel?: string): void {
@@ -372,7 +382,9 @@ export class World {
         `node ${from} sends to itself`,
       );
     const label = channel ?? this.#options.label(bytes);
-    const depth = this.#depths[from]! + 1;
+    if (channel && !this.#channels.has(channel))
+      this.#channels.set(channel, { ...this.#main, name: channel, inFlight: 0 });
+    const depth = this.depthOf(from, channel !== undefined) + 1;
     const crashes = { from: this.#crashes[from]!, to: this.#crashes[to]! };
     this.#transmit({
       channel: channel ? this.#channels.get(channel)! : this.#main,

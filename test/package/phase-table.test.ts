@@ -59,7 +59,7 @@ it('the evaluators’ table has the rounds, bytes and verifications of each phas
   expect(sum(phases.map(({ verified }) => verified))).toBe(
     sum(record.work.map((each) => each.verifications)),
   );
-  const { delays } = record.start!;
+  const delays = record.startDelays;
   const roundAt = (ms: number) => delays + 1 + (ms - phases[1]!.sentAt[0]!) / LATENCY_MS;
   const rows = phases.map(({ name, sentAt, bytes, verified }) => {
     const rounds = name === 'Start' ? [1, delays] : sentAt.map(roundAt);

@@ -237,7 +237,7 @@ const TOLERANCE = 0.05;
 
 /**
  * Runs epochs without faults, then simulates them with the same keys and datasets. Compares the simulator's bytes with
- * the TCP payload, less what the simulator leaves out: the start barrier, signatures for receipts, acknowledgements,
+ * the TCP payload, less what this simulation leaves out: the start barrier, signatures for receipts, acknowledgements,
  * heartbeats, framing and TLS. Bytes of no known purpose count as messages.
  */
 export async function wire(testbed, options) {
@@ -449,7 +449,7 @@ export async function replay(testbed, options) {
     });
     for (const member of honest) if (now >= healsAtMs && member.crashes.length > 0) member.crashAt();
   };
-  // The simulator has no start barrier, so the scenario's time starts when the first epoch begins.
+  // The campaign has no start barrier, so the scenario's time starts when the first epoch begins.
   let began;
   const timer = setInterval(() => {
     if (honest.some((member) => member.logged('epoch begun').length > 0)) began ??= performance.now();

@@ -50,10 +50,12 @@ interface EpochObservations {
   /** Present under the `private` profile. `datasets` then have their OPRF outputs. */
   oprf?: OprfRecord;
   /**
-   * The cost of the start barrier and the OPRF, up to the moment at which the banks began. Its traffic is a part of the
-   * epoch's. `delays`, `sealDelays` and `tookMs` are counted from that moment.
+   * The length of the longest chain of statuses and OPRF messages that led an honest bank to begin. `delays` and
+   * `sealDelays` count the other messages.
    */
-  start?: { readonly delays: number; readonly traffic: Traffic };
+  startDelays: number;
+  /** The part of the epoch's traffic that was sent before the first bank began. */
+  startTraffic?: Traffic;
 }
 
 /** Everything that was recorded about one epoch of a dry run. Arrays are indexed by bank. */
@@ -62,7 +64,7 @@ export interface EpochRecord extends Readonly<EpochObservations> {
   readonly complete: boolean;
   /** The root that each bank sealed, in hex. */
   readonly roots: readonly (string | undefined)[];
-  /** Virtual milliseconds until all honest banks had sealed. */
+  /** Virtual milliseconds from the moment at which the first bank began until all honest banks had sealed. */
   readonly tookMs: number;
   /** The number of slots in which something was proposed. */
   readonly slots: number;
@@ -76,9 +78,8 @@ export interface EpochRecord extends Readonly<EpochObservations> {
   readonly proofCosts?: readonly ProofCost[];
 }
 
-/** Returns whether a bank sent nothing once the banks had begun. The baselines assume that it is silent there too. */
-export const wasSilent = ({ traffic, start }: EpochRecord, bank: number): boolean =>
-  traffic.sent[bank]!.messages === (start?.traffic.sent[bank]?.messages ?? 0);
+/** Returns whether no honest bank heard from a bank's core. The baselines assume that it is silent there too. */
+export const wasSilent = ({ senders }: EpochRecord, bank: number): boolean => !senders.has(bank);
 
 /** One bank's suspicion of another. It proves nothing. */
 export interface Suspicion {
@@ -188,6 +189,7 @@ export function beginRecord(
     requests: datasets.map(() => undefined),
     delays: datasets.map(() => undefined),
     sealDelays: datasets.map(() => undefined),
+    startDelays: 0,
     views: 0,
     proposals: new Set(),
     disclosed: datasets.map(() => new Set<string>()),

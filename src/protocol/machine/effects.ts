@@ -42,13 +42,8 @@ export interface MachineParts {
     /** Returns the host's facts about an epoch, or null if it has none yet. It then passes `decide` when it has. */
     facts(epoch: number): HostFacts | null;
   } | null;
-  /** The controls of a simulated process. */
-  readonly simulation?: {
-    /** Whether a run that may begin is held back, so that the simulation can choose the time. */
-    readonly holdsStart: boolean;
-    /** Steps the bank in the machine's place, so that an adversary can come between. */
-    step(input: Input): Effects;
-  };
+  /** Steps the bank in the machine's place, so that a simulated adversary can come between. */
+  readonly simulation?: { step(input: Input): Effects };
   /** Returns the claims of an earlier `store` output, or null if they are lost. */
   loadRun(run: EpochRun): Claims | null;
 }

@@ -25,7 +25,7 @@ import type { Input, Output } from '../wire/effects.js';
 import type { ExportSnapshot, MachineInput, MachineParts, MachineStep, StartOutput } from './effects.js';
 
 /** The timer of the barrier's next decision. */
-const DECIDE_TIMER = 'decide';
+export const DECIDE_TIMER = 'decide';
 /** The shortest time between the starts of two reads, however often Byzantine banks change the run. */
 const MIN_READ_INTERVAL_MS = 200;
 
@@ -302,11 +302,11 @@ export class EpochMachine {
    * base of the stored claims, or offers to give up the epoch for a successor, which a vote to commit would prevent.
    */
   get #isStartHeld(): boolean {
-    const { bank, barrier, simulation } = this.parts;
+    const { bank, barrier } = this.parts;
     const { epoch, run, base } = this.#state;
     if (bank.hasAmnesia) return true;
     if (run.name !== 'waiting') return false;
-    if (simulation?.holdsStart || bank.next.epoch !== epoch) return true;
+    if (bank.next.epoch !== epoch) return true;
     if (barrier && base.name !== 'held') return true;
     return Boolean(barrier?.core.status.consent) && !run.isLate;
   }

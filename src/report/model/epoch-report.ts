@@ -28,7 +28,7 @@ export function epochReport(
   const keys = keyCounts(seal);
   const delays = honest.flatMap((bank) => record.delays[bank] ?? []);
   const sealDelays = honest.flatMap((bank) => record.sealDelays[bank] ?? []);
-  const roundsToStart = record.start?.delays ?? 0;
+  const roundsToStart = record.startDelays;
   const proven = record.sealed.find((sealed, bank) => sealed?.proofs && honest.includes(bank));
   return {
     epoch: record.epoch,

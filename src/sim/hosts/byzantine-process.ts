@@ -27,8 +27,6 @@ export class ByzantineProcess extends BankProcess {
   #startedEpoch = -1;
   /** The dataset of the last start. */
   #dataset: Dataset | undefined;
-  /** Whether the adversary has stopped the bank. That takes effect after the current event. */
-  #isHalted = false;
   /** The messages of the current event that the adversary sends later. */
   readonly #delayed: AdversarialSend[] = [];
 
@@ -54,11 +52,12 @@ export class ByzantineProcess extends BankProcess {
     super.runTurns();
     for (const { to, bytes, after } of this.#delayed.splice(0))
       this.later(after!, () => this.environment.send(to, bytes));
-    this.#isHalted = this.#attacker.hasStopped;
+    // A stop takes effect after the current event.
+    this.isHalted = this.#attacker.hasStopped;
   }
 
   protected override stepBank(honest: Input): Effects {
-    if (this.#isHalted) return NO_CORE_EFFECTS;
+    if (this.isHalted) return NO_CORE_EFFECTS;
     if (honest.type === 'start' && honest.dataset) this.#dataset = honest.dataset;
     const input = this.#withFalseClaims(honest);
     const datasetInUse = () =>

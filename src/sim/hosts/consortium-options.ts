@@ -116,8 +116,9 @@ export interface SimulatedConsortiumOptions {
   /** The chain state at the first epoch. The default is the consortium's genesis. */
   readonly chain?: ChainState;
   /**
-   * Whether the banks meet at the start barrier, as in every run whose figures are reported. Campaigns leave it out, because
-   * their scenarios say when each bank starts. It cannot be combined with crashes or `runs`.
+   * Whether each bank begins when its start barrier says so, as in every run whose figures are reported. Campaigns leave it
+   * out, because their scenarios say when each bank starts. It cannot be combined with crashes, `startsMs`, `runs`,
+   * `maySitOut`, or an outage that begins within an epoch.
    */
   readonly startBarrier?: boolean;
   /**

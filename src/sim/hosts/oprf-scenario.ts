@@ -56,6 +56,12 @@ export class OprfScenario {
   readonly rounds: Round[] = [];
   /** The messages that Byzantine banks have sent in the name of others, until they are delivered. */
   readonly spoofed: Required<OprfSend>[] = [];
+  /** The datasets of the current epoch with their OPRF outputs, once they are fixed. */
+  datasets: readonly Dataset[] | null = null;
+  /** The honest banks that are up in the current epoch. */
+  #honest: readonly number[] = [];
+  /** The elements that each Byzantine bank has made up for the current epoch. */
+  #forged: OprfElementCache[] = [];
   readonly #parts: CheckedOprf[] = [];
   readonly #former: OprfAttackContext['former'][] = [];
   readonly #intercepted: Uint8Array[];
@@ -95,17 +101,20 @@ export class OprfScenario {
   }
 
   /**
-   * Runs one round each day until at most `maxSittingOut` honest banks lack outputs, and completes the epoch's record.
-   * Byzantine banks take part in the epoch with the records for which they have outputs.
+   * Lets days pass until at most `maxSittingOut` honest banks lack outputs, checks the budgets of each day, and completes
+   * the epoch's record.
    * @param present the banks that are up
    */
   evaluate(banks: VirtualBanks, present: readonly number[], maxSittingOut: number): void {
     const { adversaries, oprf, consortium, network, alarm } = this.options;
     const { record } = banks;
     const honest = present.filter((bank) => !adversaries.has(bank));
-    const forged = record.datasets.map(() => emptyOprfStorage(consortium).cache);
+    const { datasets } = record;
+    this.datasets = null;
+    this.#honest = honest;
+    this.#forged = datasets.map(() => emptyOprfStorage(consortium).cache);
     const lacking = () =>
-      record.datasets.map((dataset, bank) => {
+      datasets.map((dataset, bank) => {
         if (!present.includes(bank)) return null;
         return dataset.oprf ? new Uint8Array(0) : this.storages[bank]!.cache.missing(dataset).digests;
       });
@@ -119,7 +128,7 @@ export class OprfScenario {
     const asked = wanted.map(count);
     let sittingOut: number[];
     for (let stalledDays = 0; ; this.#nextDay()) {
-      this.#runRound(banks, wanted, forged);
+      this.#runRound(banks, wanted);
       const left = lacking();
       const got = left.map((digests, bank) => count(wanted[bank]) - count(digests));
       for (const bank of honest) {
@@ -135,15 +144,8 @@ export class OprfScenario {
     if (sittingOut.length > maxSittingOut)
       alarm('termination', 'banks wait for OPRF outputs that no refill provides');
     this.#epochsToday++;
-    record.datasets = record.datasets.map((dataset, bank) => {
-      if (dataset.oprf) return dataset;
-      const { cache } = this.storages[bank]!;
-      const own = forged[bank]!;
-      if (own.size > 0) own.load(cache.toBytes());
-      const withOutputs = recordsWithOprfOutputs(dataset, own.size > 0 ? own : cache);
-      if (!adversaries.has(bank)) this.checker.checkDataset(bank, withOutputs);
-      return withOutputs;
-    });
+    this.fixDatasets(banks);
+    for (const bank of banks.linked) if (adversaries.has(bank)) banks.wake(bank);
     const { guesses, confirmedGuesses: byzantineOutputs, days } = this.checker;
     const got = asked.map((total, bank) => total - count(wanted[bank]));
     const daysWaited = this.options.day - firstDay;
@@ -160,6 +162,28 @@ export class OprfScenario {
       suspicions,
       days,
     };
+  }
+
+  /** Whether an honest bank still requests outputs for the current epoch, or saves tokens for them. */
+  get isHonestBankShort(): boolean {
+    return (
+      !this.datasets &&
+      this.#honest.some((bank) => this.rounds[bank]?.isAsking || this.#parts[bank]!.progress)
+    );
+  }
+
+  /** Adds the OPRF outputs to the epoch's datasets, once. Byzantine banks keep the records for which they have outputs. */
+  fixDatasets({ record }: VirtualBanks): void {
+    this.datasets ??= record.datasets.map((dataset, bank) => {
+      if (dataset.oprf) return dataset;
+      const { cache } = this.storages[bank]!;
+      const own = this.#forged[bank]!;
+      if (own.size > 0) own.load(cache.toBytes());
+      const withOutputs = recordsWithOprfOutputs(dataset, own.size > 0 ? own : cache);
+      if (!this.options.adversaries.has(bank)) this.checker.checkDataset(bank, withOutputs);
+      return withOutputs;
+    });
+    record.datasets = this.datasets;
   }
 
   /** Erases a bank's OPRF elements and budget counters. */
@@ -180,21 +204,23 @@ export class OprfScenario {
     this.#epochsToday = 0;
   }
 
-  /** Runs the world until no client, adversary or message of the OPRF has anything left to do on this day. */
-  #runRound(banks: VirtualBanks, wanted: (Uint8Array | null)[], forged: OprfElementCache[]): void {
-    const { world, record } = banks;
+  /** Runs the world until a bank begins the epoch, or the OPRF has nothing left to do on this day. */
+  #runRound(banks: VirtualBanks, wanted: (Uint8Array | null)[]): void {
+    const { startBarrier, network, random, consortium } = this.options;
+    const { world, record, linked } = banks;
     const present = [...wanted.keys()].filter((bank) => wanted[bank]);
     this.#round++;
     this.checker.beginRound(wanted, this.options.day);
-    banks.openOprfChannel();
+    if (!startBarrier) world.separateChannel('oprf', network, random.fork(`network/${this.#round}`));
     for (const bank of present) {
       const dataset = record.datasets[bank]!;
-      const tools = this.#toolsOf(bank, record.epoch, dataset, forged[bank]!);
+      const tools = this.#toolsOf(bank, record.epoch, dataset, this.#forged[bank]!);
       this.rounds[bank] = { dataset, steps: 0, isAsking: wanted[bank]!.length > 0, tools };
       this.storages[bank]!.begun = [];
-      this.#parts[bank]!.beginRound(banks.waiting.has(bank) && !tools);
+      this.#parts[bank]!.beginRound(linked.length >= consortium.manifest.quorum && !tools);
       banks.wake(bank);
     }
+    const awaited = startBarrier ? linked : present;
     const isBusy = (bank: number) => world.isDown(bank) || this.#parts[bank]!.isBusy;
     const until = (): boolean => {
       for (const { as, to, bytes } of this.spoofed.splice(0)) {
@@ -202,7 +228,7 @@ export class OprfScenario {
         this.#parts[to]!.receive(as, bytes, true);
         banks.wake(to);
       }
-      return world.isQuiet('oprf') && !present.some(isBusy);
+      return banks.begun !== null || (world.isQuiet('oprf') && !awaited.some(isBusy));
     };
     const maxEvents = MAX_EVENTS_PER_PAIR * wanted.length ** 2;
     if (world.run({ until, maxTimeMs: Infinity, maxEvents }) === 'events')
@@ -286,9 +312,15 @@ class CheckedOprf extends VirtualOprf {
     if (!this.progress) super.onEpochSealed();
   }
 
-  /** A Byzantine bank tells the start barrier at once that it is ready. */
+  /** Nodes would begin without a bank that saves tokens. Simulated banks wait for it, so that every dataset is reconciled. */
+  override allowedWaitMs(banks: readonly number[]): number {
+    return this.scenario.isHonestBankShort ? Infinity : super.allowedWaitMs(banks);
+  }
+
+  /** A Byzantine bank is ready once its dataset is fixed. */
   override withOutputs(records: Dataset): Dataset | null {
-    const complete = this.#isHonest ? super.withOutputs(records) : records;
+    if (!this.#isHonest && !records.oprf) return this.scenario.datasets?.[this.bank] ?? null;
+    const complete = super.withOutputs(records);
     if (complete && complete !== records) this.#round.isAsking = false;
     return complete;
   }

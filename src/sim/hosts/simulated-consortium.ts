@@ -16,6 +16,7 @@ import type { EpochRecord, RunningEpoch } from '../../protocol/local/epoch-recor
 import { memoisedSuite } from '../../protocol/local/memoised-suite.js';
 import { dryRunProofTerms } from '../../protocol/local/proof-host.js';
 import { Random } from '../../protocol/local/random.js';
+import { DECIDE_TIMER } from '../../protocol/machine/epoch-machine.js';
 import type { Output } from '../../protocol/wire/effects.js';
 import type { Message } from '../../protocol/wire/messages.js';
 import { BankProcess, type BankProcessOptions } from '../../virtual/bank-process.js';
@@ -24,7 +25,7 @@ import type { CrashPoint } from '../../virtual/process.js';
 import { TraceDigest } from '../../virtual/trace.js';
 import { VirtualBanks } from '../../virtual/virtual-banks.js';
 import type { NodeEffects, World, WorldLimits } from '../../virtual/world.js';
-import { checkedRecords, createAttackTools } from '../adversaries/adversary.js';
+import { type Adversary, checkedRecords, createAttackTools } from '../adversaries/adversary.js';
 import { silent } from '../adversaries/strategies/omission.js';
 import type { PrivacyFacts } from '../invariants/facts.js';
 import { InvariantChecker } from '../invariants/invariant-checker.js';
@@ -61,6 +62,8 @@ export class SimulatedConsortium {
   readonly #firstEpoch: number;
   #epoch: number;
   #crashesEnabled = true;
+  /** Whether the current event is the arrival of a status or a decision of the start barrier. */
+  #isBarrierEvent = false;
   /** Whether new banks fetch the inherited base before the first epoch starts, so that its bounds on time apply. */
   readonly #fetchesFirst: boolean;
   /** The planned runs of the current epoch, with the datasets that the banks commit to. */
@@ -165,6 +168,7 @@ export class SimulatedConsortium {
       const secret = secrets[index]!;
       const process: BankProcessOptions = {
         ...common,
+        barrier: options.startBarrier && followsBarrier(adversary) ? common.barrier : undefined,
         createOprf: () => this.#oprf?.createPart(index),
         keepEpochs: options.keepEpochs,
         bases: inherited?.basesOf(banks[index]!.id) ?? createBases(),
@@ -178,7 +182,10 @@ export class SimulatedConsortium {
         },
         callFunction: (request) => options.callFunction!(request, index),
         measure: meter && measureWith(meter),
-        onStart: (epoch, run) => this.checker.onStart(index, epoch, run),
+        onStart: (epoch, run) => {
+          common.onStart!(epoch, run);
+          this.checker.onStart(index, epoch, run);
+        },
         onCrash: (crash, torn) => this.#onCrash(crash, torn),
       };
       if (!adversary) return new BankProcess(process);
@@ -203,16 +210,23 @@ export class SimulatedConsortium {
       read: this.#read,
       createProcess,
       observe: (bank, effects) => this.#observe(bank, effects),
+      onBegin: () => this.#onBegin(),
       onOutput: (bank, output) => this.#onOutput(bank, output),
       onTrace: (event) => {
-        // Statuses are most of the events among many banks. The digest has the decisions that they cause.
-        if (event.kind !== 'deliver' || event.label !== 'start-barrier') this.#trace.record(event);
+        // The barrier causes most of the events among many banks. The digest has the messages that follow from them.
+        this.#isBarrierEvent =
+          event.kind === 'deliver'
+            ? event.label === 'start-barrier'
+            : event.kind === 'timer' && event.id === DECIDE_TIMER;
+        if (!this.#isBarrierEvent) this.#trace.record(event);
         options.onTrace?.(event);
         if (event.kind === 'restart') this.checker.onRestart(event.to);
       },
     });
     this.#nodes = this.#banks.nodes;
     this.#world = this.#banks.world;
+    // The planned faults wait for the first view, because the length of the start depends on the profile and the data.
+    if (options.startBarrier) this.#world.network.faultsFromMs = Infinity;
   }
 
   get #current(): RunningEpoch {
@@ -318,20 +332,6 @@ export class SimulatedConsortium {
     return this.#reconfigurationSignature;
   }
 
-  /**
-   * Sends the banks that are ready for the epoch to the start barrier, if they are a quorum. Byzantine banks follow its rules,
-   * unless they are silent or have replaced their core. The `barrier` campaign attacks the barrier itself.
-   */
-  #enterBarrier(): void {
-    const ready = this.#nodes.flatMap(({ bank }, index) => {
-      const { core, attack, trigger } = this.options.adversaries.get(index) ?? {};
-      if (core || (attack === silent.attack && !trigger)) return [];
-      const isUp = !this.#absent().has(index) && !this.#world.isDown(index);
-      return isUp && bank.next.epoch === this.#epoch && bank.base ? [index] : [];
-    });
-    if (ready.length >= this.consortium.manifest.quorum) this.#banks.enterBarrier(ready);
-  }
-
   /** Makes a bank ask the others for their seals, as a node does when the start barrier shows a later epoch. */
   #catchUp(bank: number): void {
     this.#world.inject(bank, this.#nodes[bank]!.enqueue({ type: 'catch-up' }));
@@ -375,12 +375,12 @@ export class SimulatedConsortium {
       }
   }
 
-  /** Starts the epoch or a later run at one bank. A bank that returns from an outage first catches up. */
-  #startBank(bank: number, dataset = this.#current.datasets[bank]!, run = 0): void {
+  /** Starts the epoch or a later run at a bank without a start barrier. A bank that returns from an outage first catches up. */
+  #startBank(bank: number, dataset = this.#current.datasets[bank]!, run = this.#banks.begun!.run): void {
     const node = this.#nodes[bank]!;
     const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
     const place = this.#epoch - this.#firstEpoch;
-    if (this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
+    if (node.hasBarrier || this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
       this.#world.inject(bank, node.startEpoch(this.#epoch, dataset, run));
       return;
@@ -424,24 +424,35 @@ export class SimulatedConsortium {
     });
   }
 
-  /** Runs the start barrier and the OPRF, up to the moment at which the banks can begin. */
+  /** Requests an epoch, and runs until the first bank begins it. Banks without a start barrier can be started from then on. */
   #beginEpoch(datasets: readonly Dataset[]): void {
     const { startBarrier, network, patience = DEFAULT_PATIENCE } = this.options;
     const banks = this.#banks;
     const earlier = banks.record?.datasets;
-    const present = [...datasets.keys()].filter((bank) => !this.#absent(1).has(bank));
-    banks.beginStart(this.#epoch, this.#committed(datasets));
-    if (this.#oprf) {
-      // Banks that restart to serve the OPRF catch up under the checker, which cannot know the new datasets yet.
+    banks.requestEpoch(this.#epoch, this.#committed(datasets));
+    if (startBarrier) this.#stopBanks(0);
+    else this.#world.isScenarioPaused = true;
+    const absent = this.#absent(startBarrier ? 0 : 1);
+    const present = [...datasets.keys()].filter((bank) => !absent.has(bank));
+    if (present.some((bank) => (startBarrier ? this.#world.isDown(bank) : this.#oprf))) {
+      // Banks that restart catch up under the checker, which cannot know the new OPRF outputs yet.
       this.#beginChecks(earlier ?? datasets);
       for (const bank of present) this.#world.restart(bank, 0);
       this.#runWorld({ maxTimeMs: this.now });
     }
-    if (startBarrier) this.#enterBarrier();
     this.#oprf?.evaluate(banks, present, this.#maxSittingOut());
-    const maxTimeMs = this.now + patience * network.deltaMs;
-    this.#runWorld({ until: () => banks.waiting.size === 0, maxTimeMs });
-    banks.endStart();
+    const maxTimeMs = this.now + patience * network.deltaMs + healedAtMs(network);
+    if (startBarrier) this.#runWorld({ until: () => banks.begun !== null, maxTimeMs });
+    banks.begin();
+  }
+
+  /** Gives the checker the datasets to which the banks are about to commit, and starts the clock of the planned faults. */
+  #onBegin(): void {
+    const world = this.#world;
+    world.network.faultsFromMs = Math.min(world.network.faultsFromMs, world.now);
+    if (world.isScenarioPaused) world.resetDepths();
+    world.isScenarioPaused = false;
+    this.#oprf?.fixDatasets(this.#banks);
     this.#beginChecks();
     this.#runs = (this.options.runs?.(this.#epoch) ?? []).map((planned) => {
       const own = planned.datasets && this.#committed(planned.datasets);
@@ -531,7 +542,7 @@ export class SimulatedConsortium {
       const message = this.#read(bytes);
       if (message) this.checker.onMessage(index, to, message);
     }
-    if (!this.options.adversaries.has(index) && this.#banks.waiting.size === 0)
+    if (!this.options.adversaries.has(index) && !this.#isBarrierEvent)
       for (const byzantine of this.options.adversaries.keys())
         this.checker.onBuffered(index, byzantine, this.#nodes[index]!.bank.unverifiedBytes(byzantine));
     const { undecidedViews } = this.options;
@@ -543,6 +554,14 @@ export class SimulatedConsortium {
       send: effects.send.filter(({ bytes, channel }) => channel || !isLost(this.#read(bytes))),
     };
   }
+}
+
+/**
+ * Returns whether a bank runs a start barrier. Byzantine banks follow its rules, unless they are silent or have replaced
+ * their core. The `barrier` campaign attacks the barrier itself.
+ */
+function followsBarrier({ core, attack, trigger }: Partial<Adversary> = {}): boolean {
+  return !core && (attack !== silent.attack || trigger !== undefined);
 }
 
 /** Returns a function that charges each step of a bank to the meter. */

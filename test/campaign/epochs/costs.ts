@@ -38,7 +38,7 @@ export function costOf(records: readonly EpochRecord[], banks: readonly number[]
   return {
     bytes:
       sum(({ traffic }) => banks.reduce((total, bank) => total + traffic.sent[bank]!.bytes, 0)) -
-      sum(({ start }) => banks.reduce((total, bank) => total + start!.traffic.sent[bank]!.bytes, 0)) -
+      sum(({ startTraffic }) => banks.reduce((total, bank) => total + startTraffic!.sent[bank]!.bytes, 0)) -
       sum(({ traffic }) => traffic.byLabel['base-part']?.bytes ?? 0) -
       sketchBytes,
     ms: sum(({ tookMs }) => tookMs),

@@ -63,9 +63,9 @@ describe('OPRF outputs ahead of an epoch', () => {
       expect(simulation.checker.violations).toEqual([]);
       return records;
     });
-    const figures = ({ delays, sealDelays, tookMs, traffic, start, sealed }: EpochRecord) => ({
+    const figures = ({ delays, sealDelays, tookMs, traffic, sealed }: EpochRecord) => ({
       delays: [delays.toSorted(), sealDelays.toSorted(), tookMs],
-      messages: traffic.total.messages - start!.traffic.total.messages,
+      messages: traffic.total.messages - (traffic.byLabel.oprf?.messages ?? 0),
       rows: sortedRows(sealed[0]!.outcome!)
         .map(({ values }) => values.join())
         .sort(),

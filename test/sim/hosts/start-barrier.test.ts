@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { simulate, sweep } from '../../../src/sim/index.js';
+import { networkPreset, simulate, sweep } from '../../../src/sim/index.js';
 
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
@@ -46,6 +46,17 @@ it('the start does not use up a partition that is meant for the first view', asy
     network: 'partition',
   });
   const delayed = timeline.flows.filter(({ sentMs, arrivedMs }) => arrivedMs - sentMs > timeline.deltaMs);
-  expect(delayed.map(({ step }) => step)).toEqual(expect.arrayContaining(['oprf', 'timeout']));
+  expect(delayed.map(({ step }) => step)).toEqual(expect.arrayContaining(['timeout']));
+  expect([report.agreement, report.violations]).toEqual([true, []]);
+});
+
+it('statuses are lost and repeated like other messages, and one that is overtaken does not stall the start', async () => {
+  const network = { ...networkPreset('lossy', { banks: 4 }), duplicate: 0, reorder: 0.5 };
+  const { report, timeline } = await simulate({ banks: 4, records: 2, network, seed: 1 });
+  const arrived = timeline.flows.filter(({ step }) => step === 'start-barrier');
+  expect(report.messages.byStep['start-barrier']).toBeGreaterThan(
+    sum(arrived.map(({ messages }) => messages)),
+  );
+  expect(timeline.endMs).toBeLessThan(10 * timeline.deltaMs);
   expect([report.agreement, report.violations]).toEqual([true, []]);
 });

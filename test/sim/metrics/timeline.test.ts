@@ -89,7 +89,8 @@ describe('a timeline', () => {
     expect(total(timeline)).toEqual([report.messages.total, report.bytes.total]);
     const steps = new Set(timeline.flows.map(({ step }) => step));
     expect([...steps].sort()).toEqual(Object.keys(report.messages.byStep).sort());
-    expect(timeline.flows[0]).toMatchObject({ step: 'start-barrier', sentMs: 0 });
+    // The barrier acts on the request after its pause.
+    expect(timeline.flows[0]).toMatchObject({ step: 'start-barrier', sentMs: 5 });
     for (const { sentMs, arrivedMs } of timeline.flows) {
       expect(arrivedMs - sentMs).toBeGreaterThan(0);
       expect(arrivedMs - sentMs).toBeLessThanOrEqual(timeline.deltaMs);

@@ -1,0 +1,48 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { decodeFrame } from '../../../src/host/transport/channels.js';
+import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
+import { generateDatasets, networkPreset, Simulation } from '../../../src/sim/index.js';
+import { createTestConsortium } from '../../../src/testing/index.js';
+import { SimulatedNetwork } from '../../../src/testing/network.js';
+
+const BANKS = ['a', 'b', 'c', 'd'];
+/** Every message takes equally long, because a bank merges the changes of its status that fall close together. */
+const LATENCY_MS = 20;
+
+it.each(['shared', 'private'] as const)(
+  'the simulator counts the messages that nodes send in a quiet %s epoch',
+  async (profile) => {
+    const { schema, datasets, truth } = generateDatasets({ banks: BANKS, records: 3, divergence: 0 });
+    const network = {
+      ...networkPreset('synchronous', { banks: 4 }),
+      latencyMs: { min: LATENCY_MS, max: LATENCY_MS },
+      jitterMs: 0,
+    };
+    const simulation = await Simulation.create({ schema, datasets, profile, network, seed: 1 });
+
+    const latency = vi.spyOn(SimulatedNetwork.prototype, 'latency').mockReturnValue(LATENCY_MS);
+    onTestFinished(() => latency.mockRestore());
+    // The records arrive with the request, so that the nodes cannot fetch their OPRF outputs ahead of it.
+    let isRequested = false;
+    const records = () => (isRequested ? truth : []);
+    const nodes = await createTestConsortium({ schema, banks: BANKS, records, profile });
+    onTestFinished(() => nodes.close());
+    // Nodes also send their status when a link comes up, which is no part of an epoch.
+    await nodes.clock.advance(15_000);
+    isRequested = true;
+
+    for (const epoch of [0, 1]) {
+      const sent: Record<string, number> = {};
+      (latency.mock.contexts[0] as SimulatedNetwork).onSend = ({ bytes }) => {
+        const { channel, message } = decodeFrame(bytes);
+        const step = channel === 'epochs' ? messageTypeOf(message) : channel!;
+        sent[step] = (sent[step] ?? 0) + 1;
+      };
+      await nodes.runEpoch();
+      await nodes.clock.advance(1000);
+      const { report } = simulation.runEpoch();
+      // Only nodes collect signatures for receipts, which follows the epoch.
+      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
+    }
+  },
+);
