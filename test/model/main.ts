@@ -28,6 +28,7 @@ import { searchResolution } from './resolution/search.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
 import { checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
+import { checkReveals } from './slices/reveals.js';
 import { withChange, withoutRule } from './traces.js';
 
 const BOUNDS: readonly (readonly [banks: number, faults: number, views: number, slots: number])[] = [
@@ -233,6 +234,15 @@ const parts: Record<string, () => void | Promise<void>> = {
   },
 
   slices() {
+    for (const shape of [
+      { n: 4, k: 2, f: 1 },
+      { n: 5, k: 3, f: 1 },
+      { n: 7, k: 3, f: 2 },
+    ])
+      report(`reveals: n = ${shape.n}`, () => {
+        const { cases, found } = checkReveals(shape);
+        return { counts: `${cases} cases`, failure: found };
+      });
     for (const [banks, attesters] of [
       [4, 4],
       [5, 5],
