@@ -226,9 +226,9 @@ export class Epoch implements ConsensusApplication {
     this.#activeBanks.add(bank);
   }
 
-  /** Buffers a `records` message until the decided draft has arrived. */
+  /** Buffers a `records` or `release` message until the decided draft has arrived. */
   bufferRecords(from: number, message: Message): void {
-    invariant(message.type === 'records', 'only records are routed to the buffer for records');
+    invariant(message.type === 'records' || message.type === 'release', 'only these carry records');
     this.finalizer.bufferRecords(from, message);
   }
 
@@ -263,7 +263,9 @@ export class Epoch implements ConsensusApplication {
       case 'release':
         // The commit certificate in a release tells the receiver that it may release its own slices too.
         if (!this.#consensus.onCertificate(message.certificate)) return 'certificate-invalid';
-        return this.phase === 'finalizing' ? this.finalizer.handle(from, message) : null;
+        if (this.phase === 'finalizing') return this.finalizer.handle(from, message);
+        if (this.phase === 'decided') this.finalizer.bufferRecords(from, message);
+        return null;
       case 'fetch':
       case 'records':
       case 'release-request':

@@ -16,6 +16,8 @@ export const OLDEST_VERIFIED_PROTOCOL = 8;
 export interface ProtocolRules {
   /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
   readonly announcesLosses: boolean;
+  /** Whether a dealer opens its own payload after the decision, so that its slices are released only on request. */
+  readonly dealersReveal: boolean;
   /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
   readonly hasRecovery: boolean;
   /**
@@ -41,6 +43,7 @@ const PROTOCOL_8: ProtocolRules = {
   provesOprfBatches: true,
   notifiesOmitted: false,
   objectionDelays: 4,
+  dealersReveal: false,
   viewBackoff: 'exponential',
   announcesLosses: false,
   requiresNfc: true,
@@ -51,6 +54,7 @@ const PROTOCOL_9: ProtocolRules = {
   provesOprfBatches: false,
   notifiesOmitted: true,
   objectionDelays: 6,
+  dealersReveal: true,
   viewBackoff: 'linear',
   announcesLosses: true,
   requiresNfc: false,

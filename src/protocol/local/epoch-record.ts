@@ -35,6 +35,8 @@ interface EpochObservations {
   readonly senders: Set<number>;
   /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
   readonly lateSenders: Set<number>;
+  /** The dealers whose payloads an honest bank had to rebuild from slices. */
+  readonly rebuilt: Set<number>;
   /** All suspicions, in the order in which they were raised. */
   readonly suspicions: Suspicion[];
   /** All findings of honest leaders that a bank differs on more keys than the manifest allows. */
@@ -196,6 +198,7 @@ export function beginRecord(
     senders: new Set(),
     lateSenders: new Set(),
     someoneAgreed: false,
+    rebuilt: new Set(),
     suspicions: [],
     tooDifferent: [],
     crashes: 0,
@@ -229,6 +232,7 @@ export function recordOutput(
     running.sealDelays[bank] ??= delays;
     running.finished.add(bank);
   }
+  if (output.type === 'rebuilt' && isHonest) running.rebuilt.add(output.dealer);
   if (output.type === 'suspected')
     running.suspicions.push({ by: bank, bank: output.bank, reason: output.reason });
   if (output.type === 'too-different' && isHonest)

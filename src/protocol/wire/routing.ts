@@ -93,7 +93,7 @@ export const ROUTES: Readonly<Record<MessageType, Row>> = {
   timeout:                 [BUFFER,     HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   want:                    [DROP,       HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    HANDLE],
   'draft-copy':            [DROP,       HANDLE,     HANDLE,           HANDLE,   HANDLE,    HANDLE,    DROP],
-  release:                 [DROP,       HANDLE,     HANDLE,           HANDLE,   DROP,      HANDLE,    DROP],
+  release:                 [DROP,       HANDLE,     HANDLE,           HANDLE,   BUFFER_R,  HANDLE,    DROP],
   'release-request':       [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    HANDLE],
   fetch:                   [DROP,       DROP,       DROP,             DROP,     DROP,      HANDLE,    HANDLE],
   records:                 [DROP,       BUFFER_R,   BUFFER_R,         BUFFER_R, BUFFER_R,  HANDLE,    DROP],

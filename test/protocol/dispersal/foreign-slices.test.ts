@@ -26,13 +26,15 @@ beforeAll(async () => {
 const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;
 
 describe('a slice that is given back', () => {
-  it('counts for its own holder only: nobody gives back that of another bank, however true', () => {
+  it('counts for its own holder only: nobody gives back that of another bank, however true', async () => {
+    // Under protocol 8 all slices are released unasked.
+    const pushing = await dealingConsortium(N, 1, { parameters: { statistics: 'none' }, protocol: 8 });
     const byzantine = 0;
     const [silent, victim] = [1, 2] as const;
     let own: MessageOf<'release'> | null = null;
     const lost = ({ from, to, message }: Packet): boolean =>
       message.type === 'release' && to === victim && from !== victim && from !== byzantine;
-    const net = new Net(fixture, {
+    const net = new Net(pushing, {
       datasets,
       delay: (packet) => (lost(packet) ? null : 100),
       byzantine: {

@@ -38,6 +38,8 @@ const tamper =
   (change: (message: MessageOf<'release'>, packet: Packet) => MessageOf<'release'>) =>
   (packet: Packet): Packet[] =>
     packet.message.type === 'release' ? [{ ...packet, message: change(packet.message, packet) }] : [packet];
+/** Removes a dealer's reveal, so that the banks need its slices. */
+const withoutReveal = tamper(({ reveal: _, ...message }) => message);
 const expectSame = (net: Net): void => {
   for (const bank of others(fixture)) expect(rootOf(net, bank)).toBe(honest);
 };
@@ -85,16 +87,6 @@ describe('slices', () => {
     expect(opened).toHaveLength(6);
     expect(new Set(opened.map(({ keyDigest }) => toHex(keyDigest))).size).toBe(1);
     expectSame(net);
-  });
-
-  it('are not released to their own dealer, which asks for none', () => {
-    const net = run();
-    const released = net
-      .packets('release')
-      .flatMap(({ to, message }) => message.slices.map(({ dealer }) => dealer - to));
-    expect(released.length).toBeGreaterThan(0);
-    expect(released).not.toContain(0);
-    expect(net.packets('release-request')).toEqual([]);
   });
 
   it('are requested by a dealer that restarts without the records that it dealt, and its own slice counts', () => {
@@ -163,7 +155,10 @@ describe('slices', () => {
       expectSame(
         run({
           byzantine: Object.fromEntries(
-            byzantineBanks.map((byzantine, which) => [byzantine, tamper(changes[i + which]!)]),
+            byzantineBanks.map((byzantine, which) => [
+              byzantine,
+              (packet: Packet) => withoutReveal(packet).flatMap(tamper(changes[i + which]!)),
+            ]),
           ),
           delay: ({ from }) => (byzantineBanks.includes(from) ? 20 : 100),
         }),

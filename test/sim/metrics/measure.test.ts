@@ -101,6 +101,7 @@ describe('an epoch in which nobody sealed', () => {
     },
     work: [],
     disclosed: [new Set<string>(), new Set(['00'])],
+    rebuilt: new Set(),
     suspicions: [],
     sealDelays: [undefined, undefined],
     tooDifferent: [],

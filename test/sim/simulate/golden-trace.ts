@@ -185,10 +185,17 @@ export class GoldenTrace {
         return count(message.ids.length, 'record');
       case 'records':
         return count(message.records.length, 'record');
+      case 'release-request':
+        return message.dealers?.length ? `slices of ${this.#banks(message.dealers)}` : '';
       case 'release': {
         const slices =
           message.slices.length > 0 ? `slices of ${this.#banks(message.slices.map((s) => s.dealer))}` : '';
-        const parts = [slices, message.share ? 'share of the totals' : ''].filter((part) => part !== '');
+        const reveal = message.reveal
+          ? `its key and ${count(message.reveal.fragments.length, 'fragment')}`
+          : '';
+        const parts = [reveal, slices, message.share ? 'share of the totals' : ''].filter(
+          (part) => part !== '',
+        );
         return parts.length > 0 ? parts.join(', ') : 'the certificate alone';
       }
       case 'common-sketch-request':
