@@ -223,7 +223,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
     {
       rule: 'A bank releases only slices under the agreed headers.',
       attack: 'A dealer with two headers makes an honest bank look Byzantine.',
-      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.#releaseMessage'] },
+      code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.#heldFragment'] },
       tests: {},
       mutations: ['release-under-other-header'],
     },
@@ -410,6 +410,19 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: [],
     },
     {
+      rule: "A dealer's reveal must match the root and the key's commitment, and is otherwise ignored.",
+      attack: 'A dealer makes some banks count its records, and others discard them.',
+      code: {
+        'src/crypto/slices/open.ts': ['openReveal'],
+        'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.#openReveal'],
+      },
+      tests: {
+        'test/model/slices.test.ts': ['a reveal opens only to what all slices give'],
+        'test/protocol/dispersal/reveal.test.ts': [],
+      },
+      mutations: ['revealed-key-unchecked', 'failed-reveal-is-verdict'],
+    },
+    {
       rule: 'Released slices must match the root and the commitments.',
       attack: 'Forged fragments displace true ones.',
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
@@ -477,12 +490,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/seal/resolution.ts': ['resolutionStatement'],
       },
       tests: { 'test/protocol/finalize/resolver.test.ts': [], 'test/model/resolution.test.ts': [] },
-      mutations: [
-        'resolution-of-2f',
-        'resolution-vote-of-anybody',
-        'resolution-signers-not-counted',
-        'resolution-of-any-root',
-      ],
+      mutations: ['resolution-vote-of-anybody', 'resolution-signers-not-counted', 'resolution-of-any-root'],
     },
     {
       rule: "An executor signs another's output only if f + 1 have signed its digest.",

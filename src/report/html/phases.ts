@@ -38,8 +38,11 @@ const STEPS: Readonly<Record<string, StepInfo>> = {
   want: { phase: 'draft', meaning: 'asks for a draft or a seal' },
   'draft-copy': { phase: 'draft', meaning: 'the agreed draft, for a bank that lacks it' },
   slices: { phase: 'slices', meaning: 'fragments of disputed records and key shares; they open nothing yet' },
-  release: { phase: 'slices', meaning: 'slices given back, so that all disputed versions open at once' },
-  'release-request': { phase: 'slices', meaning: 'asks for slices once more' },
+  release: {
+    phase: 'slices',
+    meaning: 'a dealer’s key and ciphertext, or slices; they open disputed versions',
+  },
+  'release-request': { phase: 'slices', meaning: 'asks for the slices of versions that are not open yet' },
   vote: { phase: 'votes', meaning: 'first-phase attestations and second-phase votes' },
   certificate: { phase: 'votes', meaning: 'one aggregate signature of a quorum' },
   proposal: { phase: 'votes', meaning: 'inputs whose banks hold different slices, put to the vote' },

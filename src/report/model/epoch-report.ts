@@ -58,6 +58,7 @@ export function epochReport(
       (proven && totalsWithheldByProofs(manifest, proven)) ??
       statisticsWithheld(manifest, seal, outcome ?? null),
     ...(record.oprf && { oprf: oprfReport(manifest, manifest.oprf!, record.oprf) }),
+    rebuiltDealers: manifest.banks.flatMap(({ id }, bank) => (record.rebuilt.has(bank) ? [id] : [])),
     suspicions: suspicionsOf(record, honest, manifest),
     tooDifferent: tooDifferentOf(record, manifest),
     accuracy: null,

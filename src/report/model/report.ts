@@ -180,6 +180,11 @@ export interface EpochReport {
   /** The OPRF evaluations that preceded the epoch. Present under the `private` profile. */
   readonly oprf?: OprfReport;
   /**
+   * The names of the dealers whose disputed records an honest bank rebuilt from slices, because the dealer's own key and
+   * ciphertext were missing or wrong. It is no accusation: a restart or a slow link has the same effect.
+   */
+  readonly rebuiltDealers: readonly string[];
+  /**
    * The suspicions that honest banks cannot prove, sorted by suspect and reason. They are no accusations; see
    * {@link BankReport.evidence} for proofs.
    */

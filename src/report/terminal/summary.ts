@@ -20,6 +20,7 @@ import {
   differingInWords,
   differingKeysByBank,
   type Findings,
+  fewNames,
   isSound,
   NO_FINDINGS,
   openInWords,
@@ -346,10 +347,12 @@ function epochFacts(report: Report): Fact[] {
   ];
 }
 
-/** Returns the banks that could not be compared, the suspicions, and the violations of guarantees. */
+/** Returns the banks that could not be compared or did not open their records, the suspicions, and the violations of guarantees. */
 function problemFacts(report: Report): Fact[] {
   const broken = excessInWords(report) === null ? 'Violation' : 'Not held';
+  const rebuilt = `the disputed records of ${fewNames(report.rebuiltDealers)}, from the other banks' Shamir slices`;
   return [
+    ...listed('Rebuilt', report.rebuiltDealers.length > 0 ? [rebuilt] : []),
     ...report.tooDifferent.map((each): Fact => ['Too different', differenceInWords(each)]),
     ...report.suspicions.map((suspicion): Fact => ['Suspected', suspicionInWords(suspicion)]),
     ...report.violations.map((violation): Fact => [broken, violation]),

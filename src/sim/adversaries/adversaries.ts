@@ -44,7 +44,15 @@ import {
   lateClaimant,
   twoNewViews,
 } from './strategies/disclosure.js';
-import { badShares, corruptSlices, splitSlices, withholdSlices } from './strategies/dispersal.js';
+import {
+  badShares,
+  corruptSlices,
+  openSelectively,
+  splitSlices,
+  withdraw,
+  withholdSlices,
+  wrongKey,
+} from './strategies/dispersal.js';
 import {
   amnesia,
   confide,
@@ -193,6 +201,9 @@ const BUILT_IN = {
   'withheld-commitment': withheldCommitment,
   'reorder-slots': reorderSlots,
   'silent-asker': silentAsker,
+  withdraw,
+  'open-selectively': openSelectively,
+  'wrong-key': wrongKey,
 };
 
 /**

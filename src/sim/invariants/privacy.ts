@@ -27,6 +27,8 @@ interface DealerTraffic {
   readonly roots: Set<string>;
   /** Every slice that was sent, by the dealer or in a release, with its receiver. */
   readonly slices: { readonly to: number; readonly slice: Slice }[];
+  /** Every key that the dealer revealed, with its receiver. */
+  readonly keys: { readonly to: number; readonly secret: bigint }[];
 }
 
 /** The ground truth and the traffic of one epoch. */
@@ -53,7 +55,7 @@ interface EpochKnowledge {
  * - No statistics are opened unless the consortium chose them.
  *
  * The checker uses only the banks' real datasets and the messages on the wire. It reads no conflict table, no disclosure plan and
- * no output of a bank, so a mistake in these cannot hide a leak. A dealing counts as known to a party once f + 1 of its key shares
+ * no output of a bank, so a mistake in these cannot hide a leak. A dealing counts as known to a party once its key or f + 1 key shares
  * were sent to that party, whether or not its draft was agreed, and however many epochs apart the shares were sent.
  */
 export class PrivacyChecker {
@@ -179,9 +181,10 @@ export class PrivacyChecker {
     dispersal.slices.push({ to, slice: envelope.slice });
   }
 
-  #onRelease(from: number, to: number, { certificate, slices, share }: MessageOf<'release'>): void {
+  #onRelease(from: number, to: number, { certificate, reveal, slices, share }: MessageOf<'release'>): void {
     if (share && !this.privacy.opensStatistics)
       this.#report(`${this.#name([from])} releases a share of statistics that the consortium did not choose`);
+    if (reveal) this.#dispersal(certificate.epoch, from)?.keys.push({ to, secret: reveal.secret });
     for (const { dealer, slice } of slices)
       this.#dispersal(certificate.epoch, dealer)?.slices.push({ to, slice });
   }
@@ -189,10 +192,10 @@ export class PrivacyChecker {
   #dispersal(epoch: number, dealer: number): DealerTraffic | undefined {
     const dispersals = this.#epochs.get(epoch)?.dispersals;
     if (!dispersals || !this.facts.honest.includes(dealer)) return undefined;
-    return getOrInsert(dispersals, dealer, () => ({ roots: new Set(), slices: [] }));
+    return getOrInsert(dispersals, dealer, () => ({ roots: new Set(), slices: [], keys: [] }));
   }
 
-  #checkDealing(epoch: number, { roots, slices }: DealerTraffic, dealing: Dispersal): void {
+  #checkDealing(epoch: number, { roots, slices, keys }: DealerTraffic, dealing: Dispersal): void {
     const distinct = new Map(slices.map(({ slice }) => [slice.share, slice]));
     const opening = open(dealing, [...distinct.values()]);
     if (opening.verdict !== 'opened') return;
@@ -203,12 +206,16 @@ export class PrivacyChecker {
       roots.delete(toHex(dealing.header.fragmentRoot));
       return;
     }
-    // A Byzantine leader can have protected records dealt under a false draft. That is no leak unless shares are released.
+    // A Byzantine leader can have protected records dealt under a false draft. That is no leak unless its key or shares are released.
     const valid = [...distinct.values()].filter((slice) => checkSlice(dealing, slice) === 'valid');
     for (const party of this.#parties) {
       const received = new Set(slices.flatMap(({ to, slice }) => (party.includes(to) ? [slice.share] : [])));
       const shares = valid.filter(({ share }) => received.has(share)).length;
-      if (shares > this.facts.faults) for (const entry of entries) this.#expose(epoch, entry, party);
+      const hasKey = keys.some(
+        ({ to, secret }) => party.includes(to) && dealing.keyCommitments.opens([secret]),
+      );
+      if (hasKey || shares > this.facts.faults)
+        for (const entry of entries) this.#expose(epoch, entry, party);
     }
   }
 

@@ -78,6 +78,7 @@ export function naiveReport(options: SimulationPlan): SimulationReport {
       },
       statistics: null,
       statisticsWithheld: null,
+      rebuiltDealers: [],
       suspicions: [],
       tooDifferent: [],
       ...accuracyOf(result.records, options.truths[epoch] ?? null),

@@ -86,6 +86,10 @@ const TOTALS_SHARE = 0.3;
 const ON_NOTICES = ['reorder-slots', 'silent-asker'];
 /** The share of scenarios in which the Byzantine banks also attack those notices. */
 const NOTICES_SHARE = 0.1;
+/** Strategies that act only when payloads are opened, and are drawn only with disputed keys. */
+const ON_REVEALS = ['withdraw', 'open-selectively', 'wrong-key'];
+/** The share of scenarios with disputed keys in which the Byzantine banks also attack the opening of their payloads. */
+const REVEALS_SHARE = 0.2;
 /** The number of consecutive losses that Δ allows for on lossy links. */
 const LOSSES_IN_DELTA = 3;
 
@@ -131,7 +135,18 @@ function withAuthority(scenario: Scenario): Scenario {
 export function drawWithoutRuns(seed: number, banks?: number): Scenario {
   const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
   const drawn = drawAmong(banks ? [banks] : isPrivate ? PRIVATE_SIZES : SIZES, seed);
-  return withAttackOnTotals(isPrivate ? withPrivateProfile(drawn) : drawn);
+  return withAttackOnReveals(withAttackOnTotals(isPrivate ? withPrivateProfile(drawn) : drawn));
+}
+
+/** In some scenarios with disputed keys and no outage, gives each Byzantine bank one more strategy, against its reveal. */
+function withAttackOnReveals(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed).fork('reveals');
+  if (scenario.disputed === 0 || scenario.outages?.length || !random.chance(REVEALS_SHARE)) return scenario;
+  const byzantine = scenario.byzantine.map((member) => ({
+    ...member,
+    strategies: [random.pick(ON_REVEALS), ...member.strategies],
+  }));
+  return { ...scenario, byzantine };
 }
 
 /** In some scenarios with statistics, gives all Byzantine banks one more strategy, against the totals. */
@@ -247,8 +262,8 @@ function drawByzantine(banks: number, faults: number, delta: number, random: Ran
         .shuffle(
           Object.keys(adversaries).filter(
             (name) =>
-              ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS].includes(name) &&
               ![...OPRF_STRATEGIES, ...BASE_STRATEGIES, ...ON_NOTICES].includes(name) &&
+              ![...PROVING, ...ON_OPENINGS, ...ON_RESOLUTIONS, ...ON_REVEALS].includes(name) &&
               name !== 'stale-run',
           ),
         )

@@ -29,6 +29,19 @@ it('the evaluators’ command prints at most 40 lines, with each fact once and e
     expect(text.split(fact), fact).toHaveLength(2);
 });
 
+it('the evaluators’ command for Shamir slices says that the dealer who withdraws is rebuilt', async () => {
+  const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
+  const { code, stdout } = await concordat(
+    cwd,
+    .../^npx concordat (.* withdraw)$/m.exec(page)![1]!.split(' '),
+  );
+  expect(code).toBe(0);
+  const [, dealer] = /Rebuilt the disputed records of (\S+), from the other banks' Shamir slices/.exec(
+    stdout.replaceAll(/\s+/g, ' '),
+  )!;
+  expect(stdout).toMatch(new RegExp(`${dealer}.*withdraw`));
+});
+
 it('the evaluators’ command for mixed types gives a table with a value of every type', async () => {
   const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
   const words = /^npx concordat (reconcile .*)/m.exec(page)![1]!.split(' ');

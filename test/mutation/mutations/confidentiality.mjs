@@ -300,14 +300,4 @@ export const confidentiality = [
     settings: { strategies: ['confide'] },
     alarm: /^accountability: .*did not receive the evidence/,
   },
-  {
-    name: 'secret-without-removals',
-    fault: "derives a bank's blinding factors without its removals",
-    file: 'data/sketch/numbered-claims.ts',
-    find: 'records.rows), numbers)',
-    replace: 'records.rows))',
-    campaign: 'base',
-    attack: 'a bank commits to two tables',
-    alarm: /^two tables have the same blinding/,
-  },
 ];

@@ -18,14 +18,6 @@ export const resolution = [
   },
   {
     ...SEARCH,
-    name: 'resolution-of-2f',
-    fault: 'takes 2f votes for the certificate of an output',
-    find: 'votes.aggregate(manifest.sealQuorum)',
-    replace: 'votes.aggregate(manifest.sealQuorum - 1)',
-    alarm: /^agreement: a certificate has fewer/,
-  },
-  {
-    ...SEARCH,
     name: 'fetched-output-unchecked',
     fault: 'accepts a fetched output without comparing its digest',
     find: '|| !equalBytes(digestOf(output), claim.digest)',

@@ -62,6 +62,7 @@ export function sampleReport(changes: Partial<Report> = {}): Report {
     disclosed: { rawRecords: 40, ofRecords: 4040 },
     statistics: null,
     statisticsWithheld: null,
+    rebuiltDealers: [],
     suspicions: [],
     tooDifferent: [],
     accuracy: 0.9995,

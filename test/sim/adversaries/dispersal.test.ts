@@ -80,6 +80,23 @@ describe('withhold-slices', () => {
   });
 });
 
+describe.each([
+  ['withdraw', 3],
+  ['open-selectively', 1],
+  ['wrong-key', 1],
+])('%s', (strategy, victims) => {
+  it(`makes ${victims} of the honest banks rebuild its records from slices`, () => {
+    const { seen, attacker } = run(strategy);
+    const { keyCommitments } = judged(seen, attacker)[0]!.accepted.dispersal!;
+    const opened = sentOf(attacker, 'release').filter(
+      ({ message }) => message.reveal && keyCommitments.opens([message.reveal.secret]),
+    );
+    expect(opened).toHaveLength(3 - victims);
+    expect(seen.record.rebuilt).toContain(attacker.bank);
+    expect(sealedBy(seen).seal.unopened.filter(Boolean)).toEqual([]);
+  });
+});
+
 describe('corrupt-slices', () => {
   it('deals slices that every bank accepts, and that open to no codeword', () => {
     const { seen, attacker } = run('corrupt-slices');

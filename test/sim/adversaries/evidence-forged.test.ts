@@ -33,8 +33,8 @@ const heardOf = <T extends Message['type']>({ received }: Attacker, type: T) =>
     message.type === type ? [{ from, message: message as MessageOf<T> }] : [],
   );
 
-// One Byzantine bank listened to a whole run; all that the slander is made of was sent to it.
-const seen = run('replay');
+// One Byzantine bank listened to a whole run and asked for slices; all that the slander is made of was sent to it.
+const seen = run('beggar');
 const { manifest, honest, byzantine } = seen;
 const attacker = byzantine[0]!;
 const { sign } = attacker.context!;

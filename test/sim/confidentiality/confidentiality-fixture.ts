@@ -209,9 +209,22 @@ export class CoalitionSearch {
   }
 }
 
-/** Returns the slices of a dispersal that a coalition has: its own, and those that were released to it. */
-function slicesOf({ dealer, dealt }: Dealing, coalition: readonly number[], known: readonly Sent[]): Slice[] {
-  const own = coalition.flatMap((bank) => dealt.get(bank)?.envelope.slice ?? []);
+/** Returns the slices of a dispersal that a coalition has: its own, and those that were released to it. The key counts as all slices. */
+function slicesOf(
+  { dealer, dealt, accepted }: Dealing,
+  coalition: readonly number[],
+  known: readonly Sent[],
+): Slice[] {
+  const hasKey = known.some(
+    ({ from, message }) =>
+      from === dealer &&
+      message?.type === 'release' &&
+      message.reveal &&
+      accepted.dispersal?.keyCommitments.opens([message.reveal.secret]),
+  );
+  const own = (hasKey ? [...dealt.keys()] : coalition).flatMap(
+    (bank) => dealt.get(bank)?.envelope.slice ?? [],
+  );
   const released = known.flatMap(({ message }) =>
     message?.type === 'release'
       ? message.slices.filter((each) => each.dealer === dealer).map(({ slice }) => slice)

@@ -51,11 +51,12 @@ describe('the checker of what banks can know', () => {
     expect(alarms).toEqual([expect.stringMatching(/^records are compressed/)]);
   });
 
-  it('pools the key shares of the Byzantine banks, across epochs', () => {
+  /** Lets bank a deal a record that it alone holds, which is no leak yet. */
+  function dealProtectedRecord() {
     const [shape, context] = [{ n: 7, k: 3, f: 2 }, new Uint8Array(4)];
     const records = [{ index: 0, salt: new Uint8Array(16), record }];
     const payload = encode(payloadCodec(1), { records, proof: [], vouched: [] });
-    const { header, slices } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
+    const { header, slices, secret } = deal({ ...shape, payload, context, entropy: new Uint8Array(32) });
     const { watch: subChecker, alarms } = checker();
     subChecker.beginEpoch(0, heldBy(1));
     subChecker.onDealing(Dispersal.accept(header, context, shape, payload.length));
@@ -68,7 +69,20 @@ describe('the checker of what banks can know', () => {
       } as Message);
     subChecker.check();
     expect(alarms).toEqual([]);
+    return { subChecker, alarms, slices, secret };
+  }
 
+  it('counts a dealing as known to a bank that was sent its key, but not the key of another dealing', () => {
+    const { subChecker, alarms, secret } = dealProtectedRecord();
+    const release = { type: 'release', certificate: { epoch: 0 }, slices: [], share: null };
+    subChecker.onMessage(0, 2, { ...release, reveal: { secret: secret - 1n } } as unknown as Message);
+    subChecker.onMessage(0, 3, { ...release, reveal: { secret } } as unknown as Message);
+    subChecker.check();
+    expect(alarms).toEqual([expect.stringMatching(/^d can read a record of epoch 0/)]);
+  });
+
+  it('pools the key shares of the Byzantine banks, across epochs', () => {
+    const { subChecker, alarms, slices } = dealProtectedRecord();
     // Two epochs later one honest bank releases its slice. That makes f + 1 shares for the coalition, and two for bank c.
     for (const epoch of [1, 2]) subChecker.beginEpoch(epoch, heldBy(7));
     const release = {

@@ -1,5 +1,5 @@
 /**
- * Strategies of dealers that withhold slices or send bad ones.
+ * Strategies of dealers that withhold or falsify their slices or their reveals.
  */
 
 import type { Slice } from '../../../crypto/slices/dispersal.js';
@@ -8,7 +8,7 @@ import { commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded
 import { type AvidFragment, dispersalContext } from '../../../protocol/slices/slice-header.js';
 import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
-import { flipBit, honestBanks, otherScalar } from '../toolkit/attack-steps.js';
+import { flipBit, honestBanks, otherScalar, remember, rewriteMessages } from '../toolkit/attack-steps.js';
 import { type Dealing, dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { ownData, ownDataPlace } from '../toolkit/drafts.js';
 
@@ -18,6 +18,34 @@ export const withholdSlices = defineAdversary({
   name: 'withhold-slices',
   description: 'deals no slices and releases none of those it received; otherwise honest',
   attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => !WITHHELD.has(decode(bytes).type)),
+});
+
+export const withdraw = defineAdversary({
+  name: 'withdraw',
+  description: 'deals its slices, but after the decision neither opens its records nor releases any slice',
+  attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => decode(bytes).type !== 'release'),
+});
+
+export const openSelectively = defineAdversary({
+  name: 'open-selectively',
+  description: 'deals its slices, but after the decision releases nothing to half of the honest banks',
+  attack: (outgoing, context) => {
+    const victims = remember(context, 'shown no release', () => drawHonestHalf(context));
+    return outgoing.filter(({ to, bytes }) => !victims.has(to) || context.decode(bytes).type !== 'release');
+  },
+});
+
+export const wrongKey = defineAdversary({
+  name: 'wrong-key',
+  description: 'deals valid slices, but after the decision sends half of the honest banks a wrong key',
+  attack: (outgoing, context) => {
+    const victims = remember(context, 'shown a wrong key', () => drawHonestHalf(context));
+    return rewriteMessages(outgoing, context, (message, to) =>
+      message.type === 'release' && message.reveal && victims.has(to)
+        ? { ...message, reveal: { ...message.reveal, secret: otherScalar(message.reveal.secret) } }
+        : message,
+    );
+  },
 });
 
 /**
