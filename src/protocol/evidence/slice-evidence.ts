@@ -140,13 +140,8 @@ export function sliceRefusal(manifest: Manifest, suite: Suite, evidence: SliceEv
   const { delivery } = evidence;
   if (delivery) {
     const { receiver, envelope } = delivery;
-    if (
-      !signed(
-        envelopeStatement({ ...header, root: slicesRoot(header) }, receiver, envelope),
-        envelope.signature,
-      )
-    )
-      return 'signature';
+    const statement = envelopeStatement({ ...header, root: slicesRoot(header) }, receiver, envelope);
+    if (!signed(statement, envelope.signature)) return 'signature';
   }
   const accepted = acceptSlices(manifest, suite, header, commitment);
   if (typeof accepted === 'string') return delivery ? 'header-refused' : null;
