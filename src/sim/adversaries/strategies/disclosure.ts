@@ -11,7 +11,6 @@ import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-s
 import { commitmentStatement, type SignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import { Random } from '../../../protocol/local/random.js';
-import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { InclusionRequest } from '../../../protocol/wire/messages.js';
 import {
   fetchStatement,
@@ -20,7 +19,14 @@ import {
 } from '../../../protocol/wire/statements.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { decidedValue, honestBanks, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import {
+  decidedValue,
+  honestBanks,
+  remember,
+  rewriteMessages,
+  toOthers,
+  withhold,
+} from '../toolkit/attack-steps.js';
 import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
 import { forgeDrafts, type SeenVersions, withHoldings } from '../toolkit/forged-leader.js';
 
@@ -263,7 +269,7 @@ export const greedyLeader = defineAdversary({
   description: 'as leader, keeps requesting sketch symbols from every bank, and states false differences',
   attack: (outgoing, context) => {
     const { input, received, random, dataset } = context;
-    const kept = outgoing.filter(({ bytes }) => messageTypeOf(bytes) !== 'sketch-request');
+    const kept = withhold(outgoing, 'sketch-request');
     const given = received?.type === 'commitment' ? received.sketch : received?.type === 'sketch' && received;
     if (input.type !== 'message' || !given || given.part >= SYMBOL_REQUESTS) return kept;
     const { epoch, view, part } = given;

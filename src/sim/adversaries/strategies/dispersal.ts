@@ -2,28 +2,31 @@
  * Strategies of dealers that withhold or falsify their slices or their reveals.
  */
 
-import type { Slice } from '../../../crypto/slices/dispersal.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
 import { commitmentIn, type DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
 import { type AvidFragment, dispersalContext } from '../../../protocol/slices/slice-header.js';
-import type { MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, defineAdversary } from '../adversary.js';
-import { flipBit, honestBanks, otherScalar, remember, rewriteMessages } from '../toolkit/attack-steps.js';
+import {
+  flipBit,
+  honestBanks,
+  otherScalar,
+  remember,
+  rewriteMessages,
+  withhold,
+} from '../toolkit/attack-steps.js';
 import { type Dealing, dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { ownData, ownDataPlace } from '../toolkit/drafts.js';
-
-const WITHHELD: ReadonlySet<MessageType> = new Set(['slices', 'release']);
 
 export const withholdSlices = defineAdversary({
   name: 'withhold-slices',
   description: 'deals no slices and releases none of those it received; otherwise honest',
-  attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => !WITHHELD.has(decode(bytes).type)),
+  attack: (outgoing) => withhold(outgoing, 'slices', 'release'),
 });
 
 export const withdraw = defineAdversary({
   name: 'withdraw',
   description: 'deals its slices, but after the decision neither opens its records nor releases any slice',
-  attack: (outgoing, { decode }) => outgoing.filter(({ bytes }) => decode(bytes).type !== 'release'),
+  attack: (outgoing) => withhold(outgoing, 'release'),
 });
 
 export const openSelectively = defineAdversary({
@@ -118,6 +121,8 @@ export const badShares = defineAdversary({
 });
 
 function wrongShares({ slice, share }: AvidFragment): AvidFragment {
-  const wrong = (of: Slice): Slice => ({ ...of, share: otherScalar(of.share) });
-  return { slice: slice && wrong(slice), share: share?.map(otherScalar) ?? null };
+  return {
+    slice: slice && { ...slice, share: otherScalar(slice.share) },
+    share: share?.map(otherScalar) ?? null,
+  };
 }

@@ -17,11 +17,10 @@ import { columnStatistics, statisticsFields } from '../../../data/records/statis
 import type { StatisticsOpening } from '../../../protocol/commitment/commitment.js';
 import type { DecodedDraft } from '../../../protocol/draft/decoded-draft.js';
 import { ownRows, proofSubjectOf } from '../../../protocol/statistics/rows.js';
-import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
 import { restateField } from '../../datasets/falsify.js';
 import { type Adversary, type AttackContext, defineAdversary } from '../adversary.js';
-import { otherScalar, remember, rewriteMessages } from '../toolkit/attack-steps.js';
+import { otherScalar, remember, rewriteMessages, withhold } from '../toolkit/attack-steps.js';
 import { dealFrom, replaceDealing } from '../toolkit/dealing.js';
 import { decodeDraft, ownData, ownDataPlace, trackDrafts } from '../toolkit/drafts.js';
 
@@ -129,7 +128,7 @@ export const withholdProof = defineAdversary({
   name: 'withhold-proof',
   description: 'with proofs: commits to false statistics, deals them, and sends no proof',
   records: falsifyStatistics('common'),
-  attack: (outgoing) => outgoing.filter(({ bytes }) => messageTypeOf(bytes) !== 'proof'),
+  attack: (outgoing) => withhold(outgoing, 'proof'),
 });
 
 const dealOtherFigures = replaceDealing((read, context) => {

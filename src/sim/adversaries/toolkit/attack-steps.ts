@@ -5,7 +5,8 @@
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { Effects } from '../../../protocol/wire/effects.js';
-import type { Message } from '../../../protocol/wire/messages.js';
+import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
+import type { Message, MessageType } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, AttackContext } from '../adversary.js';
 import { resigned } from '../protocol-message.js';
 
@@ -38,6 +39,10 @@ export function toOthers(message: Message, context: AttackContext): AdversarialS
   const bytes = context.encode(message);
   return otherBanks(context).map((to) => ({ to, bytes }));
 }
+
+/** Drops the outgoing messages of these types. */
+export const withhold = (outgoing: readonly AdversarialSend[], ...types: MessageType[]): AdversarialSend[] =>
+  outgoing.filter(({ bytes }) => types.every((type) => type !== messageTypeOf(bytes)));
 
 /** Passes each outgoing message through `rewrite`, which returns the same message, another one, or null to drop it. */
 export function rewriteMessages(
