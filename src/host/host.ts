@@ -71,7 +71,7 @@ export interface Machine<Input, Step extends HostedStep> {
 export class Host<Input, Step extends HostedStep> {
   readonly #inbox: Inbox<Input | TimerInput>;
   /** The pending calls of {@link Host.call}, by their input. */
-  readonly #callers = new Map<Input | TimerInput, { resolve(): void; reject(reason: unknown): void }>();
+  readonly #callers = new Map<Input | TimerInput, Waiter<void>>();
   /** The ids of the expired timers whose inputs wait in the inbox, by those inputs. */
   readonly #expired = new Map<Input | TimerInput, string>();
   readonly #onIdle: (() => void)[] = [];
@@ -263,4 +263,10 @@ export class Host<Input, Step extends HostedStep> {
     this.#phase = 'none';
     this.fail(failure);
   }
+}
+
+/** The functions that settle the promise of a caller who waits for a host. */
+export interface Waiter<T> {
+  resolve(value: T): void;
+  reject(reason: unknown): void;
 }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { randomBytes } from '../../system/random.js';
 import type { FileSystem } from './file-system.js';
-import { fileOperation, systemCode, throwLogError } from './log-error.js';
+import { fileOperation, systemCode, throwFailed, throwLogError } from './log-error.js';
 import { nodeProcesses, type Processes, type ProcessIdentity } from './processes.js';
 
 /** The maximum number of bytes read from a lock file. */
@@ -123,8 +123,7 @@ async function write(fs: FileSystem, path: string, text: string): Promise<void> 
   try {
     const bytes = Buffer.from(text);
     const written = await fileOperation(path, 'write', () => file.write(bytes, 0));
-    if (written !== bytes.length)
-      throwLogError({ code: 'LOG_FAILED', path, operation: 'write', cause: 'short' }, 'written in part');
+    if (written !== bytes.length) throwFailed(path, 'write', 'short', 'written in part');
     // After a power failure, an empty lock would name no owner and could never be removed automatically.
     await fileOperation(path, 'fsync', () => file.sync());
   } finally {

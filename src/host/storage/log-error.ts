@@ -75,3 +75,8 @@ export async function fileOperation<T>(
 export function throwDamagedLog(path: string, offset: number, reason: string, damage: string): never {
   throwLogError({ code: 'LOG_CORRUPT', path, offset, reason }, `${damage}; ${RECOVERY_ADVICE}`);
 }
+
+/** Throws `LOG_FAILED` for an operation that failed without an error of the system. */
+export function throwFailed(path: string, operation: string, cause: string, message = cause): never {
+  throwLogError({ code: 'LOG_FAILED', path, operation, cause }, message);
+}

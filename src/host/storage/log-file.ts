@@ -4,7 +4,7 @@ import { decode, encode, fixed, struct, text, u8, u16 } from '../../crypto/encod
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import type { FileSystem, OpenFile } from './file-system.js';
 import { FrameChain, HEAD, isZero, MAX_FRAME, TAIL, wasNeverWritten } from './frames.js';
-import { fileOperation, type LogError, throwDamagedLog, throwLogError } from './log-error.js';
+import { fileOperation, type LogError, throwDamagedLog, throwFailed, throwLogError } from './log-error.js';
 
 /** The version of the file format. Other versions are refused. */
 const FORMAT_VERSION = 1;
@@ -48,8 +48,7 @@ export const headerCodec = struct<{ version: number; kind: number; consortiumId:
 });
 
 function encodeHeader({ kind, consortiumId, bank }: LogIdentity): Uint8Array {
-  const fields = { version: FORMAT_VERSION, kind: KINDS.indexOf(kind), consortiumId, bank };
-  return encode(headerCodec, fields);
+  return encode(headerCodec, { version: FORMAT_VERSION, kind: KINDS.indexOf(kind), consortiumId, bank });
 }
 
 /**
@@ -106,8 +105,7 @@ export class LogFile {
     records: Iterable<Uint8Array>,
   ): Promise<LogFile> {
     await removeNotedLength(fs, path);
-    const { file, chain, end } = await LogFile.#write(fs, path, identity, records);
-    return new LogFile(fs, path, identity, file, chain, end);
+    return LogFile.#write(fs, path, identity, records);
   }
 
   /**
@@ -179,12 +177,7 @@ export class LogFile {
   append(record: Uint8Array): Promise<number> {
     return this.#exclusively(async () => {
       const offset = this.end;
-      const { path } = this;
-      if (record.length > MAX_FRAME)
-        throwLogError(
-          { code: 'LOG_FAILED', path, operation: 'append', cause: 'too long' },
-          'the record is too long',
-        );
+      if (record.length > MAX_FRAME) throwFailed(this.path, 'append', 'too long', 'the record is too long');
       const frame = this.chain.frame(record);
       await writeAll(this.path, this.file, frame, offset);
       await fileOperation(this.path, 'fsync', () => this.file.sync());
@@ -277,7 +270,7 @@ export class LogFile {
     path: string,
     identity: LogIdentity,
     records: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-  ): Promise<{ file: OpenFile; chain: FrameChain; end: number }> {
+  ): Promise<LogFile> {
     const next = `${path}.next`;
     const file = await fileOperation(next, 'create', () => fs.open(next, 'empty'));
     try {
@@ -295,7 +288,7 @@ export class LogFile {
       await fileOperation(next, 'fsync', () => file.sync());
       await fileOperation(path, 'rename', () => fs.rename(next, path));
       await fileOperation(path, 'fsync', () => fs.syncDirectory(dirname(path)));
-      return { file, chain, end };
+      return new LogFile(fs, path, identity, file, chain, end);
     } catch (error) {
       await file.close();
       throw error;
@@ -422,11 +415,7 @@ async function writeAll(path: string, file: OpenFile, bytes: Uint8Array, positio
     const count = await fileOperation(path, 'write', () =>
       file.write(bytes.subarray(written), position + written),
     );
-    if (!(count > 0))
-      throwLogError(
-        { code: 'LOG_FAILED', path, operation: 'write', cause: 'nothing was written' },
-        'nothing was written',
-      );
+    if (!(count > 0)) throwFailed(path, 'write', 'nothing was written');
     written += count;
   }
 }

@@ -31,16 +31,14 @@ export const historyRecordCodec = union({
 /** Splits entries, in order, into groups that each fit into one record. */
 export function splitIntoRecords(entries: readonly Uint8Array[]): Uint8Array[][] {
   const records: Uint8Array[][] = [];
-  let part: Uint8Array[] = [];
-  let bytes = 0;
+  let bytes = RECORD_BYTES;
   for (const entry of entries) {
-    if (part.length === 0) records.push(part);
-    part.push(entry);
-    bytes += entry.length;
-    if (part.length === MAX_ENTRIES || bytes >= RECORD_BYTES) {
-      part = [];
+    if (bytes >= RECORD_BYTES || records.at(-1)!.length === MAX_ENTRIES) {
+      records.push([]);
       bytes = 0;
     }
+    records.at(-1)!.push(entry);
+    bytes += entry.length;
   }
   return records;
 }

@@ -44,12 +44,7 @@ export const channelRefusal = (from: number, channel: Channel | null) =>
   ({ type: 'refused', from, code: channel ? 'CHANNEL_NOT_SERVED' : 'CHANNEL_UNKNOWN' }) as const;
 
 /** The transports that {@link shareTransport} derives from one set of links. */
-export interface SharedTransport {
-  /** The transport for a `ReplicaHost`. */
-  readonly log: Transport;
-  /** The transport for a `DecisionHost`. */
-  readonly decisions: Transport;
-}
+export type SharedTransport = Readonly<Record<'log' | 'decisions', Transport>>;
 
 /**
  * Lets the replicated log and decisions share one transport, on the channels that `concordat node`

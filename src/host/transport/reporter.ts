@@ -14,13 +14,7 @@ export class LinkReporter {
     this.counts[reason]++;
     const key = `${reason} ${bank ?? ''}`;
     const before = this.#suppressed.get(key);
-    const event = {
-      type: 'refused',
-      reason,
-      bank,
-      address,
-      ...(cause === undefined ? {} : { cause }),
-    } as const;
+    const event = { type: 'refused', reason, bank, address, ...(cause !== undefined && { cause }) } as const;
     this.#suppressed.set(key, { ...event, count: before ? before.count + 1 : 0 });
     if (!before) this.emit({ ...event, count: 1 });
   }
