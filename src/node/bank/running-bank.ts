@@ -198,10 +198,8 @@ export class RunningBank implements BankHandle {
     } catch (error) {
       if (!isConcordatError(error, 'RECEIPT_NEEDS_TRANSCRIPT')) throw error;
       this.#expectOpen();
-      const transcript = await this.#unlessAborted(
-        job.transcript((error.detail as ReceiptError).digest!),
-        signal,
-      );
+      const { digest } = error.detail as ReceiptError;
+      const transcript = await this.#unlessAborted(job.transcript(digest!), signal);
       return this.#results.receipt(epoch, keyTexts, { absence, transcript });
     }
   }

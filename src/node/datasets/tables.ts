@@ -180,7 +180,9 @@ export function expectReadable(
   if (errors === 0) return;
   const listed = check === null ? '' : `, which ${check} lists`;
   const more = errors === 1 ? '' : `; ${counted(errors - 1, 'more fault')}${listed}`;
-  if (failed[0]) throwFileError(failed[0], more);
+  const [first] = failed;
+  if (first && errors === 1) throw first.failure;
+  if (first) unreadable(first.file, `${failureLine(first.failure)}${more}`, null, { cause: first.failure });
   const { file, line, column, reason } = bad[0]!;
   unreadable(file, `${formatPosition(file, line, column)}: ${reason}${badRows.advice}${more}`, line);
 }
@@ -189,11 +191,6 @@ function adviceFor({ absence }: Schema, { skipBadRows, setting = '--skip-bad-row
   if (skipBadRows)
     return `; ${setting} is refused under "absence": "vote", where a row left out says that its key does not exist`;
   return absence === 'vote' ? '' : `; ${setting} leaves such rows out, as if the bank did not know them`;
-}
-
-function throwFileError({ file, failure }: TableReadResult<TableFindings>, more: string): never {
-  if (more === '') throw failure;
-  return unreadable(file, `${failureLine(failure)}${more}`, null, { cause: failure });
 }
 
 /** Throws `INPUT_UNREADABLE` with a message that already names the position. */

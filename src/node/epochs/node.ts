@@ -12,7 +12,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import { reconcileOutcome } from '../../data/outcome/outcome.js';
 import type { ReconcileRequest } from '../../data/outcome/request.js';
-import { Host } from '../../host/host.js';
+import { Host, type Waiter } from '../../host/host.js';
 import type { Receiver } from '../../host/inbox.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import type { StoredBases } from '../../host/storage/base-store.js';
@@ -68,10 +68,7 @@ export class Node {
   readonly #receivers: Partial<Record<Channel, Receiver>>;
   readonly #proofs: ProofRunner;
   /** The callers of {@link Node.transcript} that wait, by the id of their request. */
-  readonly #transcripts = new Map<
-    number,
-    { resolve(output: TranscriptOutput): void; reject(error: unknown): void }
-  >();
+  readonly #transcripts = new Map<number, Waiter<TranscriptOutput>>();
   #nextTranscript = 0;
   #failure: unknown = null;
   #closing: Promise<void> | null = null;
@@ -117,7 +114,7 @@ export class Node {
         succession: this.#host.connect(manifest.size, (from, bytes) => ({ type: 'forwarded', from, bytes })),
       }),
     };
-    this.#proofs = new ProofRunner(options, (refusal) => emitOutput(options, refusal));
+    this.#proofs = new ProofRunner(options);
   }
 
   /**

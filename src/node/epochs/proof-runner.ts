@@ -9,7 +9,7 @@ import type { ProofAnswer, ProofRequest } from '../../protocol/wire/proofs.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn } from '../../system/time.js';
 import { nodeError } from './node-error.js';
-import type { NodeOptions } from './node-options.js';
+import { emitOutput, type NodeOptions } from './node-options.js';
 
 /** The number of proofs verified before yielding to messages and timers. */
 const CLAIMS_PER_BATCH = 16;
@@ -38,10 +38,7 @@ export class ProofRunner {
   #closed = false;
 
   /** @param onRefused receives a `refused` output if the work fails */
-  constructor(
-    private readonly options: NodeOptions,
-    private readonly onRefused: (output: Extract<Output, { type: 'refused' }>) => void,
-  ) {}
+  constructor(private readonly options: NodeOptions) {}
 
   /**
    * Observes an output of the bank, and returns the work that it starts, if any. Work that fails or is abandoned
@@ -53,7 +50,7 @@ export class ProofRunner {
     const { manifest, bank } = this.options;
     return this.#answer(output).catch((error) => {
       const code = isConcordatError(error) ? error.code : 'NODE_PROVING_FAILED';
-      this.onRefused({ type: 'refused', from: manifest.indexOf(bank), code });
+      emitOutput(this.options, { type: 'refused', from: manifest.indexOf(bank), code });
       return null;
     });
   }

@@ -14,6 +14,7 @@ import type { RecordChange } from '../../data/base/claims.js';
 import { PagedRecords, PageWriter, wordsOf } from '../../data/paged/paged-records.js';
 import { Dataset } from '../../data/records/dataset.js';
 import { searchKey } from '../../data/records/key-order.js';
+import { keyDigestAt } from '../../data/records/merge.js';
 import { DIGEST } from '../../data/records/record-store.js';
 import { recordDigest } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -120,11 +121,7 @@ function withChanges({ schema, store, rows }: Dataset, changes: readonly RecordC
     for (; row < end; row++) {
       const block = store.digestsAround(row);
       const at = DIGEST * (row - block.first);
-      write(
-        block.keyDigests.subarray(at, at + DIGEST),
-        block.digests.subarray(at, at + DIGEST),
-        store.bytes(row),
-      );
+      write(keyDigestAt(store, row), block.digests.subarray(at, at + DIGEST), store.bytes(row));
     }
   };
   const latest = [...new Map(changes.map((change) => [toHex(change.keyDigest), change])).values()];

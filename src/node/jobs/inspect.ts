@@ -83,12 +83,7 @@ export async function inspectNode(
   checkTransport(checked, consortium, options);
   if (consortium) checkBanks(checked, consortium);
   const keyring =
-    bank && keys && successors
-      ? new Keyring({ bank, keys, successors }, suite, terminal, {
-          password: options.password,
-          pin: options.pin,
-        })
-      : null;
+    bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal, options) : null;
   await checkKeys(checked, consortium, keyring, options);
   await checkState(checked, options);
   const log = await statedLogOf(checked, consortium, options);
@@ -102,7 +97,7 @@ export async function inspectNode(
       expectProver({ ...proving, manifest: consortium.manifest });
     });
     await checkFunction(checked, consortium.manifest, options);
-    await checkLog(checked, consortium, { log });
+    await checkLog(checked, consortium, log);
   }
   const { directory } = checked.valid;
   const published = directory && isUsable(checked, 'directory') ? readProgress(directory).published : 0;
@@ -205,7 +200,7 @@ async function checkFunction(
 async function checkLog(
   checked: CheckedConfig,
   consortium: ConsortiumConfiguration,
-  { log }: InspectOptions,
+  log: InspectOptions['log'],
 ): Promise<void> {
   const { directory } = checked.valid;
   if (!directory || log === 'lost' || hasLog(directory, consortium.chain.epoch)) return;

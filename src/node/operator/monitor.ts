@@ -54,6 +54,9 @@ export const PHASES = [
 /** One of {@link PHASES}. */
 export type ProgressPhase = (typeof PHASES)[number];
 
+/** The phase that each of these outputs of the core begins. */
+const PHASE_AFTER = { agreed: 'opening', reconcile: 'sealing', 'call-function': 'resolving' } as const;
+
 /** The progress of the latest epoch that this process has worked on. */
 export interface EpochProgress {
   readonly epoch: number;
@@ -181,13 +184,9 @@ export class Monitor {
         if (event.view > 0) this.totals.viewChanges++;
         break;
       case 'agreed':
-        this.phase(event.epoch, 'opening');
-        break;
       case 'reconcile':
-        this.phase(event.epoch, 'sealing');
-        break;
       case 'call-function':
-        this.phase(event.epoch, 'resolving');
+        this.phase(event.epoch, PHASE_AFTER[event.type]);
         break;
       case 'sealed':
         this.#sealed(event.epoch, event.outcome !== null);

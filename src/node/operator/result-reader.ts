@@ -137,13 +137,8 @@ export class ResultReader {
         ? await readFile(this.path(epoch, 'epoch.json'), 'utf8')
         : '{}';
       const differs = JSON.parse(epochInfo)?.state === 'differs';
-      const past = {
-        ...v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8'))),
-        epoch,
-        at,
-        files,
-        differs,
-      };
+      const summary = v.parse(sealSummary, JSON.parse(await readFile(file, 'utf8')));
+      const past = { ...summary, epoch, at, files, differs };
       if (this.#cache.size >= MAX_CACHED_EPOCHS) this.#cache.clear();
       this.#cache.set(epoch, past);
       return past;

@@ -128,9 +128,7 @@ export class OprfElementFile {
     const identity = this.#identity;
     while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives))))
       this.#archives++;
-    const found = await openOptionalFile(fs, path, identity, (record) =>
-      this.#apply(decode(elementRecordCodec, record)),
-    );
+    const found = await this.#open(path, (entry) => this.#apply(entry));
     if (found === 'other-key') await this.#removeArchives();
     this.#file =
       found instanceof LogFile ? found : await LogFile.overwrite(fs, path, identity, this.#records());
@@ -188,6 +186,11 @@ export class OprfElementFile {
     return `${this.#path}-${number}`;
   }
 
+  #open(path: string, onEntry: (entry: Entry) => void) {
+    const onRecord = (record: Uint8Array) => onEntry(decode(elementRecordCodec, record));
+    return openOptionalFile(this.location.fs, path, this.#identity, onRecord);
+  }
+
   /** Adds the archived elements that a dataset lacks. A damaged archive yields those before the damage. */
   async #readArchives(dataset: Dataset): Promise<void> {
     if (this.#archives === 0) return;
@@ -206,17 +209,11 @@ export class OprfElementFile {
   /** Adds the wanted elements of one archive, and keeps the fingerprints of all. */
   async #readArchive(number: number, wanted: KeyIndex): Promise<void> {
     const fingerprints: number[] = [];
-    const found = await openOptionalFile(
-      this.location.fs,
-      this.#archive(number),
-      this.#identity,
-      (record) => {
-        const entry = decode(elementRecordCodec, record);
-        if (entry.type !== 'elements') return;
-        this.cache.load(entry.rows, wanted);
-        for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
-      },
-    );
+    const found = await this.#open(this.#archive(number), (entry) => {
+      if (entry.type !== 'elements') return;
+      this.cache.load(entry.rows, wanted);
+      for (const each of fingerprintsOfRows(entry.rows)) fingerprints.push(each);
+    });
     if (found instanceof LogFile) await found.close();
     this.#fingerprints.set(number, Float64Array.from(fingerprints).sort());
   }

@@ -3,6 +3,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { decode, encode, fixed, nullable, struct, u53 } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import { getOrInsert } from '../../data/maps.js';
 import { encodeFrame } from '../../host/transport/channels.js';
 import { isRootSigned, type RootSignature, type SealedRoot } from '../../protocol/seal/receipts/cose.js';
 import type { Seal } from '../../protocol/seal/seal.js';
@@ -85,10 +86,7 @@ export class RootSignatureCollector {
     else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
     // A signature for an epoch further ahead is dropped, and requested later.
     else if (Math.abs(message.epoch - this.#next) <= WINDOW) {
-      this.#arrived.set(
-        message.epoch,
-        (this.#arrived.get(message.epoch) ?? new Map()).set(from, message.signature),
-      );
+      getOrInsert(this.#arrived, message.epoch, () => new Map()).set(from, message.signature);
       this.host.wake();
     }
   }

@@ -27,10 +27,10 @@ export class Keyring {
     private readonly config: Pick<NodeConfig, 'bank' | 'keys' | 'successors'>,
     private readonly suite: Suite,
     terminal?: KeystoreTerminal,
-    given: Pick<UnlockOptions, 'password' | 'pin'> = {},
+    { password, pin }: Pick<UnlockOptions, 'password' | 'pin'> = {},
   ) {
     const onTokenFailure = (failure: unknown): void => this.onTokenFailure(failure);
-    this.#unlock = keystores()({ ...config.keys, ...given, onTokenFailure }, suite.bls, terminal);
+    this.#unlock = keystores()({ ...config.keys, password, pin, onTokenFailure }, suite.bls, terminal);
   }
 
   /**

@@ -247,7 +247,7 @@ export class NodeService {
     }
     const lostLogs = lostLogsUpTo(config.directory, consortium.chain.epoch);
     const bankLog = lostLogs.length > 0 ? 'lost' : await this.#expectedLogState();
-    const links = this.#createLinks(secrets);
+    const links = this.#createLinks(secrets, service);
     try {
       const shared = { consortium, service, secrets, links, isStatedNew: this.#logState === 'new', bankLog };
       for (const job of this.jobs) await job.open({ ...shared, transport: links.transportOf(job.channels) });
@@ -284,15 +284,13 @@ export class NodeService {
     }
   }
 
-  #createLinks(secrets: BankSecrets): SessionLinks {
+  #createLinks(secrets: BankSecrets, service: ServiceCalls): SessionLinks {
     return new SessionLinks({
+      ...service,
       manifest: this.#consortium.manifest,
       secrets,
-      config: this.#config,
       transport: this.setup.transport,
       channels: this.jobs.flatMap(({ channels }) => channels),
-      log: this.log,
-      monitor: this.monitor,
       resend: () => {
         for (const job of this.jobs) job.resend?.();
       },

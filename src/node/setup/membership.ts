@@ -168,8 +168,6 @@ function keysProblem(inForce: Manifest, keys: SetupKeys, fingerprint?: string): 
     return fingerprintOf(id, keys) === fingerprint
       ? null
       : `its keys do not have the fingerprint that was given: ask ${id} whether the file is theirs`;
-  const isSame = (['bls', 'identity', 'vrf', 'x25519'] as const).every((key) =>
-    equalBytes(keys[key], member[key]),
-  );
+  const isSame = fingerprintOf(id, keys) === fingerprintOf(id, member);
   return isSame ? null : `its keys are not those of ${id} in the manifest in force`;
 }

@@ -99,9 +99,7 @@ export class RotationFolder {
 
   /** Reads the approvals of all banks. Under the `private` profile they also define the DKG. */
   readApprovals() {
-    const approvals = this.#filesOfAll('approval').map((file) =>
-      readDocument(file, ROTATION_SHAPES.approval),
-    );
+    const approvals = this.#readAll('approval', (file) => readDocument(file, ROTATION_SHAPES.approval));
     const proofs = approvals.map(({ proof }) => proof);
     const offers = approvals.map(({ keyOffer }) => keyOffer ?? new Uint8Array());
     return { proofs, dkg: this.rotation.inForce.oprf && this.rotation.dkg(proofs, offers) };
@@ -126,7 +124,7 @@ export class RotationFolder {
   readSuccessor(): Successor {
     const { proofs, dkg } = this.readApprovals();
     const sharing = dkg?.combine(
-      this.#filesOfAll('dealing').map((file) => readDocument(file, ROTATION_SHAPES.dealing).dealing),
+      this.#readAll('dealing', (file) => readDocument(file, ROTATION_SHAPES.dealing).dealing),
     );
     return { body: this.rotation.successor(proofs, sharing), sharing };
   }
@@ -146,9 +144,7 @@ export class RotationFolder {
   /** Assembles the next manifest from the signatures of all banks. */
   assemble(): Manifest {
     const { body } = this.readSuccessor();
-    const signatures = this.#filesOfAll('signature').map(
-      (file) => readSetupFile(file, ['signature']).signature,
-    );
+    const signatures = this.#readAll('signature', (file) => readSetupFile(file, ['signature']).signature);
     return assembleManifest(body, signatures, this.suite);
   }
 
@@ -183,13 +179,13 @@ export class RotationFolder {
     );
   }
 
-  #filesOfAll(kind: 'approval' | 'dealing' | 'signature'): string[] {
+  #readAll<T>(kind: 'approval' | 'dealing' | 'signature', read: (file: string) => T): T[] {
     const { folder } = this.paths;
     const ids = this.rotation.banks.map(({ id }) => id);
     const missing = ids.filter((id) => !existsSync(fileOfBank(folder, id, kind)));
     if (missing.length > 0)
       inputError(folder, `no ${kind} yet from ${missing.join(', ')}; ${REPLACE_ADVICE}`);
-    return ids.map((id) => fileOfBank(folder, id, kind));
+    return ids.map((id) => read(fileOfBank(folder, id, kind)));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Turns the rows that one transaction deleted and inserted into changes of records. */
 
 import { toHex } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
+import { unlessRefused } from '../../../crypto/encoding/error.js';
 import { encodeRecord, keyDigest } from '../../../data/schema/record.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import type { FeedChange } from '../feed.js';
@@ -56,11 +56,12 @@ export class Transaction {
    * that is invalid or repeats a key.
    */
   changes(at: number): FeedChange[] | null {
-    if (!this.#balances) return null;
+    const balances = this.#balances;
+    if (!balances) return null;
     const removed: FeedChange[] = [];
     const added = new Map<string, FeedChange>();
-    try {
-      for (const [text, balance] of this.#balances) {
+    return unlessRefused(() => {
+      for (const [text, balance] of balances) {
         const cells: (string | null)[] = JSON.parse(text);
         const values = this.table.parse(cells.map((cell) => cell ?? ''));
         if (!values) continue;
@@ -74,10 +75,7 @@ export class Transaction {
         if (balance > 1 || added.has(key)) return null;
         added.set(key, { at, values, isRemoved: false });
       }
-    } catch (error) {
-      if (isConcordatError(error)) return null;
-      throw error;
-    }
-    return [...removed, ...added.values()];
+      return [...removed, ...added.values()];
+    });
   }
 }
