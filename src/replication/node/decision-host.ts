@@ -15,11 +15,27 @@ import { join } from 'node:path';
 import type { StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { bytes, decode, encode, list, struct, u32, union } from '../../crypto/encoding/encoding.js';
+import {
+  bytes,
+  type Decoded,
+  decode,
+  encode,
+  list,
+  struct,
+  u32,
+  union,
+} from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import type { Clock } from '../../host/clock.js';
-import { Host, type HostedStep, type MessageInput, messageInput, type TimerInput } from '../../host/host.js';
+import {
+  Host,
+  type HostedStep,
+  type MessageInput,
+  messageInput,
+  type TimerInput,
+  type Waiter,
+} from '../../host/host.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
@@ -144,6 +160,7 @@ export const recordCodec = union({
   /** The handover from the manifest at this position is complete. */
   handover: struct({ position: u32 }),
 });
+type LogRecord = Decoded<typeof recordCodec>;
 
 interface Question {
   readonly decision: Decision;
@@ -183,11 +200,7 @@ export class DecisionHost {
   readonly #voter: DecisionVoter;
   readonly #host: Host<Input, Step>;
   readonly #questions = new Map<string, Question>();
-  readonly #waiters = new Set<{
-    id: string;
-    resolve(document: DecisionDocument): void;
-    reject(error: unknown): void;
-  }>();
+  readonly #waiters = new Set<Waiter<DecisionDocument> & { id: string }>();
   readonly #exchange: HandoverExchange;
   #isResendDue = false;
   #rotations = 0;
@@ -225,12 +238,8 @@ export class DecisionHost {
       },
       realEnvironment((to, bytes) => transport.send(to, bytes), clock),
     );
-    const decisions = restore(
-      this.#voter,
-      logged.filter((record) => record.type === 'entries'),
-      options.timeoutMs,
-    );
-    for (const question of decisions.map(questionOf)) this.#questions.set(question.key, question);
+    for (const question of restore(this.#voter, logged, options.timeoutMs).map(questionOf))
+      this.#questions.set(question.key, question);
   }
 
   /**
@@ -262,11 +271,8 @@ export class DecisionHost {
     const { manifest, transport } = this.options;
     const receive = this.#host.connect(manifest.size, messageInput);
     await transport.start((from, bytes) => {
-      if (receive(from, bytes) !== 'full') return;
-      this.#host.add({
-        type: 'request',
-        run: () => [refusal(from, '', 'too many of its messages are waiting')],
-      });
+      const run = () => [refusal(from, '', 'too many of its messages are waiting')];
+      if (receive(from, bytes) === 'full') this.#host.add({ type: 'request', run });
     });
     for (const question of this.#questions.values())
       if (!question.decision.result.certificate)
@@ -373,7 +379,7 @@ export class DecisionHost {
       this.#request((steps) => {
         this.#waiters.add({ id, resolve, reject });
         // The report of this step answers the caller if the certificate exists already.
-        steps.push({ id, send: [], timers: [], output: [] });
+        steps.push({ ...EMPTY_STEP, id });
       }).catch(reject);
     });
   }
@@ -439,8 +445,7 @@ export class DecisionHost {
     const received = unlessRefused(() => decode(messageCodec, bytes));
     if (!received) return [refusal(from, '', 'the message is malformed')];
     if (received.type === 'question') return [this.#receiveQuestion(from, received)];
-    if (received.type === 'request')
-      return [{ id: '', send: this.#exchange.answer(from, received), timers: [], output: [] }];
+    if (received.type === 'request') return [{ ...EMPTY_STEP, send: this.#exchange.answer(from, received) }];
     if (this.#exchange.receive(from, received)) this.resend();
     return [];
   }
@@ -459,7 +464,7 @@ export class DecisionHost {
   }
 
   #continueHandover(): Step[] {
-    return [{ id: '', ...this.#exchange.poll(), timers: [], output: [] }];
+    return [{ ...EMPTY_STEP, ...this.#exchange.poll() }];
   }
 
   /** Registers a peer's question. If that peer has too many, its oldest is forgotten. */
@@ -562,16 +567,12 @@ async function openLog(
 }
 
 /** Restores each decision under the terms in its records, whatever rule the host now gives to new ones. */
-function restore(
-  voter: DecisionVoter,
-  records: readonly { terms: DecisionTerms; entries: Uint8Array[] }[],
-  timeoutMs?: number,
-): Decision[] {
+function restore(voter: DecisionVoter, records: readonly LogRecord[], timeoutMs?: number): Decision[] {
   const logs = new Map<string, { terms: DecisionTerms; log: Uint8Array[] }>();
   // The Byzantine quorum changes with the manifest, and the question stays the same.
   const ruleOf = ({ rule, threshold }: DecisionTerms) =>
     voter.predecessors?.length ? byzantineRule : { name: rule, threshold: () => threshold };
-  for (const record of records) {
+  for (const record of records.filter((each) => each.type === 'entries')) {
     const threshold = ruleOf(record.terms).threshold(voter.size, voter.faults);
     const key = toHex(encode(termsCodec, { ...record.terms, threshold }));
     logs.set(key, { terms: record.terms, log: [...(logs.get(key)?.log ?? []), ...record.entries] });
@@ -581,10 +582,12 @@ function restore(
   );
 }
 
+/** A step without effects, which concerns no question. */
+const EMPTY_STEP: Step = { id: '', send: [], timers: [], output: [] };
+
 const refusal = (from: number, id: string, reason: string): Step => ({
+  ...EMPTY_STEP,
   id,
-  send: [],
-  timers: [],
   output: [{ type: 'refused', from, reason }],
 });
 

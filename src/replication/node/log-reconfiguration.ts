@@ -10,8 +10,7 @@ import { equalBytes } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { shareTransport } from '../../host/transport/channels.js';
 import type { NodeConfig } from '../../node/service/config.js';
-import type { NodeSetup } from '../../node/service/job.js';
-import type { SessionLinks } from '../../node/service/links.js';
+import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
@@ -71,8 +70,8 @@ export function nodeReplicaSetup(
  * @throws `SUCCESSOR_UNFIT`
  */
 export function expectNewManifest(consortium: ConsortiumConfiguration, successor: Manifest): void {
-  for (let each: typeof consortium.previous = consortium; each; each = each.previous)
-    if (equalBytes(each.manifest.consortiumId, successor.consortiumId))
+  for (const { manifest } of configurationsUpTo(consortium))
+    if (equalBytes(manifest.consortiumId, successor.consortiumId))
       throw unfitSuccessor('the consortium has already run under it');
 }
 
@@ -115,10 +114,8 @@ export class LogReconfiguration {
   #move: Attempt | null = null;
 
   constructor(
-    private readonly setup: LogSetup,
-    private readonly consortium: ConsortiumConfiguration,
+    private readonly node: Pick<OpenJobOptions, 'consortium' | 'links'> & { readonly setup: LogSetup },
     private readonly replica: ReplicaHost,
-    private readonly links: SessionLinks,
     private readonly wake: () => void,
   ) {}
 
@@ -128,7 +125,7 @@ export class LogReconfiguration {
    * @throws the errors of `ReplicaHost.reconfigure`, or `OUTPUT_FAILED`
    */
   propose(successor: Manifest | null): string | null {
-    const { manifest, chain } = this.consortium;
+    const { manifest, chain } = this.node.consortium;
     if (this.#move) return null;
     if (successor && successor !== this.#proposal?.manifest)
       this.#proposal = {
@@ -138,7 +135,7 @@ export class LogReconfiguration {
     if (successor && this.#proposal?.attempt.failure) throw this.#proposal.attempt.failure;
     if (this.#proposal && this.#proposal.attempt.doneAt !== null) {
       const reconfiguration = logReconfiguration(this.#proposal.manifest, this.replica.finalCheckpoint!);
-      writeReconfiguration(this.setup.config.successors, chain.epoch + 1, reconfiguration);
+      writeReconfiguration(this.node.setup.config.successors, chain.epoch + 1, reconfiguration);
     }
     return describePendingChange(manifest, this.replica.consents);
   }
@@ -150,14 +147,14 @@ export class LogReconfiguration {
    * @throws the errors of the keyring, the links and `ReplicaHost.reconfigure`; the next call tries again
    */
   async follow(next: ConsortiumConfiguration, peers: NodeConfig['peers']): Promise<boolean> {
-    const { bank } = this.setup.config;
+    const { bank } = this.node.setup.config;
     const { manifest } = next;
     const stays = manifest.indexOf(bank) >= 0;
     if (!this.#move) {
-      const identity = stays ? await this.setup.keyring.secretsOf(next) : null;
+      const identity = stays ? await this.node.setup.keyring.secretsOf(next) : null;
       const options = identity && {
-        ...nodeReplicaSetup(this.setup, next, identity),
-        transport: shareTransport(this.links.linksFor({ manifest, identity }, peers)).log,
+        ...nodeReplicaSetup(this.node.setup, next, identity),
+        transport: shareTransport(this.node.links.linksFor({ manifest, identity }, peers)).log,
       };
       this.#move = new Attempt(this.replica.reconfigure(manifest, options ?? undefined), this.wake);
     }
@@ -167,12 +164,12 @@ export class LogReconfiguration {
       throw failure;
     }
     if (doneAt === null) return false;
-    const { manifest: old } = this.consortium;
+    const { manifest: old } = this.node.consortium;
     // The session's end disconnects the callers, so their submissions get a moment to finish under the successor.
     if (stays)
       return this.replica.status.pending.batches === 0 || monotonicTime() >= doneAt + old.parameters.delta;
     // A removed bank may be the only one that has the final checkpoint, so it stays for the others to get it.
-    const isAlone = this.links.linked().length === 0;
+    const isAlone = this.node.links.linked().length === 0;
     return isAlone || monotonicTime() >= doneAt + lingerMs(old);
   }
 }

@@ -31,7 +31,6 @@ import type { StateMachine } from '../core/operations/state-machine.js';
 import { DecisionHost } from './decision-host.js';
 import { LogReconfiguration, nodeReplicaSetup, wasReadmitted } from './log-reconfiguration.js';
 import { ReplicaHost } from './replica-host.js';
-import type { ReplicationAccess } from './replication-api.js';
 import { SqliteStore } from './sqlite/sqlite-store.js';
 
 const replaceAdvice = (store: string): string =>
@@ -109,11 +108,13 @@ export interface ReplicationOptions
 }
 
 /** The running replica and decisions of a node. */
-export class NodeReplication implements ReplicationAccess {
+export class NodeReplication {
+  /** The replica, or null if the node has no state machine. */
   replica: ReplicaHost | null = null;
   /** Takes the replica to the next manifest. Null if no replica runs. */
   reconfiguration: LogReconfiguration | null = null;
   decisions!: DecisionHost;
+  /** The reason why the replica has stopped, with what to do about it, or null. */
   failure: string | null = null;
   #store: SqliteStore | null = null;
 
@@ -143,6 +144,7 @@ export class NodeReplication implements ReplicationAccess {
     return this.options.consortium.manifest;
   }
 
+  /** The reason why a replica that runs could not serve a submission now, or null. */
   get notReadyReason(): string | null {
     const health = this.replica?.health;
     return health?.score === 0 && !this.failure ? `the replicated log has health 0 (${health.lowest})` : null;
@@ -161,15 +163,8 @@ export class NodeReplication implements ReplicationAccess {
     return replicaFiles(this.options.setup.config.directory, this.options.consortium);
   }
 
-  /** The options that both hosts take to sign for this bank. */
-  get #keys() {
-    const { setup, secrets } = this.options;
-    const { manifest } = this;
-    return { manifest, suite: setup.suite, secrets, index: manifest.indexOf(setup.config.bank) };
-  }
-
   async #openDecisions(): Promise<void> {
-    const { consortium, dependencies, transports, isStatedNew } = this.options;
+    const { setup, secrets, consortium, dependencies, transports, isStatedNew } = this.options;
     const { directory } = dependencies.config;
     const folder = join(directory, 'decisions');
     const isFirstStart = isStatedNew || existsSync(newReplicaMarker(directory));
@@ -177,7 +172,10 @@ export class NodeReplication implements ReplicationAccess {
     const isLost =
       readLostLogs(directory).includes('decisions') || !(isFirstStart || existsSync(join(folder, 'log')));
     this.decisions = await DecisionHost.open({
-      ...this.#keys,
+      manifest: this.manifest,
+      suite: setup.suite,
+      secrets,
+      index: this.manifest.indexOf(setup.config.bank),
       predecessors: configurationsUpTo(consortium)
         .slice(0, -1)
         .map(({ manifest }) => manifest),
@@ -203,7 +201,7 @@ export class NodeReplication implements ReplicationAccess {
   }
 
   async #openReplica(machine: StateMachine): Promise<void> {
-    const { setup, consortium, secrets, dependencies, transports, links } = this.options;
+    const { setup, consortium, secrets, dependencies, transports } = this.options;
     const { directory } = dependencies.config;
     const log = this.#replicaLogState();
     this.#store = await SqliteStore.open(this.#files.store);
@@ -227,13 +225,7 @@ export class NodeReplication implements ReplicationAccess {
     });
     if (this.replica) clearLostLogs(directory, ['replica']);
     if (this.replica && !this.failure)
-      this.reconfiguration = new LogReconfiguration(
-        setup,
-        consortium,
-        this.replica,
-        links,
-        dependencies.wake,
-      );
+      this.reconfiguration = new LogReconfiguration(this.options, this.replica, dependencies.wake);
     if (this.replica?.status.joining)
       dependencies.log.write('info', 'log joining', {
         reason:

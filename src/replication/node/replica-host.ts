@@ -1,7 +1,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectKnownOptions } from '../../data/option-error.js';
 import type { Clock } from '../../host/clock.js';
-import { Host } from '../../host/host.js';
+import { Host, type Waiter } from '../../host/host.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import type { Transport } from '../../host/transport/transport.js';
 import { randomBytes } from '../../system/random.js';
@@ -50,17 +50,13 @@ export interface SuccessorOptions extends ReplicaSetup, Pick<ReplicaHostOptions,
 
 /** The options for one manifest: the first or a successor. */
 type ManifestOptions = ReplicaHostOptions | SuccessorOptions;
+type Outcomes = readonly OperationOutcome[];
 
 /**
  * The most messages of one peer in a batch. The engines have many entries in flight, whose votes should share a
  * sync, so it is higher than for other machines.
  */
 const BATCH_MESSAGES_PER_PEER = 64;
-
-interface Waiter {
-  readonly resolve: (outcomes: readonly OperationOutcome[]) => void;
-  readonly reject: (error: unknown) => void;
-}
 
 /**
  * One replica in a process. It connects the replica's state machine to links and timers, and offers promises
@@ -83,7 +79,7 @@ export class ReplicaHost {
   /** Settles when the links under earlier manifests have stopped. */
   #retired: Promise<unknown> = Promise.resolve();
   /** The callers that wait for a result, by ticket. */
-  readonly #waiters = new Map<number, Waiter>();
+  readonly #waiters = new Map<number, Waiter<Outcomes>>();
   #nextTicket = 0;
 
   private constructor(private readonly options: ReplicaHostOptions) {
@@ -168,10 +164,7 @@ export class ReplicaHost {
    * @throws `SubmissionError`. Only after `SUBMISSION_UNKNOWN` may the operations have been executed, or be
    * executed later.
    */
-  submit(
-    operations: readonly OperationInput[],
-    options: SubmitOptions = {},
-  ): Promise<readonly OperationOutcome[]> {
+  submit(operations: readonly OperationInput[], options: SubmitOptions = {}): Promise<Outcomes> {
     return this.#request((ticket) => {
       expectKnownOptions(options, { idempotencyKey: true, atomic: true });
       return { ...options, operations: operations.map(completeOperation), type: 'submit', ticket };
@@ -325,7 +318,7 @@ export class ReplicaHost {
   }
 
   /** Queues the input for a new ticket, and waits for its answer. It rejects if `inputOf` throws. */
-  #request(inputOf: (ticket: number) => HostInput): Promise<readonly OperationOutcome[]> {
+  #request(inputOf: (ticket: number) => HostInput): Promise<Outcomes> {
     return new Promise((resolve, reject) => {
       const input = inputOf(this.#nextTicket);
       this.#waiters.set(this.#nextTicket++, { resolve, reject });
@@ -333,7 +326,7 @@ export class ReplicaHost {
     });
   }
 
-  #takeWaiter(ticket: number): Waiter {
+  #takeWaiter(ticket: number): Waiter<Outcomes> {
     const waiter = this.#waiters.get(ticket)!;
     this.#waiters.delete(ticket);
     return waiter;

@@ -6,7 +6,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
-import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { CLASSIFICATIONS } from '../../consortium/manifest/roles.js';
 import { equalBytes, fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
@@ -18,21 +17,12 @@ import { decisionDocument } from '../core/decisions/document.js';
 import { DECISION_CHOICES } from '../core/decisions/votes.js';
 import { MAX_BATCH, type OperationInput } from '../core/operations/operation.js';
 import type { OperationOutcome } from '../core/operations/outcome.js';
-import type { DecisionHost, HostedDecision } from './decision-host.js';
+import type { HostedDecision } from './decision-host.js';
+import type { NodeReplication } from './node-replication.js';
 import type { ReplicaHost } from './replica-host.js';
 
 /** The replica and the decisions of a running node. */
-export interface ReplicationAccess {
-  /** The manifest in force. */
-  readonly manifest: Manifest;
-  /** The replica, or null if the node has no state machine. */
-  readonly replica: ReplicaHost | null;
-  /** The reason why the replica has stopped, with what to do about it, or null. */
-  readonly failure: string | null;
-  /** The reason why a replica that runs could not serve a submission now, or null. */
-  readonly notReadyReason: string | null;
-  readonly decisions: DecisionHost;
-}
+export type ReplicationAccess = Pick<NodeReplication, 'manifest' | 'replica' | 'failure' | 'decisions'>;
 
 /** One authenticated request. */
 interface Call {

@@ -18,17 +18,13 @@ export async function replicationSections(
   access: ReplicationAccess | 'unavailable' | null,
 ): Promise<Section[]> {
   if (!access || access === 'unavailable') return [];
+  const { replica, decisions } = access;
   const sections: Section[] = [];
-  if (access.replica)
-    sections.push({ id: 'log', title: 'Replicated log', content: logSection(access, access.replica) });
+  if (replica) sections.push({ id: 'log', title: 'Replicated log', content: logSection(access, replica) });
   // The session may end during the call. The top of the page then gives the reason.
-  const results = await access.decisions.list().catch(() => null);
+  const results = await decisions.list().catch(() => null);
   if (results)
-    sections.push({
-      id: 'decisions',
-      title: 'Decisions',
-      content: decisionsSection(access.decisions, results),
-    });
+    sections.push({ id: 'decisions', title: 'Decisions', content: decisionsSection(decisions, results) });
   return sections;
 }
 

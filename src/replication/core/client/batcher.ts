@@ -50,12 +50,9 @@ export class Batcher {
       this.#batches.push(filling.batch);
     }
     const { batch } = filling;
-    const part = {
-      from: batch.operations.length,
-      to: batch.operations.push(...operations),
-      key,
-      tickets: [],
-    };
+    const from = batch.operations.length;
+    batch.operations.push(...operations);
+    const part = { from, to: batch.operations.length, key, tickets: [] };
     batch.parts.push(part);
     filling.bytes += bytes;
     this.#filling = isAlone || part.to === BATCH_SIZE ? null : filling;

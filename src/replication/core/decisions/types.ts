@@ -34,12 +34,7 @@ export type DecisionInput =
    * Votes in an attempt. Attempts are numbered from 1, and this one must be later than the bank's last. If
    * the bank is locked on a choice by a quorum in an earlier attempt, it votes for that instead of `choice`.
    */
-  | {
-      readonly type: 'vote';
-      readonly attempt: number;
-      readonly choice: DecisionChoice;
-      readonly reason: string;
-    }
+  | ({ readonly type: 'vote' } & Pick<DecisionVote, 'attempt' | 'choice' | 'reason'>)
   /** Untrusted bytes from another bank. `from` only says whom to answer; votes count by their signatures. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
   /** A timer that the decision set has expired. */

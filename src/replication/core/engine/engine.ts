@@ -355,9 +355,13 @@ export function corruptLog(entry: number, reason: string): never {
 }
 
 /** Returns the decoded message or record, or the error code if the bytes do not decode. */
-export function decodeOrCode<T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string {
+export const decodeOrCode = <T extends object>(codec: Codec<T>, encoded: Uint8Array): T | string =>
+  valueOrCode(() => decode(codec, encoded));
+
+/** Returns what `read` returns, or the code of the typed error that it throws. */
+export function valueOrCode<T extends object>(read: () => T): T | string {
   try {
-    return decode(codec, encoded);
+    return read();
   } catch (error) {
     if (!isConcordatError(error)) throw error;
     return error.code;

@@ -5,7 +5,7 @@
  * (`ReplicaNode`) both drive it, so campaigns test the code that a bank runs.
  */
 
-import { Outbox, type StepEffects } from '../../../consortium/machine/effects.js';
+import { Outbox, type OutgoingMessage, type StepEffects } from '../../../consortium/machine/effects.js';
 import { quorum } from '../../../consortium/manifest/quorum.js';
 import { equalBytes, equalOrAbsent, toHex } from '../../../crypto/encoding/bytes.js';
 import { type ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
@@ -106,12 +106,7 @@ export type HostOutput =
   /** An output of the replica, for information only. */
   | { readonly type: 'replica'; readonly event: ReplicaOutput }
   /** A message to send to replica `to` of the successor with this id. */
-  | {
-      readonly type: 'to-successor';
-      readonly manifest: Uint8Array;
-      readonly to: number;
-      readonly bytes: Uint8Array;
-    }
+  | ({ readonly type: 'to-successor'; readonly manifest: Uint8Array } & OutgoingMessage)
   /** The successor is now in force. All messages of this step and of later ones are sent under it. */
   | { readonly type: 'reconfigured'; readonly manifest: Uint8Array }
   /** The executor has performed a task. */

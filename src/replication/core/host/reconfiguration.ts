@@ -63,15 +63,10 @@ export function membershipFault(
 
 /** Returns why a replica must not consent to a successor, or null. */
 export function successorFault(
-  current: {
-    readonly configuration: LogConfiguration;
-    readonly index: number;
-    readonly engine: EngineFactory;
-  },
+  { configuration, index, engine }: Pick<ReplicaSetup, 'configuration' | 'index' | 'engine'>,
   { id, banks, setup }: Successor,
   maxByzantine: number,
 ): string | null {
-  const { configuration, index, engine } = current;
   // Signatures that were made under a manifest would be valid again if it returned.
   if (isKnownManifest(configuration, id)) return 'the log has already run under it';
   if (setup) {

@@ -6,7 +6,6 @@
  */
 
 import { uint64 } from '../../../crypto/encoding/bytes.js';
-import { isConcordatError } from '../../../crypto/encoding/error.js';
 import type {
   Checkpoint,
   Engine,
@@ -16,7 +15,7 @@ import type {
   EngineOutput,
   EngineStatus,
 } from '../engine/engine.js';
-import { type LoggedEffects, LoggingOutbox } from '../engine/engine.js';
+import { type LoggedEffects, LoggingOutbox, valueOrCode } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import { encodeEntry } from '../operations/entry.js';
 import type { Executor } from '../operations/executor.js';
@@ -24,13 +23,7 @@ import { BATCH_SIZE, type SignedBatch } from '../operations/operation.js';
 import type { BatchResult, ExecutorTask, TaskAnswer } from '../operations/task.js';
 import { BatchPool } from './batch-pool.js';
 import { LeaderMonitor, TICKS_PER_TIMEOUT } from './leader-monitor.js';
-import {
-  decodePeerFrame,
-  frameEngineMessage,
-  frameLogMessage,
-  type LogEffects,
-  type LogMessage,
-} from './messages.js';
+import { decodePeerFrame, frameEngineMessage, frameLogMessage, type LogEffects } from './messages.js';
 import { RequestAdmission } from './request-admission.js';
 import { RootComparison } from './root-comparison.js';
 import { SnapshotServer } from './snapshot-server.js';
@@ -304,15 +297,9 @@ export class Replica {
 
   #onMessage(from: number, bytes: Uint8Array): void {
     this.#silentTicks = 0;
-    let message: Uint8Array | LogMessage;
-    try {
-      message = decodePeerFrame(bytes);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      this.#effects.refused(from, error.code);
-      return;
-    }
-    if (message instanceof Uint8Array) this.#stepEngine({ type: 'message', from, bytes: message });
+    const message = valueOrCode(() => decodePeerFrame(bytes));
+    if (typeof message === 'string') this.#effects.refused(from, message);
+    else if (message instanceof Uint8Array) this.#stepEngine({ type: 'message', from, bytes: message });
     else if (message.type === 'forward') this.#admission.onForwarded(from, message.batches);
     else if (message.type === 'relay') this.#admission.onRelayed(from, message.batch);
     else if (message.type === 'parts') this.#transfer.onParts(from, message.requestId, message.parts);

@@ -120,12 +120,8 @@ export class StateTransfer {
   #ask(): void {
     const requestId = ++this.#requestId;
     const { index } = this.#checkpoint!;
-    this.effects.send(this.#sources[this.#source]!, {
-      type: 'ask',
-      requestId,
-      index,
-      positions: this.#positions,
-    });
+    const source = this.#sources[this.#source]!;
+    this.effects.send(source, { type: 'ask', requestId, index, positions: this.#positions });
     this.effects.timer(TRANSFER_TIMER, SOURCE_TIMEOUT_MS);
   }
 }

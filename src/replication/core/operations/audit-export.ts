@@ -175,11 +175,8 @@ export function checkAudit(
   if (!parsed.success)
     return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
-  const {
-    authenticator,
-    isProven,
-    configuration = { id: consortium, predecessors: [] },
-  } = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
+  const checks = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
+  const { authenticator, isProven, configuration = { id: consortium, predecessors: [] } } = checks;
   const encoded = parsed.output.records.map((record) => fromHex(record));
   const signed = fromHex(parsed.output.anchor);
   const anchor = decode(anchorCodec, signed);

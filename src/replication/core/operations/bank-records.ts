@@ -86,13 +86,7 @@ export class BankRecords {
   resultOf(bank: number, number: number): BatchResult | null {
     const slot = this.#read(resultCodec, STATE_KEYS.result(this.idOf(bank), number));
     if (slot?.number === number)
-      return {
-        bank,
-        number,
-        digest: slot.digest,
-        status: 'repeated',
-        outcomes: decodeOutcomes(slot.outcomes),
-      };
+      return { ...slot, bank, status: 'repeated', outcomes: decodeOutcomes(slot.outcomes) };
     // A number below the window expires even if it was never used, so a bank has few batches that can still run.
     if (number > this.lastNumber(bank) - BATCH_WINDOW) return null;
     return { bank, number, digest: null, status: 'expired', outcomes: null };

@@ -6,8 +6,9 @@
 
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError, messageOf } from '../../../crypto/encoding/error.js';
+import { ConcordatError, messageOf } from '../../../crypto/encoding/error.js';
 import type { Checkpoint } from '../engine/engine.js';
+import { valueOrCode } from '../engine/engine.js';
 import {
   APPLIED,
   type AuditAnchor,
@@ -237,9 +238,8 @@ export class Executor implements StateReader {
         return { ...task, type: 'flushed' };
       case 'find':
         return {
+          ...task,
           type: 'found',
-          bank: task.bank,
-          number: task.number,
           result: this.records.resultOf(task.bank, task.number),
           last: this.records.lastNumber(task.bank),
         };
@@ -352,13 +352,8 @@ export class Executor implements StateReader {
   }
 
   #decodeBatches(index: number, payload: Uint8Array): readonly SignedBatch[] {
-    let batches: readonly SignedBatch[];
-    try {
-      batches = takeEntry(payload);
-    } catch (error) {
-      if (!isConcordatError(error)) throw error;
-      return refuse({ code: 'ENTRY_UNREADABLE', index, reason: error.code });
-    }
+    const batches = valueOrCode(() => takeEntry(payload));
+    if (typeof batches === 'string') refuse({ code: 'ENTRY_UNREADABLE', index, reason: batches });
     // Replicas that know the schema will execute the operation, so failing it here would make this replica
     // diverge.
     for (const { kind, schema } of batches.flatMap(({ batch }) => (isConsent(batch) ? [] : batch.operations)))

@@ -106,11 +106,8 @@ export class PbftCheckpoints {
 
   onVote(from: number, vote: PbftVote): void {
     const { context } = this;
-    if (
-      vote.index <= context.wal.stable ||
-      !context.expect(context.inWindow(vote.index), from, 'above-watermark')
-    )
-      return;
+    if (vote.index <= context.wal.stable) return;
+    if (!context.expect(context.inWindow(vote.index), from, 'above-watermark')) return;
     if (context.collectVote(this.#votesFor(vote.index), from, vote)) this.#count(vote);
   }
 
@@ -123,16 +120,9 @@ export class PbftCheckpoints {
     const { index } = certificate;
     if (context.inWindow(index) ? this.#certified.has(index) : index <= (this.highest?.index ?? 0))
       return true;
-    if (
-      !context.expect(
-        context.committee.verifyCertificate(certificate, 'checkpoint'),
-        from,
-        'false-checkpoint',
-      )
-    )
-      return false;
-    this.onCertified(certificate);
-    return true;
+    const isValid = context.committee.verifyCertificate(certificate, 'checkpoint');
+    if (context.expect(isValid, from, 'false-checkpoint')) this.onCertified(certificate);
+    return isValid;
   }
 
   /** Handles a verified certificate. */

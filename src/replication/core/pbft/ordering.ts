@@ -121,11 +121,9 @@ export class NormalCaseOrderer {
     const { context } = this;
     if (!context.inWindow(certificate.index)) return;
     const tally = this.#tally(certificate.index);
-    if (
-      tally.decision ||
-      !context.expect(context.committee.verifyCertificate(certificate, 'commit'), from, 'false-certificate')
-    )
-      return;
+    if (tally.decision) return;
+    const isValid = context.committee.verifyCertificate(certificate, 'commit');
+    if (!context.expect(isValid, from, 'false-certificate')) return;
     if ((context.wal.slots.get(certificate.index)?.prepared?.statement.view ?? -1) < certificate.view)
       context.reportForgotten(certificate.signers, `the certificate of entry ${certificate.index}`);
     tally.decision = certificate;

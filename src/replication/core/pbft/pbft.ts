@@ -134,17 +134,8 @@ class PbftEngine implements Engine {
     const { committed, last, accepts } = this.#ordering;
     const role = !active ? 'electing' : isPrimary ? 'leader' : 'follower';
     const reported = Math.max(this.#peers.reported, this.#checkpoints.highest?.index ?? 0);
-    return {
-      role,
-      view,
-      leader: active ? primary : null,
-      committed,
-      reported,
-      stable,
-      last,
-      accepts,
-      abstains,
-    };
+    const leader = active ? primary : null;
+    return { role, view, leader, committed, reported, stable, last, accepts, abstains };
   }
 
   compact(): readonly Uint8Array[] {
@@ -324,18 +315,11 @@ class PbftEngine implements Engine {
     const isBackup = wal.active && !isPrimary;
     // The request timer also runs while this replica is behind. Otherwise a primary could keep a backup
     // slightly behind forever.
-    this.#timers.set(
-      REQUEST_TIMER,
-      isBackup && this.#oldestOperation ? 'request' : null,
-      this.#oldestChanges,
-    );
+    const requestPhase = isBackup && this.#oldestOperation ? 'request' : null;
+    const orderingPhase = isBackup && awaited !== 'payload' && !this.#checkpoints.isBehind ? awaited : null;
+    this.#timers.set(REQUEST_TIMER, requestPhase, this.#oldestChanges);
     if (!wal.active) this.#timers.set(PHASE_TIMER, this.#views.isDue ? 'viewChange' : null, 0);
-    else
-      this.#timers.set(
-        PHASE_TIMER,
-        isBackup && awaited !== 'payload' && !this.#checkpoints.isBehind ? awaited : null,
-        committed,
-      );
+    else this.#timers.set(PHASE_TIMER, orderingPhase, committed);
   }
 }
 

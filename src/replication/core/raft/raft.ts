@@ -173,11 +173,12 @@ export class RaftEngine implements Engine {
   }
 
   #dispatch(input: EngineInput): void {
+    const { term, abstains } = this.#wal;
     switch (input.type) {
       case 'start':
         this.#started = true;
         if (input.lost) this.#wal.setAbstains(true);
-        this.#becomeFollower(this.#wal.term, null);
+        this.#becomeFollower(term, null);
         return;
       case 'message':
         this.#onMessage(input.from, input.bytes);
@@ -195,12 +196,7 @@ export class RaftEngine implements Engine {
       case 'restored':
         if (!this.#delivery.restored(input.checkpoint)) misused(input, 'that state was not requested');
         if (this.#leader !== null)
-          this.#send(this.#leader, {
-            type: 'appended',
-            term: this.#wal.term,
-            abstains: this.#wal.abstains,
-            index: input.checkpoint.index,
-          });
+          this.#send(this.#leader, { type: 'appended', term, abstains, index: input.checkpoint.index });
         return;
       case 'unavailable':
         this.#delivery.abortFetch();

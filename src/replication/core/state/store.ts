@@ -1,8 +1,9 @@
 import { copyBytes } from '../../../crypto/encoding/bytes.js';
 import { type Codec, decode } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError, isConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { getOrInsert } from '../../../data/maps.js';
 import { partitionPoint } from '../../../data/schema/integer.js';
+import { valueOrCode } from '../engine/engine.js';
 
 /** The key-value part of a {@link ReplicaStore}, which holds the state, the results of batches and the audit log. */
 export type OperationStore = Pick<ReplicaStore, 'get' | 'names' | 'transact'>;
@@ -131,7 +132,7 @@ export function storeCorrupt(name: string, reason: string): never {
 }
 
 /** Decodes a stored value, as {@link readFromStore} does. */
-export const decodeFromStore = <T>(codec: Codec<T>, name: string, stored: Uint8Array): T =>
+export const decodeFromStore = <T extends object>(codec: Codec<T>, name: string, stored: Uint8Array): T =>
   readFromStore(name, () => decode(codec, stored));
 
 /**
@@ -139,13 +140,9 @@ export const decodeFromStore = <T>(codec: Codec<T>, name: string, stored: Uint8A
  * corruption.
  * @throws `STORE_CORRUPT`
  */
-export function readFromStore<T>(name: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (!isConcordatError(error)) throw error;
-    return storeCorrupt(name, error.code);
-  }
+export function readFromStore<T extends object>(name: string, read: () => T): T {
+  const value = valueOrCode(read);
+  return typeof value === 'string' ? storeCorrupt(name, value) : value;
 }
 
 /** Throws `STORE_FOREIGN`. */

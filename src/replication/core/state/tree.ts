@@ -58,7 +58,7 @@ const unstored = (node: TreeNode): NodeLink => ({ digest: null, address: null, n
 export class StateTree {
   #top: NodeLink;
   /** The addresses of the stored nodes that were changed or removed since the last write. */
-  #replaced: NodeAddress[] = [];
+  readonly #replaced: NodeAddress[] = [];
   #cachedWeight = 0;
 
   /** @param root a result of {@link StateTree.write}, or null for the empty state */
@@ -131,8 +131,7 @@ export class StateTree {
       this.#cachedWeight += cacheWeightOf(node);
     };
     write(this.#top);
-    const replaced = this.#replaced;
-    this.#replaced = [];
+    const replaced = this.#replaced.splice(0);
     return { root: { digest: this.#top.digest!, address: this.#top.address! }, replaced };
   }
 

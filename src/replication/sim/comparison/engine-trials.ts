@@ -177,13 +177,8 @@ export class EngineTrials {
     const answered = (): number => clients.reduce((sum, client) => sum + client.answered, 0);
     const nextAnswer = (): boolean => {
       const known = answered();
-      return (
-        world.run({
-          until: () => answered() > known,
-          maxTimeMs: world.now + GIVE_UP_MS,
-          maxEvents: MAX_EVENTS,
-        }) === 'done'
-      );
+      const until = (): boolean => answered() > known;
+      return world.run({ until, maxTimeMs: world.now + GIVE_UP_MS, maxEvents: MAX_EVENTS }) === 'done';
     };
     clients[0]!.fill(world, 1);
     nextAnswer();

@@ -200,10 +200,7 @@ class VoterHost extends HostedProcess<DecisionInput, VoterStep> {
     this.#exchange = new HandoverExchange(this.voter, this.#completed, () => [
       { terms, decision: this.#decision },
     ]);
-    const voter: DecisionVoter = {
-      ...this.voter,
-      awaitsHandover: (id, rank) => this.#exchange.awaits(id, rank),
-    };
+    const voter = { ...this.voter, awaitsHandover: this.#exchange.awaits.bind(this.#exchange) };
     this.#decision = proposeDecision(voter, { ...this.simulation.options.question, log });
     this.simulation.decisions.set(this.voter.bank, this.#decision);
   }

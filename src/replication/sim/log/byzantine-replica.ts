@@ -1,4 +1,5 @@
 import type { NodeEffects, SimNode } from '../../../virtual/world.js';
+import { NO_EFFECTS } from '../../../virtual/world.js';
 import type { EngineFactory } from '../../core/engine/engine.js';
 import type { OutboundMessage, ReplicaBehavior } from './adversary.js';
 
@@ -67,11 +68,7 @@ export class ByzantineReplica implements SimNode {
     if (!ignored && [...this.options.behaviors.values()].some((each) => each.bothTwinsReceive?.(from, bytes)))
       return this.#stepAll((core) => core.message(from, bytes), own);
     const side = this.#twin ? (sides.get(bytes) ?? this.#twin(from)) : 0;
-    return this.#applyBehaviors(
-      side,
-      ignored ? { send: [], timers: [] } : this.#cores[side]!.message(from, bytes),
-      own,
-    );
+    return this.#applyBehaviors(side, ignored ? NO_EFFECTS : this.#cores[side]!.message(from, bytes), own);
   }
 
   timer(id: string): NodeEffects {

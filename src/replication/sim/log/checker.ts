@@ -53,11 +53,11 @@ export class ReplicationChecker {
     const known = this.#order[index - 1];
     if (known) {
       if (!equalBytes(known, payload))
-        this.#violated('order', `${replica} disagrees with the others on entry ${index}`);
+        this.violations.push(`order: ${replica} disagrees with the others on entry ${index}`);
       return;
     }
     if (index !== this.last + 1) {
-      this.#violated('order', `${replica} commits entry ${index} after ${this.last}`);
+      this.violations.push(`order: ${replica} commits entry ${index} after ${this.last}`);
       return;
     }
     this.#order.push(payload);
@@ -76,14 +76,12 @@ export class ReplicationChecker {
     for (const [i, result] of results.entries()) {
       const first = this.#executedIn.get(batchId(result)) === index;
       if ((result.status === 'executed') !== first)
-        this.#violated(
-          'once',
-          `${replica} calls batch ${batchId(result)} ${result.status} in entry ${index}`,
+        this.violations.push(
+          `once: ${replica} calls batch ${batchId(result)} ${result.status} in entry ${index}`,
         );
       else if (result.outcomes && outcomesText(result.outcomes) !== this.#expected[index - 1]![i])
-        this.#violated(
-          'outcome',
-          `${replica} has ${outcomesText(result.outcomes)} for batch ${batchId(result)}`,
+        this.violations.push(
+          `outcome: ${replica} has ${outcomesText(result.outcomes)} for batch ${batchId(result)}`,
         );
     }
     if (root) this.checkpoint(replica, index, root);
@@ -94,7 +92,9 @@ export class ReplicationChecker {
     const name = toHex(root);
     const known = getOrInsert(this.#roots, index, () => name);
     if (known !== name)
-      this.#violated('checkpoint', `${replica} disagrees with the others on the state after entry ${index}`);
+      this.violations.push(
+        `checkpoint: ${replica} disagrees with the others on the state after entry ${index}`,
+      );
   }
 
   /**
@@ -105,20 +105,18 @@ export class ReplicationChecker {
     const done = outcomes[0]?.type === 'done';
     const count = this.#model.tally(tally);
     if (count !== (done ? 1 : 0))
-      this.#violated(
-        count > 1 ? 'once' : 'acknowledged',
-        `${client} got a result for ${tally}, which was executed ${count} times`,
+      this.violations.push(
+        `${count > 1 ? 'once' : 'acknowledged'}: ${client} got a result for ${tally}, which was executed ${count} times`,
       );
     else if (outcomesText(outcomes) !== this.#model.answer(tally))
-      this.#violated(
-        'acknowledged',
-        `${client} got the wrong outcomes ${outcomesText(outcomes)} for ${tally}`,
+      this.violations.push(
+        `acknowledged: ${client} got the wrong outcomes ${outcomesText(outcomes)} for ${tally}`,
       );
   }
 
   /** Records that an honest replica has stopped, which no tolerated fault may cause. */
   stopped(replica: number, failure: unknown): void {
-    this.#violated('error', `${replica} stops: ${failure instanceof Error ? failure.message : failure}`);
+    this.violations.push(`error: ${replica} stops: ${failure instanceof Error ? failure.message : failure}`);
   }
 
   /** Checks the state of a replica that has executed all entries. */
@@ -126,12 +124,10 @@ export class ReplicationChecker {
     for (const [key, value] of this.#model.state()) {
       const stored = state.get(key);
       if ((stored && decode(u53, stored)) !== value)
-        this.#violated('state', `${replica} has ${stored && decode(u53, stored)} for ${key}, not ${value}`);
+        this.violations.push(
+          `state: ${replica} has ${stored && decode(u53, stored)} for ${key}, not ${value}`,
+        );
     }
-  }
-
-  #violated(guarantee: string, what: string): void {
-    this.violations.push(`${guarantee}: ${what}`);
   }
 }
 

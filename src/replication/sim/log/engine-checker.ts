@@ -92,29 +92,24 @@ export class EngineChecker {
       if (output.view < (this.#views.get(replica) ?? 0))
         this.violations.push(`view: ${replica} goes back to view ${output.view}`);
       this.#views.set(replica, output.view);
-    } else if (output.type === 'proven') {
-      this.proven.add(output.replica);
-      if (
-        !this.#excused.has(output.replica) &&
-        this.cluster.byzantine.every((each) => each.replica !== output.replica)
-      )
-        this.violations.push(
-          `accusation: ${replica} has a proof of ${output.fault} against honest ${output.replica}`,
-        );
-      if (
-        this.engine.convicts &&
-        this.engine.convicts(output.proof, this.cluster, this.keys) !== output.replica
-      )
-        this.violations.push(`evidence: the proof of ${replica} against ${output.replica} is invalid`);
-    } else if (
-      output.type === 'task' &&
-      output.task.type === 'execute' &&
-      output.task.index > this.#checked
-    ) {
-      this.#checked = output.task.index;
-      for (const { batch, body, signature } of decodeEntry(output.task.payload))
-        if (!this.keys.verify(batch.bank, body, signature))
-          this.violations.push(`validity: ${replica} commits a batch that ${batch.bank} has not signed`);
-    }
+    } else if (output.type === 'proven')
+      this.#checkProof(replica, output.replica, output.fault, output.proof);
+    else if (output.type === 'task' && output.task.type === 'execute') this.#checkEntry(replica, output.task);
+  }
+
+  #checkProof(replica: number, accused: number, fault: string, proof: Uint8Array): void {
+    this.proven.add(accused);
+    if (!this.#excused.has(accused) && this.cluster.byzantine.every((each) => each.replica !== accused))
+      this.violations.push(`accusation: ${replica} has a proof of ${fault} against honest ${accused}`);
+    if (this.engine.convicts && this.engine.convicts(proof, this.cluster, this.keys) !== accused)
+      this.violations.push(`evidence: the proof of ${replica} against ${accused} is invalid`);
+  }
+
+  #checkEntry(replica: number, { index, payload }: { index: number; payload: Uint8Array }): void {
+    if (index <= this.#checked) return;
+    this.#checked = index;
+    for (const { batch, body, signature } of decodeEntry(payload))
+      if (!this.keys.verify(batch.bank, body, signature))
+        this.violations.push(`validity: ${replica} commits a batch that ${batch.bank} has not signed`);
   }
 }
