@@ -10,7 +10,6 @@ import { ORDER } from '../../../crypto/groups/scalar-codec.js';
 import { buildConflictTable } from '../../../data/conflict/conflict.js';
 import { FIRST_SYMBOLS } from '../../../data/sketch/sketch-estimate.js';
 import type { EpochContext } from '../../../protocol/context.js';
-import { AttestationTally } from '../../../protocol/draft/attestations.js';
 import {
   commitmentsDigest,
   type DraftHeader,
@@ -22,7 +21,7 @@ import {
 } from '../../../protocol/draft/draft.js';
 import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
-import type { Message, MessageOf } from '../../../protocol/wire/messages.js';
+import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import {
   flipBit,
@@ -32,16 +31,8 @@ import {
   signAgain,
   toOthers,
 } from '../toolkit/attack-steps.js';
-import {
-  decodeDraft,
-  holdingsOf,
-  ownData,
-  signDraft,
-  trackCommitments,
-  withSignedCommitments,
-  withTable,
-} from '../toolkit/drafts.js';
-import { countForgedVote, type ForgedBallot, isAboutCoreDraft } from '../toolkit/forged-leader.js';
+import { decodeDraft, holdingsOf, ownData, withSignedCommitments, withTable } from '../toolkit/drafts.js';
+import { leadWithForgery } from '../toolkit/forged-leader.js';
 
 /** The order of the prime-order subgroup of edwards25519. */
 const EDWARDS_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
@@ -102,14 +93,14 @@ function favorsAccomplice(
 }
 
 /**
- * Returns a valid copy of a draft without the leader among its inputs. Returns null if the other inputs agree
+ * Returns a valid copy of a view's first draft without the leader among its inputs. Returns null if the other inputs agree
  * on a record that the leader lacks, because the leader then does not know their common root.
  */
 function draftWithoutLeader(draft: DraftProposal, context: AttackContext): DraftProposal | null {
   const { manifest, index, random } = context;
   const read = decodeDraft(context, draft);
   const place = draft.header.inputs.indexOf(index);
-  if (!read || place < 0) return null;
+  if (!read || place < 0 || draft.header.slot.index > 0) return null;
   const rows = read.table.rows.map((row) => ({ row, others: row.column.toSpliced(place, 1) }));
   if (rows.some(({ others }) => others.every((version) => version === others[0]) && others[0] !== 0))
     return null;
@@ -133,43 +124,6 @@ function draftWithoutLeader(draft: DraftProposal, context: AttackContext): Draft
 }
 
 /**
- * Replaces the core's first draft of a view with one that excludes the leader, and collects the votes on it.
- */
-function leadWithoutOwnInput(
-  outgoing: readonly AdversarialSend[],
-  context: AttackContext,
-): readonly AdversarialSend[] {
-  const { memory, received, input, manifest, suite } = context;
-  trackCommitments(context);
-  const messages = outgoing.map((send) => ({ send, message: context.decode(send.bytes) }));
-  const drafted = messages.map(({ message }) => message).find((message) => message.type === 'draft');
-  let forged = memory.get('forged') as ForgedBallot | undefined;
-  const broadcasts: Message[] = [];
-  const slot = drafted?.draft.header.slot;
-  const lie = drafted && slot?.index === 0 ? draftWithoutLeader(drafted.draft, context) : null;
-  if (lie) {
-    const { header } = lie;
-    const tally = new AttestationTally(manifest, suite, header);
-    forged = { view: header.slot.view, header, tally };
-    memory.set('forged', forged);
-    broadcasts.push(signDraft(lie, context));
-  }
-  if (!forged || forged.header.epoch !== context.bank.chain.epoch) return outgoing;
-  if (received?.type === 'vote' && input.type === 'message' && received.slot.view === forged.view) {
-    const answer = countForgedVote(forged, input.from, received, context);
-    if (answer) broadcasts.push(answer);
-  }
-  const { view } = forged;
-  const revealsCoreDraft = (message: Message): boolean =>
-    isAboutCoreDraft(message, view) ||
-    (message.type === 'timeout' && message.proposal !== null && message.view === view);
-  return [
-    ...messages.flatMap(({ send, message }) => (revealsCoreDraft(message) ? [] : [send])),
-    ...broadcasts.flatMap((message) => toOthers(message, context)),
-  ];
-}
-
-/**
  * Tries to bias the next epoch's order of leaders. It sends its commitment, or its draft, only if an
  * accomplice would then lead first, or it leads without being an input. Only withholding a draft changes the
  * order, and that moves the leader to the end of the next one.
@@ -180,7 +134,8 @@ export const grindSchedule = defineAdversary({
     'tries to lead sooner by withholding its commitment or its draft, or by drafting without itself',
   attack: (outgoing, context) => {
     const tactic = remember(context, 'tactic', () => context.random.pick(GRINDING_TACTICS));
-    if (tactic === 'lead-without-input') return leadWithoutOwnInput(outgoing, context);
+    if (tactic === 'lead-without-input')
+      return leadWithForgery((draft) => draftWithoutLeader(draft, context), undefined, outgoing, context);
     return outgoing.filter(({ bytes }) => {
       const message = context.decode(bytes);
       if (tactic === 'withhold-draft' && message.type === 'draft') {

@@ -18,6 +18,7 @@ import {
 import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import type { Adversary, AttackContext } from '../adversary.js';
+import { rewriteMessages } from './attack-steps.js';
 import { decodeDraft, trackDrafts } from './drafts.js';
 
 /** A header, and the fragment for each bank. */
@@ -69,25 +70,24 @@ export function replaceDealing(
   redeal: (read: DecodedDraft, context: AttackContext) => Dealing | ((receiver: number) => Dealing),
 ): NonNullable<Adversary['attack']> {
   return (outgoing, context) => {
-    const { index, sign, encode } = context;
+    const { index, sign } = context;
     const drafts = trackDrafts(outgoing, context);
     const deals = new Map<string, ReturnType<typeof redeal>>();
-    return outgoing.flatMap((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type === 'signed-statement' && message.bank === index) return [];
-      if (message.type !== 'slices') return [send];
+    return rewriteMessages(outgoing, context, (message, to) => {
+      if (message.type === 'signed-statement' && message.bank === index) return null;
+      if (message.type !== 'slices') return message;
       const { epoch, slot } = message;
       const read = findDealtDraft(message, drafts.values(), context);
-      if (!read) return [send];
+      if (!read) return message;
       const dealt = getOrInsert(deals, toHex(read.digest), () => redeal(read, context));
-      const { header, fragments } = typeof dealt === 'function' ? dealt(send.to) : dealt;
-      const avidFragment = fragments[send.to]!;
+      const { header, fragments } = typeof dealt === 'function' ? dealt(to) : dealt;
+      const avidFragment = fragments[to]!;
       const { dispersal, statistics } = header;
       const place = { epoch, slot, root: slicesRoot(header) };
-      const signed = envelopeStatement(place, send.to, digestAvidFragment(avidFragment));
+      const signed = envelopeStatement(place, to, digestAvidFragment(avidFragment));
       const part = { dispersal, statistics, signature: sign(slicesStatement(header)) };
       const envelope = { ...avidFragment, signature: sign(signed) };
-      return [{ ...send, bytes: encode({ type: 'slices', epoch, slot, dispersal: part, envelope }) }];
+      return { ...message, dispersal: part, envelope };
     });
   };
 }

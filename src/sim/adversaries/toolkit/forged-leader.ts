@@ -27,7 +27,7 @@ import {
 } from '../../../protocol/draft/draft.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
 import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
-import { remember, toOthers } from './attack-steps.js';
+import { remember, rewriteMessages, toOthers } from './attack-steps.js';
 import {
   decodeDraft,
   holdingsOf,
@@ -106,7 +106,7 @@ export type DraftForgery = (
 ) => DraftProposal | null;
 
 /** Returns whether a message of the leader's core refers to its own draft of this view, which a forged one has replaced. */
-export function isAboutCoreDraft(message: Message, view: number): boolean {
+function isAboutCoreDraft(message: Message, view: number): boolean {
   switch (message.type) {
     case 'draft':
       return message.draft.header.slot.view === view;
@@ -163,20 +163,21 @@ function presentAsNonAttesting(
 }
 
 /** Replaces the first draft of the leader's core with a forged one, and collects the votes on it. */
-function leadWithForgery(
+export function leadWithForgery(
   forge: DraftForgery,
   victim: number | undefined,
   outgoing: readonly AdversarialSend[],
   context: AttackContext,
 ): AdversarialSend[] {
-  const { memory, received, input, index, manifest, suite, decode, encode } = context;
+  const { memory, received, input, index, manifest, suite, decode } = context;
   trackCommitments(context);
   const sketches = remember(context, 'sketches', () => new Map<number, SketchPart[]>());
   if (received?.type === 'commitment' && input.type === 'message')
     sketches.set(input.from, [received.sketch]);
   if (received?.type === 'sketch' && input.type === 'message') sketches.get(input.from)?.push(received);
-  const messages = outgoing.map((send) => ({ send, message: decode(send.bytes) }));
-  const drafted = messages.flatMap(({ message }) => (message.type === 'draft' ? [message.draft] : []))[0];
+  const drafted = outgoing
+    .map(({ bytes }) => decode(bytes))
+    .find((message) => message.type === 'draft')?.draft;
   let forged = memory.get('forged') as ForgedBallot | undefined;
   if (forged?.header.epoch !== context.bank.chain.epoch) forged = undefined;
   const forgery: AdversarialSend[] = [];
@@ -189,7 +190,7 @@ function leadWithForgery(
     memory.set('silent', sketch ? presentAsNonAttesting(victim, sketch, draft, seen, context) : undefined);
     forged = { view: header.slot.view, header, tally: new AttestationTally(manifest, suite, header) };
     memory.set('forged', forged);
-    forged.tally.add(index, blindAttestation(draft, context));
+    if (header.inputs.includes(index)) forged.tally.add(index, blindAttestation(draft, context));
     forgery.push(...toOthers(signDraft(draft, context), context));
   }
   if (!forged) return [...outgoing];
@@ -207,9 +208,9 @@ function leadWithForgery(
     if (answer) forgery.push(...toOthers(answer, context));
   }
   const { view } = forged;
-  const kept = messages.flatMap(({ send, message }) => {
-    if (isAboutCoreDraft(message, view)) return [];
-    return message.type === 'timeout' ? [{ ...send, bytes: encode({ ...message, proposal: null }) }] : [send];
+  const kept = rewriteMessages(outgoing, context, (message) => {
+    if (isAboutCoreDraft(message, view)) return null;
+    return message.type === 'timeout' ? { ...message, proposal: null } : message;
   });
   // The victim receives only certificates, so it learns of the draft too late to object.
   const delivered = forgery.filter(({ to, bytes }) => to !== victim || decode(bytes).type === 'certificate');
