@@ -14,7 +14,7 @@ export const confidentiality = [
     file: 'protocol/epoch.ts',
     find: 'const digest = this.#drafts.digestOf(certificate.value);',
     replace:
-      'const prepared = this.#drafts.get(certificate.value);\n    if (prepared) this.#finalizer.begin(certificate, prepared, this.#slices);\n    const digest = this.#drafts.digestOf(certificate.value);',
+      'const prepared = this.#drafts.get(certificate.value);\n    if (prepared) this.finalizer.begin(certificate, prepared, this.#slices, null);\n    const digest = this.#drafts.digestOf(certificate.value);',
     campaign: 'epochs',
     settings: { disputed: 0.5 },
     alarm: /^confidentiality:/,

@@ -123,8 +123,9 @@ export const validity = [
     find: 'keyCommitments.opens([secret])',
     replace: 'true',
     campaign: 'epochs',
-    settings: { strategies: ['dispute-storm', 'other-key', 'open-selectively'], divergence: 0.3 },
-    alarm: /^(agreement|result):/,
+    settings: { banks: 5, strategies: ['dispute-storm', 'other-key', 'open-selectively'], divergence: 0.3 },
+    // The banks that accept the key do not convict the dealer, as the others do.
+    alarm: /^accountability: .* did not receive the evidence/,
   },
   {
     name: 'failed-reveal-is-verdict',
