@@ -40,7 +40,7 @@ const FIRST_MESSAGE_NARRATION: Readonly<Record<string, string>> = {
   'start-barrier': 'The banks tell each other that they are ready to begin.',
   vote: 'Banks vote with their signatures, in two rounds.',
   timeout: 'A bank has had enough of this leader and asks for the next.',
-  release: 'Now that nobody can change their story, the slices are put together.',
+  release: 'Now that nobody can change their story, the disputed records are opened.',
   fetch: 'A bank asks for the records that it lacks or has wrong.',
   result: 'Banks compute the result and sign it.',
 };
