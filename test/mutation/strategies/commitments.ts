@@ -5,8 +5,8 @@ import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 /** Returns strategies that commit to other data than the bank has. */
 export function commitmentStrategies() {
   /**
-   * As leader, excludes one honest bank, so that the others forward the leader's commitment to it, and lets
-   * the view time out. Commits to different data in the next view.
+   * As leader, excludes one honest bank and withholds the draft from it, so that the others forward the leader's
+   * commitment to it, and lets the view time out. Commits to different data in the next view.
    */
   const recommitting = defineAdversary({
     name: 'recommitting',
@@ -16,8 +16,9 @@ export function commitmentStrategies() {
       return received?.type !== 'refusal' && received?.type !== 'inclusion-request';
     },
     attack: (outgoing, { decode, encode, random, sign }) =>
-      outgoing.map((send) => {
+      outgoing.flatMap((send) => {
         const message = decode(send.bytes);
+        if (message.type === 'draft' && !message.draft.header.inputs.includes(send.to)) return [];
         if (message.type !== 'commitment') return send;
         const commitment = { ...message.commitment, dataRoot: random.bytes(32) };
         const signature = sign(commitmentStatement(commitment));
