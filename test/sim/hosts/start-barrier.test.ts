@@ -52,11 +52,17 @@ it('the start does not use up a partition that is meant for the first view', asy
 
 it('statuses are lost and repeated like other messages, and one that is overtaken does not stall the start', async () => {
   const network = { ...networkPreset('lossy', { banks: 4 }), duplicate: 0, reorder: 0.5 };
-  const { report, timeline } = await simulate({ banks: 4, records: 2, network, seed: 1 });
+  const { report, timeline } = await simulate({
+    banks: 4,
+    records: 2,
+    adversaries: ['silent'],
+    network,
+    seed: 1,
+  });
   const arrived = timeline.flows.filter(({ step }) => step === 'start-barrier');
   expect(report.messages.byStep['start-barrier']).toBeGreaterThan(
     sum(arrived.map(({ messages }) => messages)),
   );
-  expect(timeline.endMs).toBeLessThan(10 * timeline.deltaMs);
+  expect(timeline.endMs).toBeLessThan(30 * timeline.deltaMs);
   expect([report.agreement, report.violations]).toEqual([true, []]);
 });
