@@ -39,7 +39,7 @@ it('the evaluators’ command for Shamir slices says that the dealer who withdra
   const [, dealer] = /Rebuilt the disputed records of (\S+), from the other banks' Shamir slices/.exec(
     stdout.replaceAll(/\s+/g, ' '),
   )!;
-  expect(stdout).toMatch(new RegExp(`${dealer}.*withdraw`));
+  expect(stdout).toContain(`${dealer} was an attacker`);
 });
 
 it('the evaluators’ command for mixed types gives a table with a value of every type', async () => {
