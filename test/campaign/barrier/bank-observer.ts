@@ -70,6 +70,8 @@ export class BankObserver {
   readonly reads: Records[] = [];
   /** The checks of the core's starts. Each waits for its step to be durable and sent, which may include the bank's own `go`. */
   #starts: ((begun: Beginning) => void)[] = [];
+  /** The backoff at the time of each read. A restart resets the backoff, but may resume the same records. */
+  readonly #readBackoffs = new Map<Records, number>();
   #catchUps = 0;
   #schedule = new ScheduleObservations(0);
 
@@ -98,7 +100,9 @@ export class BankObserver {
   /** Notes a read that starts now. It is for the run that the bank has just announced. */
   onRead(read: Omit<Records, 'epoch' | 'run'>): void {
     const { epoch, status } = this.current;
-    this.reads.push({ ...read, epoch, run: status?.run ?? 0 });
+    const records = { ...read, epoch, run: status?.run ?? 0 };
+    this.reads.push(records);
+    this.#readBackoffs.set(records, this.#backoff);
   }
 
   onLog(event: string, fields: LogFields): void {
@@ -116,8 +120,7 @@ export class BankObserver {
         break;
       case 'epoch begun': {
         if (current.begun) facts.add('a move to a later run');
-        const backoff = Math.min(2 ** current.runs.size, MAX_BACKOFF);
-        current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff };
+        current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff: this.#backoff };
         current.isWithdrawn = false;
         // A poll would miss a run that is withdrawn within a second.
         current.silentSince = null;
@@ -215,6 +218,11 @@ export class BankObserver {
     );
   }
 
+  /** The greatest backoff that the runs of this session and epoch allow. */
+  get #backoff(): number {
+    return Math.min(2 ** this.current.runs.size, MAX_BACKOFF);
+  }
+
   get #hasClockError(): boolean {
     return this.simulation.scenario.clockErrors.some(({ bank }) => bank === this.bank);
   }
@@ -223,9 +231,11 @@ export class BankObserver {
     if (epoch > this.current.epoch) this.current = new EpochObservations(epoch);
   }
 
-  #checkBeginning({ readAt, expiresAt }: Records, { at, wall, backoff }: Beginning): void {
+  #checkBeginning(records: Records, { at, wall, backoff }: Beginning): void {
+    const { readAt, expiresAt } = records;
     const { preparationTimeoutMs, runTimeoutMs } = this.simulation;
-    const isRecent = at <= readAt + backoff * (preparationTimeoutMs + runTimeoutMs);
+    const preparationMs = Math.max(backoff, this.#readBackoffs.get(records)!) * preparationTimeoutMs;
+    const isRecent = at <= readAt + preparationMs + backoff * runTimeoutMs;
     this.#requireFresh(wall <= expiresAt, 'that are older than the limit');
     this.#requireFresh(isRecent || this.#hasClockError, 'that it read long before it began');
   }
