@@ -67,6 +67,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/sim/adversaries/amplification.test.ts',
   'test/protocol/proposal/inclusion-request-size.test.ts',
   'test/tools/attack-costs.test.ts',
+  'test/tools/bad-days.test.ts',
   'test/tools/release.test.ts',
   'test/model/linear.test.ts',
   'test/model/pair-chain.test.ts',

@@ -3,8 +3,11 @@
 //   npm run measure -- NAME…
 //
 // Without a name it lists the measurements. A measurement that fails leaves its section as it was.
+
 import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { writeSection } from '../bench/sections.js';
+import { withBadDays } from './readme-excerpt.js';
 
 const FILE = 'docs/generated/measurements.md';
 
@@ -16,6 +19,8 @@ interface Measurement {
   readonly program: string;
   /** Marks output that is not Markdown, and so goes into a code block. */
   readonly isPlainText?: boolean;
+  /** Returns the README with its excerpt of the new section. */
+  readonly updateReadme?: (readme: string, section: string) => string;
 }
 
 const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
@@ -24,6 +29,16 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
     legend:
       'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF.',
     program: 'tools/run.mjs tools/measurements/simulations.ts',
+  },
+  'bad-days': {
+    title: 'Bad days',
+    legend: [
+      'Each row is one epoch of `simulate` with its defaults: the `shared` profile, seed 1, a synchronous network, and an error at one bank on 1% of the keys. The random halves have no errors, and a missing record is a vote. The days on which most keys differ have fewer records, to keep the measurement short; fixed costs weigh more there.',
+      '"Concordat" counts every message of every bank, including the start barrier. In naive broadcast, every bank that is not silent sends its table to all others; "compressed" adds brotli. Nobody attacks the broadcasts. An open key is unresolved or unvouched.',
+      'To find the costliest attacks, *f* of seven banks ran each built-in strategy for two epochs, between which 1% of the records changed. Strategies are ranked by the bytes that honest banks sent in the costlier epoch, because an attacker can itself send as many as it likes. The first three then ran among 31 banks. This is no upper bound: another size, seed or mix of strategies may cost more, and some strategies act only on disputed keys, as leaders, or with features that are off by default.',
+    ].join('\n\n'),
+    program: 'tools/run.mjs tools/measurements/bad-days.ts',
+    updateReadme: withBadDays,
   },
   formulas: {
     title: 'Formulas and measurements',
@@ -88,9 +103,12 @@ if (names.length === 0 || names.some((name) => !Object.hasOwn(MEASUREMENTS, name
 }
 for (const name of names) {
   const section = measure(name, MEASUREMENTS[name]!);
-  if (section !== null) writeSection(FILE, section);
-  else {
+  if (section === null) {
     console.error(`measure: ${name} failed, so its section is unchanged`);
     process.exitCode = 1;
+    continue;
   }
+  writeSection(FILE, section);
+  const { updateReadme } = MEASUREMENTS[name]!;
+  if (updateReadme) writeFileSync('README.md', updateReadme(readFileSync('README.md', 'utf8'), section));
 }

@@ -1,0 +1,29 @@
+import { describe, expect, it } from 'vitest';
+import { adversaries } from '../../src/sim/index.js';
+import { MILD_DAYS, measureDay } from '../../tools/measurements/bad-day-cases.js';
+import { withBadDays } from '../../tools/measurements/readme-excerpt.js';
+import { textOf } from '../package/documents.js';
+
+describe('the table that `npm run measure -- bad-days` writes', () => {
+  const measurements = textOf('docs/generated/measurements.md');
+  const readme = textOf('README.md');
+
+  it('has the rows that the README shows', () => {
+    expect(readme).toBe(withBadDays(readme, measurements));
+  });
+
+  it('corrects a row of the README that differs', () => {
+    const edited = readme.replace('are silent | ', 'are silent | 1');
+    expect(edited).not.toBe(readme);
+    expect(withBadDays(edited, measurements)).toBe(readme);
+  });
+
+  it.each(MILD_DAYS)('has the current figures of seven banks: $name', async (day) => {
+    const cells = await measureDay(day, 7);
+    expect(measurements.split('\n')).toContain(`| ${cells.join(' | ')} |`);
+  });
+
+  it('has ranked as many strategies as there are', () => {
+    expect(Number(/^Of all (\d+) strategies/m.exec(measurements)?.[1])).toBe(Object.keys(adversaries).length);
+  });
+});
