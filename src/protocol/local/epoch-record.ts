@@ -33,6 +33,8 @@ interface EpochObservations {
   readonly disclosed: Set<string>[];
   /** The banks from which any honest bank received a message. */
   readonly senders: Set<number>;
+  /** The same with those that only Byzantine banks heard. Among many banks, most send only to the leader. */
+  readonly allSenders: Set<number>;
   /** The banks from which an honest bank received a message after the first honest bank saw the inputs agreed. */
   readonly lateSenders: Set<number>;
   /** The dealers whose payloads an honest bank had to rebuild from slices. */
@@ -80,8 +82,8 @@ export interface EpochRecord extends Readonly<EpochObservations> {
   readonly proofCosts?: readonly ProofCost[];
 }
 
-/** Returns whether no honest bank heard from a bank's core. The baselines assume that it is silent there too. */
-export const wasSilent = ({ senders }: EpochRecord, bank: number): boolean => !senders.has(bank);
+/** Returns whether no bank heard from a bank's core. The baselines assume that it is silent there too. */
+export const wasSilent = ({ allSenders }: EpochRecord, bank: number): boolean => !allSenders.has(bank);
 
 /** One bank's suspicion of another. It proves nothing. */
 export interface Suspicion {
@@ -168,6 +170,7 @@ export function recordDelivery(
   { from, isToHonest }: { readonly from: number; readonly isToHonest: boolean },
   message: Message | null,
 ): void {
+  running.allSenders.add(from);
   if (isToHonest) running.senders.add(from);
   if (isToHonest && running.someoneAgreed) running.lateSenders.add(from);
   if (message?.type === 'draft') running.proposals.add(slotKey(message.draft.header.slot));
@@ -196,6 +199,7 @@ export function beginRecord(
     proposals: new Set(),
     disclosed: datasets.map(() => new Set<string>()),
     senders: new Set(),
+    allSenders: new Set(),
     lateSenders: new Set(),
     someoneAgreed: false,
     rebuilt: new Set(),

@@ -5,6 +5,7 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
+import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
@@ -367,4 +368,14 @@ describe('options that make no sense', () => {
       known: expect.arrayContaining(['falsify', 'silent']),
     });
   });
+});
+
+it('naive broadcast counts a bank that sent only to Byzantine banks', async () => {
+  const whisperer = defineAdversary({
+    name: 'whisperer',
+    attack: (outgoing, { accomplices }) => outgoing.filter(({ to }) => accomplices.includes(to)),
+  });
+  const { naive } = await simulationReport({ banks: 7, records: 10, adversaries: [whisperer] });
+  // Each bank sends its records and a digest to six others.
+  expect(naive.messages).toBe(7 * 6 * 2);
 });
