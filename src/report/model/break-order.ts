@@ -1,17 +1,9 @@
 /** The order in which every report lists breaks, and the key by which it shows each. */
 
-import { grouped } from '../text/numbers.js';
 import type { NamedBreak } from './outcome-details.js';
 
 /** The states of breaks, starting with those that most need a person's attention. */
 export const URGENCY: readonly NamedBreak['state'][] = ['unresolved', 'unvouched', 'divergent'];
-
-/** Counts breaks by state, in the order of {@link URGENCY}: `2 unresolved, 5 divergent`. */
-export const countsByState = (breaks: readonly Pick<NamedBreak, 'state'>[]): string =>
-  URGENCY.map((state) => [state, breaks.filter((each) => each.state === state).length] as const)
-    .filter(([, count]) => count > 0)
-    .map(([state, count]) => `${grouped(count)} ${state}`)
-    .join(', ');
 
 /** Sorts breaks for display: by {@link URGENCY}, then by key, then by field. */
 export function sortedBreaks(breaks: readonly NamedBreak[]): NamedBreak[] {

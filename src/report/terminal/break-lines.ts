@@ -1,8 +1,8 @@
 import { countOccurrences } from '../../data/maps.js';
-import { countsByState } from '../model/break-order.js';
 import type { OutcomeDetails } from '../model/outcome-details.js';
 import { patternInWords } from '../text/bank-words.js';
 import { labelledLines, listed } from '../text/facts.js';
+import { countsByState } from '../text/findings.js';
 import { firstFew, grouped } from '../text/numbers.js';
 import type { Paint } from '../text/paint.js';
 

@@ -1,5 +1,7 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
+import { URGENCY } from '../model/break-order.js';
 import { type BankTotal, type Differences, WHOLE_RECORD } from '../model/differences.js';
+import type { NamedBreak } from '../model/outcome-details.js';
 import type { BankReport, Report } from '../model/report.js';
 import { excessInWords } from './bank-words.js';
 import { counted, fewInWords, grouped } from './numbers.js';
@@ -167,3 +169,10 @@ export const differingInWords = (keys: number): string =>
 /** Describes how many of a bank's rows were left out; empty for none. */
 export const skippedInWords = (rows: number): string =>
   rows === 0 ? '' : `${counted(rows, 'row')} left out`;
+
+/** Counts breaks by state, in the order of {@link URGENCY}: `2 unresolved, 5 divergent`. */
+export const countsByState = (breaks: readonly Pick<NamedBreak, 'state'>[]): string =>
+  URGENCY.map((state) => [state, breaks.filter((each) => each.state === state).length] as const)
+    .filter(([, count]) => count > 0)
+    .map(([state, count]) => `${grouped(count)} ${state}`)
+    .join(', ');
