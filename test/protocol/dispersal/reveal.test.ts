@@ -100,6 +100,21 @@ describe('an honest dealer', () => {
     expect(revealing).not.toContain(dealer);
   });
 
+  it('is not reported as rebuilt because f banks send its slices unasked, ahead of its reveal', () => {
+    const pushSlice = (packet: Packet, net: Net): Packet[] => {
+      if (packet.message.type !== 'release') return [packet];
+      const dealt = net.packets('slices').find(({ from, to }) => from === dealer && to === packet.from)!;
+      const slices = [{ dealer, slice: dealt.message.envelope.slice! }];
+      return [{ ...packet, message: { ...packet.message, slices } }];
+    };
+    const attackers = others(fixture, dealer, victim).slice(0, 2);
+    const net = run({
+      byzantine: Object.fromEntries(attackers.map((bank) => [bank, pushSlice])),
+      delay: ({ from, message }) => (from === dealer && message.type === 'release' ? 200 : 100),
+    });
+    expect(rebuiltBy(net, victim)).toEqual([]);
+  });
+
   it('reveals a payload only if n copies of it take at most 64 MiB', () => {
     expect(isRevealed({ protocol: 9, size: 16 }, 4 << 20)).toBe(true);
     expect(isRevealed({ protocol: 9, size: 16 }, (4 << 20) + 1)).toBe(false);
@@ -119,9 +134,23 @@ describe('a payload is rebuilt from its slices, and nobody is accused,', () => {
     expect(new Set(slicesIn(net).map((each) => each.dealer))).toEqual(new Set([dealer]));
   });
 
+  it('after one round of requests, if a false reveal cannot be checked yet for lack of its header', () => {
+    const net = run({
+      ...showing((reveal) => [wrongKey(reveal)]),
+      delay: ({ from, to, message }) => {
+        if (to === victim && from === dealer && message.type === 'slices') return null;
+        return to === victim && message.type === 'draft-copy' ? 3.5 * DELTA : 100;
+      },
+    });
+    expect(rebuiltBy(net, victim)).toEqual([dealer]);
+    expect(net.packets('release-request')).toHaveLength(2 * K - 1);
+  });
+
   it.each<[string, (reveal: Reveal) => Reveal[]]>([
     ['goes only to the other banks', () => []],
     ['has a wrong key', (reveal) => [wrongKey(reveal)]],
+    ['has the key zero', (reveal) => [{ ...reveal, secret: 0n }]],
+    ['repeats one index', withFragments((each) => [{ ...each, index: 0 }])],
     ['is right only at the second try', (reveal) => [wrongKey(reveal), reveal]],
     ['has wrong fragments', withFragments((each) => [{ ...each, fragment: flipBit(each.fragment) }])],
     ['has short fragments', withFragments((each) => [{ ...each, fragment: each.fragment.slice(1) }])],
