@@ -198,6 +198,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/protocol/seal/partitions.test.ts',
   'test/protocol/finalize/common-records-sync.test.ts',
   'test/protocol/finalize/record-exchange.test.ts',
+  'test/protocol/dispersal/long-payload.test.ts',
   'test/protocol/dispersal/avid-dealer.test.ts',
   'test/protocol/slices/slice-check.test.ts',
   'test/consortium/signing/bounds.test.ts',
