@@ -8,7 +8,6 @@ import {
   type InclusionRequest,
   type Message,
   type MessageOf,
-  type MessageType,
 } from '../../protocol/wire/messages.js';
 import { type Alarm, type CheckerFacts, GuaranteeChecker } from './facts.js';
 import { ITEM_BYTES } from './sketches.js';
@@ -17,7 +16,7 @@ import { ITEM_BYTES } from './sketches.js';
  * The message types that banks send on request, each with the number of times that it is also sent
  * unrequested to one bank in an epoch.
  */
-const UNSOLICITED_RESPONSES: Partial<Record<MessageType, number>> = { seal: 1, release: 1, 'draft-copy': 0 };
+const UNSOLICITED_RESPONSES = { seal: 1, release: 1, 'draft-copy': 0 };
 /** The number of responses that a bank may receive immediately. */
 const BURST = 2;
 /** The wait for one more response, in Δ. Each further wait is twice as long. */
@@ -47,8 +46,7 @@ export class ResponseRateChecker extends GuaranteeChecker {
   onMessage(from: number, to: number, message: Message): void {
     const { ids, timely, clock } = this.facts;
     if (message.type === 'forward' && timely) this.#onForward(from, to, message);
-    const unasked = UNSOLICITED_RESPONSES[message.type];
-    if (unasked === undefined || !timely || !clock) return;
+    if (!timely || !clock) return;
     if (message.type !== 'seal' && message.type !== 'release' && message.type !== 'draft-copy') return;
     const now = clock.now();
     const what = `${message.type} of epoch ${epochOf(message)}`;
@@ -56,7 +54,8 @@ export class ResponseRateChecker extends GuaranteeChecker {
     const given = getOrInsert(this.#responses, name, () => ({ since: now, count: 0, isReported: false }));
     given.count++;
     const turns = (now - given.since) / (FIRST_REFILL_DELTAS * clock.deltaMs);
-    const limit = unasked + LIMITER_RESETS * (BURST + 1 + Math.floor(Math.log2(1 + turns)));
+    const limit =
+      UNSOLICITED_RESPONSES[message.type] + LIMITER_RESETS * (BURST + 1 + Math.floor(Math.log2(1 + turns)));
     if (given.count <= limit || given.isReported) return;
     given.isReported = true;
     this.alarm(

@@ -55,7 +55,7 @@ export function signaturesIn(message: Message): SentSignature[] {
           commitment.run ? `run ${commitment.run}` : '',
           commitment.signature,
         ),
-        signed(sketch.epoch, 'sketch', `${sketch.view}.${sketch.part}`, sketch.signature),
+        ...signaturesIn({ ...sketch, type: 'sketch' }),
       ];
     }
     case 'sketch':

@@ -79,7 +79,7 @@ export class InvariantChecker {
   /** The datasets of the epoch's runs that have none of their own. */
   #firstDatasets: readonly Dataset[] = [];
   readonly #runs = new Map<number, readonly Dataset[]>();
-  #freshness: FreshnessChecker;
+  #freshness!: FreshnessChecker;
   #values = new Map<number, string>();
   #sealed = new Map<number, { readonly root: string; readonly outcome: Outcome | null }>();
   #requests = new Map<number, ReconcileRequest>();
@@ -89,16 +89,16 @@ export class InvariantChecker {
   #views = 0;
   /** Whether the simulator reached its limit on events in this epoch. */
   #isCutShort = false;
-  #disclosures: DisclosureChecker;
+  #disclosures!: DisclosureChecker;
   /** The previous epoch, whose records may still be sent to banks that are behind. */
   #previous: EndedEpoch | null = null;
   #ended: EndedEpoch | null = null;
-  #slots: SlotChecker;
-  #symbols: SketchChecker;
+  #slots!: SlotChecker;
+  #symbols!: SketchChecker;
   /** The honest banks that differ too much from the others to be promised inclusion. */
   #outliers: ReadonlySet<number> = new Set();
-  #timing: TimingChecker;
-  #sizes: MessageSizeChecker;
+  #timing!: TimingChecker;
+  #sizes!: MessageSizeChecker;
   /** The number of rows of the last sealed base. */
   #baseRows = 0;
   readonly #equivocations: EquivocationChecker;
@@ -118,12 +118,7 @@ export class InvariantChecker {
   /** Creates a checker from facts that no bank knows, such as which banks are honest. */
   constructor(private readonly facts: CheckerFacts) {
     this.#honest = new Set(facts.honest);
-    this.#disclosures = new DisclosureChecker(facts, [], this.#alarm);
-    this.#freshness = new FreshnessChecker(facts, this.#alarm);
-    this.#slots = new SlotChecker(facts, this.#alarm);
-    this.#symbols = new SketchChecker(facts, this.#alarm);
-    this.#timing = new TimingChecker(facts, this.#alarm);
-    this.#sizes = new MessageSizeChecker(facts, [], this.#alarm);
+    this.#createEpochCheckers([]);
     this.#equivocations = new EquivocationChecker(facts, this.#alarm);
     this.#recoveries = new RecoveryChecker(facts, this.#alarm);
     this.#schedule = new ScheduleChecker(facts, this.#alarm);
@@ -158,17 +153,24 @@ export class InvariantChecker {
     this.#datasets = datasets;
     this.#firstDatasets = datasets;
     this.#runs.clear();
-    this.#freshness = new FreshnessChecker(this.facts, this.#alarm);
+
     this.#values = new Map();
     this.#sealed = new Map();
     this.#requests = new Map();
     this.#inputs = null;
     this.#views = 0;
     this.#isCutShort = false;
+    this.#outliers = findOutliers(this.facts, datasets);
+    this.#createEpochCheckers(datasets);
+  }
+
+  /** Creates the checkers whose state lasts for one epoch. */
+  #createEpochCheckers(datasets: readonly Dataset[]): void {
+    this.#freshness = new FreshnessChecker(this.facts, this.#alarm);
     this.#disclosures = new DisclosureChecker(this.facts, datasets, this.#alarm);
     this.#slots = new SlotChecker(this.facts, this.#alarm);
     this.#symbols = new SketchChecker(this.facts, this.#alarm);
-    this.#outliers = findOutliers(this.facts, datasets);
+
     this.#timing = new TimingChecker(this.facts, this.#alarm, () => this.#lostViews);
     this.#sizes = new MessageSizeChecker(this.facts, datasets, this.#alarm, this.#baseRows);
   }
@@ -238,11 +240,12 @@ export class InvariantChecker {
     if (output.type === 'agreed') this.#onAgreed(bank, output);
     if (output.type === 'reconcile') this.#requests.set(bank, output.request);
     if (output.type === 'reconcile') this.#bases?.onRequest(bank, output.request);
-    if (output.type === 'sealed') this.#freshness.onSealed(output);
-    if (output.type === 'sealed') this.#openings.onSealed(output);
-    if (output.type === 'sealed') this.#onSealed(bank, output);
-    if (output.type === 'sealed')
+    if (output.type === 'sealed') {
+      this.#freshness.onSealed(output);
+      this.#openings.onSealed(output);
+      this.#onSealed(bank, output);
       checkProofs(this.facts, this.#datasets, this.#requests.get(bank), output, this.#alarm);
+    }
     if (output.type === 'disclosed' && output.to === null)
       this.#disclosures.onOpened(bank, output.keyDigest, this.#values.has(bank));
   }

@@ -19,10 +19,12 @@ export function checkStatistics(
   if (!statistics) return [];
   const { banks, totals } = statistics;
   const indices = banks.map((id) => ids.indexOf(id));
-  const own = indices.map((bank) => (honest.includes(bank) ? figuresOf(schema, datasets[bank]!) : null));
-  const whole = own.flatMap((figures) => figures ?? []).length === totals.length * banks.length;
-  const sums = totals.map((_, f) => own.reduce((sum, figures) => sum + (figures?.[f] ?? 0n), 0n));
-  return whole && sums.some((sum, f) => sum !== totals[f]) ? ['was given false totals of honest banks'] : [];
+  if (!indices.every((bank) => honest.includes(bank))) return [];
+  const own = indices.map((bank) => figuresOf(schema, datasets[bank]!));
+  const areTrue = totals.every(
+    (total, f) => total === own.reduce((sum, figures) => sum + (figures[f] ?? 0n), 0n),
+  );
+  return areTrue ? [] : ['was given false totals of honest banks'];
 }
 
 /** A cache of each dataset's figures, since all banks are given the same statistics. */

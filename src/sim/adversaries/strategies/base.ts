@@ -10,7 +10,14 @@ import { commitmentStatement } from '../../../protocol/commitment/commitment.js'
 import { STEP_HEIGHT } from '../../../protocol/wire/base-messages.js';
 import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { type AttackContext, type ClaimsContext, defineAdversary } from '../adversary.js';
-import { flipBit, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
+import {
+  alterMessages,
+  count,
+  flipBit,
+  rewriteMessages,
+  toOthers,
+  withhold,
+} from '../toolkit/attack-steps.js';
 import { censor } from './inclusion.js';
 
 /** Returns a base that answers some lookups falsely, and so makes the bank's own core sign false claims. */
@@ -120,10 +127,7 @@ function falsePart(part: MessageOf<'base-part'>, context: AttackContext): Messag
 export const falseBase = defineAdversary({
   name: 'false-base',
   description: 'sends false or incomplete parts to banks that fetch a base; otherwise honest',
-  attack: (outgoing, context) =>
-    rewriteMessages(outgoing, context, (message) =>
-      message.type === 'base-part' ? falsePart(message, context) : message,
-    ),
+  attack: alterMessages('base-part', falsePart),
 });
 
 /** The delays of `slow-base`, in Δ: just before the fetching bank turns to another peer, just after, and far later. */
@@ -135,7 +139,7 @@ export const slowBase = defineAdversary({
   attack: (outgoing, { decode, manifest, random }) =>
     outgoing.map((send) =>
       decode(send.bytes).type === 'base-part'
-        ? { ...send, after: Math.floor(random.pick(PART_DELAYS) * manifest.parameters.delta) }
+        ? { ...send, after: Math.floor(random.pick(PART_DELAYS) * manifest.delta) }
         : send,
     ),
 });
@@ -148,9 +152,7 @@ export const baseBeggar = defineAdversary({
   description: 'requests the leaves of the base from every bank, hundreds of times in each epoch',
   attack(outgoing, context) {
     const { base, epoch } = context.bank.next;
-    const begged = remember(context, 'begged', () => new Set<number>());
-    if (!base || begged.has(epoch)) return outgoing;
-    begged.add(epoch);
+    if (!base || count(context, `begged base/${epoch}`) > 0) return outgoing;
     // Each request names the same subtree ten times.
     const subtrees = Array<number>(10).fill(0);
     const requests = toOthers(
@@ -162,7 +164,7 @@ export const baseBeggar = defineAdversary({
 });
 
 /** The messages with which an excluded executor could get the data, or a seal could do without that executor. */
-const WITHHELD: ReadonlySet<MessageType> = new Set([
+const WITHHELD: readonly MessageType[] = [
   'result',
   'seal',
   'compact-seal',
@@ -170,13 +172,12 @@ const WITHHELD: ReadonlySet<MessageType> = new Set([
   'common-sketch',
   'records',
   'base-part',
-]);
+];
 
 /** Makes the seal depend on the signatures of honest executors that lack the data. */
 export const withheldResult = defineAdversary({
   ...censor,
   name: 'withheld-result',
   description: 'as leader, excludes honest executors; then signs no result and serves them no data',
-  attack: (outgoing, context) =>
-    censor.attack!(outgoing, context).filter(({ bytes }) => !WITHHELD.has(context.decode(bytes).type)),
+  attack: (outgoing, context) => withhold(censor.attack!(outgoing, context), ...WITHHELD),
 });

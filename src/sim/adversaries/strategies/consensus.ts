@@ -142,7 +142,7 @@ export const slowLeader = defineAdversary({
     let leads = false;
     const stretched = (effects: Effects): Effects => {
       if (effects.output.some(({ type }) => type === 'view')) leads = sends(effects, 'new-view');
-      const delay = SLOT_DELTAS * manifest.parameters.delta;
+      const delay = SLOT_DELTAS * manifest.delta;
       return {
         ...effects,
         // With the leader's vote, the others could assemble the certificate themselves.

@@ -8,26 +8,24 @@ import { Dataset, type Entry } from '../../../data/records/dataset.js';
 import { Sketch } from '../../../data/sketch/sketch.js';
 import { SketchItems } from '../../../data/sketch/sketch-items.js';
 import { decodeSymbols, MAX_SKETCH_SYMBOLS } from '../../../data/sketch/sketch-symbols.js';
-import { commitmentStatement, type SignedCommitment } from '../../../protocol/commitment/commitment.js';
+import { commitmentStatement } from '../../../protocol/commitment/commitment.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import { Random } from '../../../protocol/local/random.js';
 import type { InclusionRequest } from '../../../protocol/wire/messages.js';
-import {
-  fetchStatement,
-  inclusionRequestStatement,
-  sketchRequestStatement,
-} from '../../../protocol/wire/statements.js';
+import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
 import { falsifyRecord } from '../../datasets/falsify.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import {
+  count,
   decidedValue,
   honestBanks,
   remember,
   rewriteMessages,
+  signMessage,
   toOthers,
   withhold,
 } from '../toolkit/attack-steps.js';
-import { decodeDraft, ownData, trackDrafts } from '../toolkit/drafts.js';
+import { decodeDraft, draftOfRequest, keyedData, trackDrafts } from '../toolkit/drafts.js';
 import { forgeDrafts, type SeenVersions, withHoldings } from '../toolkit/forged-leader.js';
 
 /** Claims keys whose ids the sketches revealed, so that they appear disputed and their records are opened. */
@@ -135,13 +133,9 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
   const name = `late/${request.epoch}/${request.slot.view}/${request.slot.index}`;
   const made = memory.get(name) as InclusionRequest | undefined;
   if (made) return made;
-  const draft = [...trackDrafts([], context).values()].find(
-    ({ header: { epoch, slot } }) =>
-      epoch === request.epoch && slot.view === request.slot.view && slot.index === request.slot.index,
-  );
-  const read = draft && decodeDraft(context, draft);
+  const read = draftOfRequest(request, context);
   if (!read) return null;
-  const { key, sketch, digest } = ownData(context).keyed(read.newView.sketchKey);
+  const { key, sketch, digest } = keyedData(context, read);
   const own = Array.from({ length: sketch.items.size }, (_, i) => sketch.items.table.bytes(i));
   const ids = new Set(own.map((item) => toHex(item.subarray(0, 8))));
   const claimed = read.table.rows
@@ -150,10 +144,12 @@ function addFalseClaims(request: InclusionRequest, context: AttackContext): Incl
     .map(({ id }) => concatBytes(id, random.bytes(16)));
   const items = own.concat(claimed);
   // A bank signs one commitment in an epoch, so its record count leaves room for all later claims.
-  const known = memory.get(`late/${request.epoch}`) as SignedCommitment | undefined;
+
   const unsigned = { ...request.commitment, records: own.length + MAX_LATE_CLAIMS };
-  const commitment = known ?? { ...unsigned, signature: sign(commitmentStatement(unsigned)) };
-  memory.set(`late/${request.epoch}`, commitment);
+  const commitment = remember(context, `late/${request.epoch}`, () => ({
+    ...unsigned,
+    signature: sign(commitmentStatement(unsigned)),
+  }));
   const { length } = decodeSymbols(request.symbols, MAX_SKETCH_SYMBOLS, null);
   const claim = {
     ...request,
@@ -245,16 +241,14 @@ export const feignedLack = defineAdversary({
     );
   },
   attack: (outgoing, context) => {
-    const { bank, sign, memory } = context;
+    const { bank } = context;
     const drafts = trackDrafts(outgoing, context);
     const value = decidedValue(context);
-    if (!value || memory.has('asked')) return outgoing;
-    memory.set('asked', true);
+    if (!value || count(context, 'asked') > 0) return outgoing;
     const { epoch } = bank.chain;
     const requests = [...drafts.values()].flatMap((draft) => {
       const ids = decodeDraft(context, draft)?.table.rows.map(({ id }) => id) ?? [];
-      const fetch = { epoch, value, ids };
-      return toOthers({ type: 'fetch', ...fetch, signature: sign(fetchStatement(fetch)) }, context);
+      return toOthers(signMessage({ type: 'fetch', epoch, value, ids }, context), context);
     });
     return [...outgoing, ...requests];
   },
@@ -277,10 +271,10 @@ export const greedyLeader = defineAdversary({
       random.pick([0, dataset.size, 4 * dataset.size + 4000]),
     );
     const request = { epoch, view, part: part + 1, estimate, surplus: 0 };
-    const signature = context.sign(sketchRequestStatement(request));
+
     return [
       ...kept,
-      { to: input.from, bytes: context.encode({ type: 'sketch-request', ...request, signature }) },
+      { to: input.from, bytes: context.signAndEncode({ type: 'sketch-request', ...request }) },
     ];
   },
 });

@@ -3,11 +3,7 @@
  * what the bank has signed.
  */
 
-import {
-  ballotStatement,
-  certifiedBallot,
-  type QuorumCertificate,
-} from '../../../consortium/consensus/certificate.js';
+import { certifiedBallot, type QuorumCertificate } from '../../../consortium/consensus/certificate.js';
 import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import { Dataset } from '../../../data/records/dataset.js';
@@ -21,13 +17,14 @@ import {
   defineAdversary,
 } from '../adversary.js';
 import {
+  alterMessages,
   concatEffects,
+  count,
   flipBit,
   honestBanks,
   isLeader,
   NO_CORE_EFFECTS,
-  rewriteMessages,
-  signAgain,
+  signMessage,
 } from '../toolkit/attack-steps.js';
 
 /**
@@ -36,13 +33,13 @@ import {
 function otherVersion(message: Message, context: AttackContext): Message | null {
   if (message.type === 'commitment') {
     const commitment = { ...message.commitment, dataRoot: flipBit(message.commitment.dataRoot) };
-    return signAgain({ ...message, commitment }, context);
+    return signMessage({ ...message, commitment }, context);
   }
-  if (message.type === 'vote') return signAgain({ ...message, value: flipBit(message.value) }, context);
-  if (message.type === 'result') return signAgain({ ...message, root: flipBit(message.root) }, context);
+  if (message.type === 'vote') return signMessage({ ...message, value: flipBit(message.value) }, context);
+  if (message.type === 'result') return signMessage({ ...message, root: flipBit(message.root) }, context);
   if (message.type === 'draft') {
     const header = { ...message.draft.header, commonRoot: flipBit(message.draft.header.commonRoot) };
-    return signAgain({ ...message, draft: { ...message.draft, header } }, context);
+    return signMessage({ ...message, draft: { ...message.draft, header } }, context);
   }
   return null;
 }
@@ -71,16 +68,9 @@ export const equivocate = defineAdversary({
  * so the double vote could otherwise go unseen.
  */
 function revealBothVotes(certificate: QuorumCertificate, context: AttackContext): AdversarialSend[] {
-  const { manifest, sign, encode } = context;
-  const ballot = certifiedBallot(certificate);
-  const vote: Message = {
-    type: 'vote',
-    ...ballot,
-    holdings: null,
-    signature: sign(ballotStatement(ballot, manifest.size)),
-  };
+  const vote = signMessage({ type: 'vote', ...certifiedBallot(certificate), holdings: null }, context);
   const to = honestBanks(context)[0] ?? -1;
-  return [vote, otherVersion(vote, context)!].map((message) => ({ to, bytes: encode(message) }));
+  return [vote, otherVersion(vote, context)!].map((message) => ({ to, bytes: context.encode(message) }));
 }
 
 export const doubleVote = defineAdversary({
@@ -111,10 +101,9 @@ export const confide = defineAdversary({
   name: 'confide',
   description: 'equivocates once in each epoch, and sends the evidence to only one bank',
   attack: (outgoing, context) => {
-    const { bank, received, memory, index, random, sign, encode } = context;
+    const { bank, received, index, random, sign, encode } = context;
     const { epoch } = bank.chain;
-    if (memory.get('confided') === epoch || received?.type !== 'certificate') return outgoing;
-    memory.set('confided', epoch);
+    if (received?.type !== 'certificate' || count(context, `confided/${epoch}`) > 0) return outgoing;
     const signRandomCommit = () => {
       const statement = {
         type: 'commit',
@@ -144,11 +133,10 @@ export const confide = defineAdversary({
 export const splitVote = defineAdversary({
   name: 'split-vote',
   description: 'sends the correct vote to the leader, and a vote for another value to all other banks',
-  attack: (outgoing, context) =>
-    rewriteMessages(outgoing, context, (message, to) => {
-      if (message.type !== 'vote' || to === leaderOf(context.bank.chain, message.slot.view)) return message;
-      return signAgain({ ...message, value: message.value.map((byte) => ~byte) }, context);
-    }),
+  attack: alterMessages('vote', (message, context, to) => {
+    if (to === leaderOf(context.bank.chain, message.slot.view)) return message;
+    return signMessage({ ...message, value: message.value.map((byte) => ~byte) }, context);
+  }),
 });
 
 /** The maximum number of inputs between two restarts of `amnesia`. */

@@ -8,9 +8,16 @@ import type { ConflictTable } from '../../../data/conflict/conflict.js';
 import { isSignedCommitment } from '../../../protocol/commitment/commitment.js';
 import type { Random } from '../../../protocol/local/random.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { type Adversary, defineAdversary } from '../adversary.js';
+import { defineAdversary } from '../adversary.js';
+import type { Attack } from '../toolkit/attack-steps.js';
 import { isLeader, rewriteMessages } from '../toolkit/attack-steps.js';
-import { decodeDraft, falsifyDraft, ownData, trackCommitments, withCommitments } from '../toolkit/drafts.js';
+import {
+  decodeDraft,
+  falsifyDraft,
+  keyedData,
+  trackCommitments,
+  withCommitments,
+} from '../toolkit/drafts.js';
 import { forgeDrafts } from '../toolkit/forged-leader.js';
 
 export const lyingLeader = defineAdversary({
@@ -41,7 +48,7 @@ type Abridgement = readonly [table: ConflictTable, ids: SortedIds];
  * receiver gets a false one, which it must neither trust nor let displace the true table.
  */
 const falsifyAbridgement =
-  (falsify: (truth: Abridgement, random: Random) => Abridgement): NonNullable<Adversary['attack']> =>
+  (falsify: (truth: Abridgement, random: Random) => Abridgement): Attack =>
   (outgoing, context) => {
     let isDeceived = false;
     return rewriteMessages(outgoing, context, (message, to) => {
@@ -51,7 +58,7 @@ const falsifyAbridgement =
       const { inputs } = read.draft.header;
       const abridge = ([table, ids]: Abridgement) =>
         abridgeTable(table, { position: inputs.indexOf(context.index), ids })(inputs.indexOf(to));
-      const truth = [read.table, ownData(context).keyed(read.newView.sketchKey).sortedIds] as const;
+      const truth = [read.table, keyedData(context, read).sortedIds] as const;
       const table = abridge(isDeceived ? truth : falsify(truth, context.random));
       isDeceived ||= !equalBytes(table, abridge(truth));
       return { ...message, draft: { ...message.draft, table } };

@@ -7,6 +7,7 @@ import { lastSlotIndex } from '../../../consortium/signing/slot.js';
 import { maxFragment } from '../../../protocol/slices/slice-header.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
+import { count, remember } from '../toolkit/attack-steps.js';
 
 /** The limit on extra messages, so that the simulation ends. */
 const MAX_FLOOD_MESSAGES = 300;
@@ -21,7 +22,6 @@ export const flood = defineAdversary({
   name: 'flood',
   description: 'sends every message many times, and adds oversized messages',
   attack: (outgoing, { memory, random, manifest, index }) => {
-    const spent = (memory.get('flood') as number | undefined) ?? 0;
     const more: AdversarialSend[] = [];
     for (const send of outgoing) for (let copy = random.int(8); copy > 0; copy--) more.push(send);
     const to = random.int(manifest.size);
@@ -32,9 +32,7 @@ export const flood = defineAdversary({
       bytes.fill(0xff, 1 + random.int(120), 130);
       more.push({ to, bytes });
     }
-    const sent = more.slice(0, MAX_FLOOD_MESSAGES - spent);
-    memory.set('flood', spent + sent.length);
-    return [...outgoing, ...sent];
+    return [...outgoing, ...withinBudget(more, MAX_FLOOD_MESSAGES, memory, 'flood')];
   },
 });
 
@@ -49,7 +47,7 @@ export const replay = defineAdversary({
   name: 'replay',
   description: 'follows the protocol, and replays old messages, its own and those of others, to random banks',
   attack: (outgoing, { bank, memory, random, manifest, index, input }) => {
-    const old = (memory.get('old') as Uint8Array[] | undefined) ?? [];
+    const old = remember<Uint8Array[]>({ memory }, 'old', () => []);
     if (input.type === 'message' && old.length < 256) old.push(input.bytes);
     const replays: AdversarialSend[] = [];
     if (old.length > 0)
@@ -58,12 +56,8 @@ export const replay = defineAdversary({
         if (to !== index) replays.push({ to, bytes: random.pick(old) });
       }
     if (old.length < 256) old.push(...outgoing.slice(0, 1).map((send) => send.bytes));
-    memory.set('old', old);
-    const counter = `replayed/${bank.chain.epoch}`;
-    const spent = (memory.get(counter) as number | undefined) ?? 0;
-    const sent = replays.slice(0, MAX_REPLAYS - spent);
-    memory.set(counter, spent + sent.length);
-    return [...outgoing, ...sent];
+
+    return [...outgoing, ...withinBudget(replays, MAX_REPLAYS, memory, `replayed/${bank.chain.epoch}`)];
   },
 });
 
@@ -85,10 +79,8 @@ function damaged(bytes: Uint8Array, { random }: AttackContext): Uint8Array {
 
 /** Returns random bytes after a type byte, cycling through all types. */
 function noise({ memory, random }: AttackContext): Uint8Array {
-  const turn = (memory.get('type') as number | undefined) ?? 0;
-  memory.set('type', turn + 1);
   const bytes = random.bytes(1 + random.int(300));
-  bytes[0] = turn % TYPE_BYTES;
+  bytes[0] = count({ memory }, 'type') % TYPE_BYTES;
   return bytes;
 }
 
@@ -96,8 +88,7 @@ export const badEncoding = defineAdversary({
   name: 'bad-encoding',
   description: 'sends malformed messages of every type in addition to its own, and sometimes instead of them',
   attack: (outgoing, context) => {
-    const { memory, random, manifest, index } = context;
-    const spent = (memory.get('malformed') as number | undefined) ?? 0;
+    const { random, manifest, index } = context;
     const receiver = (index + 1 + random.int(manifest.size - 1)) % manifest.size;
     const bad: AdversarialSend[] = [
       { to: receiver, bytes: noise(context) },
@@ -107,8 +98,7 @@ export const badEncoding = defineAdversary({
       if (random.chance(0.5)) bad.push({ ...send, bytes: damaged(send.bytes, context) });
       return !random.chance(0.1);
     });
-    memory.set('malformed', spent + bad.length);
-    return spent < MAX_MALFORMED ? [...kept, ...bad] : outgoing;
+    return count(context, 'malformed', bad.length) < MAX_MALFORMED ? [...kept, ...bad] : outgoing;
   },
 });
 
@@ -122,10 +112,9 @@ export const earlySlicesFlood = defineAdversary({
   name: 'early-slices-flood',
   description: 'sends slices of the maximum size for every slot of three views, before any draft exists',
   attack: (outgoing, context) => {
-    const { bank, received, memory, manifest, index, encode } = context;
+    const { bank, received, manifest, index, encode } = context;
     const { epoch } = bank.chain;
-    if (received?.type !== 'new-view' || memory.get('flooded') === epoch) return outgoing;
-    memory.set('flooded', epoch);
+    if (received?.type !== 'new-view' || count(context, `flooded/${epoch}`) > 0) return outgoing;
     const fragment = new Uint8Array(maxFragment(manifest.size));
     const more: AdversarialSend[] = [];
     for (let view = 0; view < FLOODED_VIEWS; view++)
@@ -149,3 +138,13 @@ export const earlySlicesFlood = defineAdversary({
     return [...outgoing, ...more];
   },
 });
+
+/** Returns as many of the sends as a budget still allows, and charges them to its counter. */
+function withinBudget(
+  sends: AdversarialSend[],
+  budget: number,
+  memory: Map<string, unknown>,
+  counter: string,
+) {
+  return sends.slice(0, Math.max(0, budget - count({ memory }, counter, sends.length)));
+}

@@ -4,13 +4,11 @@
 
 import { lastSlotIndex } from '../../../consortium/signing/slot.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
-import type { MessageOf, MessageType } from '../../../protocol/wire/messages.js';
-import { inclusionRequestStatement } from '../../../protocol/wire/statements.js';
+import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
-import { honestBanks, isLeader, remember } from '../toolkit/attack-steps.js';
+import { honestBanks, isLeader, remember, signMessage, withhold } from '../toolkit/attack-steps.js';
 import { decodeDraft, ownCommitment, ownData, signDraft } from '../toolkit/drafts.js';
 import { forgeDrafts } from '../toolkit/forged-leader.js';
-import { INCLUSION_MESSAGES } from './amplification.js';
 
 /** The types of message that a leader sends. */
 const LEADER_MESSAGES: ReadonlySet<MessageType> = new Set([
@@ -112,7 +110,7 @@ export const reticent = defineAdversary({
       if (message.type === 'vote') return message.electorate === null ? [send] : [];
       if (message.type !== 'acknowledgement') return [send];
       if (send.to !== confidant) return [];
-      return [{ ...send, after: random.int(2 * manifest.parameters.delta) }];
+      return [{ ...send, after: random.int(2 * manifest.delta) }];
     });
   },
 });
@@ -152,11 +150,8 @@ function inLastSlot(message: MessageOf<'draft'>, context: AttackContext): Messag
  * Returns an inclusion request by the leader against its own draft. A bank that alone acted on it would
  * refuse a draft that the others accept.
  */
-function ownInclusionRequest(
-  { draft }: MessageOf<'draft'>,
-  context: AttackContext,
-): MessageOf<'inclusion-request'> | null {
-  const { index, bank, sign } = context;
+function ownInclusionRequest({ draft }: MessageOf<'draft'>, context: AttackContext): Message | null {
+  const { index, bank } = context;
   const read = decodeDraft(context, draft);
   if (!draft.header.inputs.includes(index) || !read) return null;
   const { slot } = draft.header;
@@ -172,7 +167,7 @@ function ownInclusionRequest(
     ...context.protocol.recordsIn(own, read),
     symbols,
   };
-  return { type: 'inclusion-request', ...request, signature: sign(inclusionRequestStatement(request)) };
+  return signMessage({ type: 'inclusion-request', ...request }, context);
 }
 
 /** Sends a draft to the victim either before or after the other banks, possibly with extra messages. */
@@ -186,7 +181,7 @@ function deliverDraft(
   const { view, index } = message.draft.header.slot;
   const victimFirst = remember(context, `first/${view}.${index}`, () => random.chance(0.5));
   const first = (send.to === victim) === victimFirst;
-  const sends = [{ ...send, after: first ? 0 : random.int(MAX_DRAFT_DELAY * manifest.parameters.delta) }];
+  const sends = [{ ...send, after: first ? 0 : random.int(MAX_DRAFT_DELAY * manifest.delta) }];
   if (send.to !== victim) return sends;
   const asides = [
     random.chance(0.5) && inLastSlot(message, context),
@@ -248,8 +243,8 @@ export const silentAsker = defineAdversary({
   name: 'silent-asker',
   description:
     'forces a partial draft, asks every input for it again and again, and never requests inclusion',
-  attack: (outgoing, { input, received, decode, encode, manifest }) => {
-    const kept = outgoing.filter(({ bytes }) => !INCLUSION_MESSAGES.has(decode(bytes).type));
+  attack: (outgoing, { input, received, encode, manifest }) => {
+    const kept = withhold(outgoing, 'commitment', 'inclusion-request');
     if (received?.type !== 'omitted' || input.type !== 'message') return kept;
     const bytes = encode({ ...received, type: 'forward-request' });
     return [

@@ -19,16 +19,18 @@ import {
   symbolsDigest,
   tableRule,
 } from '../../../protocol/draft/draft.js';
-import { newViewStatement, saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
+import { saltVrfInput, seedVrfInput } from '../../../protocol/draft/new-view.js';
 import { ownOpening } from '../../../protocol/statistics/openings.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
 import { type AdversarialSend, type AttackContext, defineAdversary } from '../adversary.js';
 import {
+  alterMessages,
+  count,
   flipBit,
   isLeader,
   remember,
   rewriteMessages,
-  signAgain,
+  signMessage,
   toOthers,
 } from '../toolkit/attack-steps.js';
 import { decodeDraft, holdingsOf, ownData, withSignedCommitments, withTable } from '../toolkit/drafts.js';
@@ -60,18 +62,16 @@ function forgeVrfProof(proof: Uint8Array, { random, suite, secrets }: AttackCont
 export const forgeVrf = defineAdversary({
   name: 'forge-vrf',
   description: 'sends correctly signed new-view messages with forged VRF proofs',
-  attack: (outgoing, context) =>
-    rewriteMessages(outgoing, context, (message) => {
-      if (message.type !== 'new-view') return message;
-      const which = context.random.chance(0.5) ? 'proof' : 'saltProof';
-      // All receivers get the same forgery. Two versions would be equivocation, which is a different attack.
-      const proofs = remember(context, `new-view ${message.epoch}.${message.view}`, () => ({
-        proof: message.proof,
-        saltProof: message.saltProof,
-        [which]: forgeVrfProof(message[which], context),
-      }));
-      return signAgain({ ...message, ...proofs }, context);
-    }),
+  attack: alterMessages('new-view', (message, context) => {
+    const which = context.random.chance(0.5) ? 'proof' : 'saltProof';
+    // All receivers get the same forgery. Two versions would be equivocation, which is a different attack.
+    const proofs = remember(context, `new-view ${message.epoch}.${message.view}`, () => ({
+      proof: message.proof,
+      saltProof: message.saltProof,
+      [which]: forgeVrfProof(message[which], context),
+    }));
+    return signMessage({ ...message, ...proofs }, context);
+  }),
 });
 
 /** The tactics of `grind-schedule`. Each bank draws one. */
@@ -160,13 +160,13 @@ function forkHeader(header: DraftHeader, { index, random }: AttackContext): Draf
 
 /** Broadcasts a new-view message for a view that this bank does not lead. */
 function usurpView(view: number, context: AttackContext): AdversarialSend[] {
-  const { manifest, bank, suite, secrets, sign } = context;
+  const { manifest, bank, suite, secrets } = context;
   const { chain } = bank;
   const proof = suite.vrf.prove(secrets.vrf, seedVrfInput(manifest, chain, view));
   const saltProof = suite.vrf.prove(secrets.vrf, saltVrfInput(manifest, chain, view));
   const proofs = { seed: chain.seed, proof, saltProof };
   const newView = { epoch: chain.epoch, view, ...proofs, justification: null };
-  return toOthers({ type: 'new-view', ...newView, signature: sign(newViewStatement(newView)) }, context);
+  return toOthers(signMessage({ type: 'new-view', ...newView }, context), context);
 }
 
 export const forkSchedule = defineAdversary({
@@ -174,18 +174,17 @@ export const forkSchedule = defineAdversary({
   description:
     'as leader, drafts under a different leader schedule or chain; otherwise starts views that it does not lead',
   attack: (outgoing, context) => {
-    const { memory, received } = context;
+    const { received } = context;
     const sent = rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'draft') return message;
       const { epoch, slot } = message.draft.header;
       return remember(context, `draft ${epoch}.${slot.view}.${slot.index}`, () => {
         const header = forkHeader(message.draft.header, context);
-        return signAgain({ ...message, draft: { ...message.draft, header } }, context);
+        return signMessage({ ...message, draft: { ...message.draft, header } }, context);
       });
     });
     const view = received?.type === 'new-view' ? received.view : null;
-    if (view === null || isLeader(context, view) || memory.has(`usurped ${view}`)) return sent;
-    memory.set(`usurped ${view}`, true);
+    if (view === null || isLeader(context, view) || count(context, `usurped ${view}`) > 0) return sent;
     return [...sent, ...usurpView(view, context)];
   },
 });

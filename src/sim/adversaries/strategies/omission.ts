@@ -31,7 +31,7 @@ export const delay = defineAdversary({
   name: 'delay',
   description: 'delays every message by up to 4Δ',
   attack: (outgoing, { manifest, random }) =>
-    outgoing.map((send) => ({ ...send, after: random.int(4 * manifest.parameters.delta) })),
+    outgoing.map((send) => ({ ...send, after: random.int(4 * manifest.delta) })),
 });
 
 /**

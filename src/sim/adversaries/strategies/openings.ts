@@ -7,7 +7,8 @@ import { addAll, commit } from '../../../crypto/sharing/pedersen.js';
 import type { OpeningScalars } from '../../../protocol/commitment/commitment.js';
 import type { DraftProposal } from '../../../protocol/draft/draft.js';
 import type { Message } from '../../../protocol/wire/messages.js';
-import { type Adversary, type AttackContext, defineAdversary } from '../adversary.js';
+import { type AttackContext, defineAdversary } from '../adversary.js';
+import type { Attack } from '../toolkit/attack-steps.js';
 import { honestBanks, isLeader, remember, rewriteMessages, toOthers } from '../toolkit/attack-steps.js';
 import { withCommitments } from '../toolkit/drafts.js';
 import { type DraftForgery, forgeDrafts } from '../toolkit/forged-leader.js';
@@ -27,9 +28,7 @@ const victimOf = (context: AttackContext): number =>
 
 /** Creates an attack that alters the opening in the bank's commitments and inclusion requests. */
 const alterOpenings =
-  (
-    alter: (opening: OpeningScalars, context: AttackContext) => OpeningScalars,
-  ): NonNullable<Adversary['attack']> =>
+  (alter: (opening: OpeningScalars, context: AttackContext) => OpeningScalars): Attack =>
   (outgoing, context) =>
     rewriteMessages(outgoing, context, (message) => {
       if (message.type !== 'commitment' && message.type !== 'inclusion-request') return message;

@@ -21,6 +21,7 @@ import {
 } from '../../../protocol/oprf/messages.js';
 import { oprfBodyOf } from '../../network/message-reader.js';
 import { defineAdversary, type OprfAttack, type OprfAttackContext, type OprfSend } from '../adversary.js';
+import { alterMessages } from '../toolkit/attack-steps.js';
 import { honestServers, signRequest } from '../toolkit/oprf-requests.js';
 
 type Answer = Extract<OprfMessageBody, { type: 'answer' }>;
@@ -211,14 +212,12 @@ export const falseOprfElement = defineAdversary({
     }
     return outgoing;
   },
-  attack: (outgoing, { manifest, decode, encode, random }) =>
-    outgoing.map((send) => {
-      const message = manifest.oprf && decode(send.bytes);
-      if (message?.type !== 'records') return send;
-      const records = message.records.map((record) => {
-        const at = record.length - 1 - random.int(2 * OPRF_ELEMENT_LENGTH);
-        return record.with(at, record[at]! ^ 1);
-      });
-      return { ...send, bytes: encode({ ...message, records }) };
-    }),
+  attack: alterMessages('records', (message, { manifest, random }) => {
+    if (!manifest.oprf) return message;
+    const records = message.records.map((record) => {
+      const at = record.length - 1 - random.int(2 * OPRF_ELEMENT_LENGTH);
+      return record.with(at, record[at]! ^ 1);
+    });
+    return { ...message, records };
+  }),
 });

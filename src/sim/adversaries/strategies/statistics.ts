@@ -100,14 +100,13 @@ export const forgeProof = defineAdversary({
   records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
     const drafts = trackDrafts(outgoing, context);
-    const made = new Map<string, Uint8Array>();
-    return outgoing.map((send) => {
-      const message = context.decode(send.bytes);
-      if (message.type !== 'proof') return send;
+    const forged = new Map<string, Message>();
+    return rewriteMessages(outgoing, context, (message) => {
+      if (message.type !== 'proof') return message;
       const name = toHex(message.draft);
-      const read = drafts.has(name) && !made.has(name) && decodeDraft(context, drafts.get(name)!);
-      if (read) made.set(name, context.encode(forgeProofMessage(message, read, context)));
-      return { ...send, bytes: made.get(name) ?? send.bytes };
+      const read = drafts.has(name) && !forged.has(name) && decodeDraft(context, drafts.get(name)!);
+      if (read) forged.set(name, forgeProofMessage(message, read, context));
+      return forged.get(name) ?? message;
     });
   },
 });

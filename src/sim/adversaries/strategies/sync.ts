@@ -102,7 +102,7 @@ export const drip = defineAdversary({
       if (message.type === 'records') return [];
       if (message.type !== 'common-sketch' || received?.type !== 'common-sketch-request') return [send];
       const symbols = joinBytes(Array.from({ length: received.count }, () => INVALID_SYMBOL));
-      const after = DRIP_DELTAS * manifest.parameters.delta;
+      const after = DRIP_DELTAS * manifest.delta;
       return [{ to: send.to, bytes: encode({ ...message, listed: false, symbols }), after }];
     }),
 });

@@ -6,8 +6,8 @@ import { leaderOf } from '../../../consortium/manifest/chain.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { Effects } from '../../../protocol/wire/effects.js';
 import { messageTypeOf } from '../../../protocol/wire/message-codec.js';
-import type { Message, MessageType } from '../../../protocol/wire/messages.js';
-import type { AdversarialSend, AttackContext } from '../adversary.js';
+import type { Message, MessageOf, MessageType } from '../../../protocol/wire/messages.js';
+import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
 import { resigned } from '../protocol-message.js';
 
 /** Returns the indices of the honest banks. */
@@ -79,6 +79,29 @@ export const flipBit = (bytes: Uint8Array): Uint8Array => {
 /** Returns a valid scalar that differs from the given one. */
 export const otherScalar = (scalar: bigint): bigint => (scalar === 0n ? 1n : scalar - 1n);
 
-/** Returns a changed message with this bank's new signatures. Its type must be one that `resigned` supports. */
-export const signAgain = (message: Message, { manifest, sign }: AttackContext): Message =>
-  resigned(message, manifest.size, sign)!;
+type Unsigned<M> = M extends Message ? Omit<M, 'signature'> : never;
+
+/** Signs a new or changed message with this bank's keys. Its type must be one that {@link resigned} supports. */
+export const signMessage = (message: Unsigned<Message>, { manifest, sign }: AttackContext): Message =>
+  resigned(message as Message, manifest.size, sign)!;
+
+/** The hook that changes what a Byzantine bank sends. */
+export type Attack = NonNullable<Adversary['attack']>;
+
+/** Returns an attack that replaces each outgoing message of one type by the result of `alter`. */
+export const alterMessages =
+  <T extends MessageType>(
+    type: T,
+    alter: (message: MessageOf<T>, context: AttackContext, to: number) => Message,
+  ): Attack =>
+  (outgoing, context) =>
+    rewriteMessages(outgoing, context, (message, to) =>
+      message.type === type ? alter(message as MessageOf<T>, context, to) : message,
+    );
+
+/** Adds to a counter in the bank's memory, and returns its previous value. Counters start at zero. */
+export function count({ memory }: Pick<AttackContext, 'memory'>, key: string, amount = 1): number {
+  const before = (memory.get(key) as number | undefined) ?? 0;
+  memory.set(key, before + amount);
+  return before;
+}

@@ -2,6 +2,7 @@
  * Lets an attack replace the slices that its bank deals.
  */
 
+import { compareSlots } from '../../../consortium/signing/slot.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../data/maps.js';
 import type { OwnData } from '../../../protocol/commitment/own-data.js';
@@ -17,7 +18,8 @@ import {
 } from '../../../protocol/slices/slice-header.js';
 import { ownNamedRows } from '../../../protocol/statistics/rows.js';
 import type { MessageOf } from '../../../protocol/wire/messages.js';
-import type { Adversary, AttackContext } from '../adversary.js';
+import type { AttackContext } from '../adversary.js';
+import type { Attack } from './attack-steps.js';
 import { rewriteMessages } from './attack-steps.js';
 import { decodeDraft, trackDrafts } from './drafts.js';
 
@@ -32,7 +34,7 @@ function findDealtDraft(
 ): DecodedDraft | null {
   const { manifest, suite, index } = context;
   for (const draft of drafts) {
-    if (draft.header.slot.view !== slot.view || draft.header.slot.index !== slot.index) continue;
+    if (compareSlots(draft.header.slot, slot) !== 0) continue;
     const read = decodeDraft(context, draft);
     if (!read) continue;
     const statement = slicesStatement(context.protocol.headerOf(read, index, dispersal));
@@ -68,7 +70,7 @@ export function dealFrom(own: OwnData, read: DecodedDraft, context: AttackContex
  */
 export function replaceDealing(
   redeal: (read: DecodedDraft, context: AttackContext) => Dealing | ((receiver: number) => Dealing),
-): NonNullable<Adversary['attack']> {
+): Attack {
   return (outgoing, context) => {
     const { index, sign } = context;
     const drafts = trackDrafts(outgoing, context);

@@ -2,6 +2,7 @@
  * Functions with which an attack reads, alters and signs draft proposals.
  */
 
+import { compareSlots } from '../../../consortium/signing/slot.js';
 import { toHex } from '../../../crypto/encoding/bytes.js';
 import { decode } from '../../../crypto/encoding/encoding.js';
 import { claimsOf } from '../../../data/base/claims.js';
@@ -208,3 +209,18 @@ function falseHoldings(row: ConflictRow, random: Random): Holdings {
  */
 export const wholeDraft = (draft: DraftProposal, { bank }: Pick<AttackContext, 'bank'>): DraftProposal =>
   (isAbridged(draft.table) && bank.draft(draftDigest(draft.header))) || draft;
+
+/** Returns this bank's records under the sketch key of a draft's view. */
+export const keyedData = (context: AttackContext, { newView }: DecodedDraft) =>
+  ownData(context).keyed(newView.sketchKey);
+
+/** Decodes the tracked draft that an inclusion request objects to, if there is one. */
+export function draftOfRequest(
+  { epoch, slot }: Pick<DraftProposal['header'], 'epoch' | 'slot'>,
+  context: AttackContext,
+) {
+  const draft = [...trackDrafts([], context).values()].find(
+    ({ header }) => header.epoch === epoch && compareSlots(header.slot, slot) === 0,
+  );
+  return draft && decodeDraft(context, draft);
+}

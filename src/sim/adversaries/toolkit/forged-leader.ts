@@ -26,11 +26,13 @@ import {
   tableRule,
 } from '../../../protocol/draft/draft.js';
 import type { Message, MessageOf, SketchPart } from '../../../protocol/wire/messages.js';
-import type { AdversarialSend, Adversary, AttackContext } from '../adversary.js';
+import type { AdversarialSend, AttackContext } from '../adversary.js';
+import type { Attack } from './attack-steps.js';
 import { remember, rewriteMessages, toOthers } from './attack-steps.js';
 import {
   decodeDraft,
   holdingsOf,
+  keyedData,
   ownData,
   signDraft,
   trackCommitments,
@@ -135,7 +137,7 @@ function decodeSeenVersions(
 ): SeenVersions | null {
   const decoded = decodeDraft(context, draft);
   if (!decoded) return null;
-  const { sketch } = ownData(context).keyed(decoded.newView.sketchKey);
+  const { sketch } = keyedData(context, decoded);
   const seen = new Map<number, ReadonlyMap<string, Uint8Array>>();
   for (const [bank, parts] of sketches) {
     const decoder = new SketchDecoder(sketch);
@@ -223,7 +225,7 @@ export function leadWithForgery(
  * @param victimOf chooses a bank that does not receive the forged draft and is presented as non-attesting
  */
 export const forgeDrafts =
-  (forge: DraftForgery, victimOf?: (context: AttackContext) => number): NonNullable<Adversary['attack']> =>
+  (forge: DraftForgery, victimOf?: (context: AttackContext) => number): Attack =>
   (outgoing, context) => {
     const { received, input, index, accomplices } = context;
     const sent = leadWithForgery(forge, victimOf?.(context), outgoing, context);
@@ -233,7 +235,7 @@ export const forgeDrafts =
     const read = decodeDraft(context, draft);
     if (!read) return sent;
     // The core attests a correct column by itself, and a second vote would be evidence of equivocation.
-    const own = ownData(context).keyed(read.newView.sketchKey);
+    const own = keyedData(context, read);
     if (!checkColumn(read.table, place, (id) => own.holding(id))) return sent;
     return [...sent, { to: input.from, bytes: context.encode(blindAttestation(draft, context)) }];
   };
@@ -253,7 +255,7 @@ export function withHoldings(
   const { manifest, bank, random } = context;
   const read = decodeDraft(context, draft)!;
   const { inputs } = draft.header;
-  const own = ownData(context).keyed(read.newView.sketchKey);
+  const own = keyedData(context, read);
   let isChanged = false;
   const holdings = read.table.rows.map((row) => {
     const id = toHex(row.id);

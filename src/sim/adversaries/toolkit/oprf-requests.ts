@@ -1,5 +1,6 @@
 import type { OprfRequest } from '../../../protocol/oprf/messages.js';
 import type { OprfAttackContext, OprfSend } from '../adversary.js';
+import { count } from './attack-steps.js';
 
 /** Returns the indices of the honest banks. */
 export const honestServers = ({ manifest, shares }: OprfAttackContext): number[] =>
@@ -10,9 +11,8 @@ const FIRST_SEQUENCE = 2 ** 20;
 
 /** Signs a request for one random element. It is valid unless `given` overrides some of its fields. */
 export function signRequest(to: number, context: OprfAttackContext, given: Partial<OprfRequest>): OprfSend {
-  const { index, manifest, memory, group, random, sign } = context;
-  const sequence = ((memory.get('sequence') as number | undefined) ?? FIRST_SEQUENCE) + 1;
-  memory.set('sequence', sequence);
+  const { index, manifest, group, random, sign } = context;
+  const sequence = FIRST_SEQUENCE + 1 + count(context, 'sequence');
   const blinded = given.blinded ?? group.fromUniform(random.bytes(64));
   const { version } = manifest.oprf!;
   return {
