@@ -13,6 +13,7 @@ import {
   encode,
   fixed,
   list,
+  mapped,
   nullable,
   struct,
   text,
@@ -135,11 +136,11 @@ export const MAX_BANKS = 256;
 
 /** A nullable field on the wire whose absence is `undefined` in memory. */
 function optional<T>(item: Codec<T>): Codec<T | undefined> {
-  const codec = nullable(item);
-  return {
-    write: (writer, value) => codec.write(writer, value ?? null),
-    read: (reader) => codec.read(reader) ?? undefined,
-  };
+  return mapped(
+    nullable(item),
+    (value) => value ?? null,
+    (value) => value ?? undefined,
+  );
 }
 
 const DRY_RUN = 1;

@@ -8,7 +8,7 @@ import { labelProblem } from '../../data/schema/field-check.js';
 import { optionalSchemaCodec } from '../../data/schema/schema.js';
 import { MAX_DEALING_LENGTH } from '../dkg/messages.js';
 import { OFFER_LENGTH } from '../dkg/offer.js';
-import { header, hex, hexUpTo } from '../manifest/document-shapes.js';
+import { header, hex, hexUpTo, integerIn } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
 import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
 import { functionTermsFault, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
@@ -42,8 +42,6 @@ const id = v.pipe(
   v.string(),
   v.check((text) => signedNameProblem(text) === null, 'is not the name of a bank'),
 );
-const whole = (low: number, high: number) =>
-  v.pipe(v.number(), v.integer(), v.minValue(low), v.maxValue(high));
 
 const bank = {
   id,
@@ -61,23 +59,23 @@ const shapes = {
     ...header(SETUP_FORMATS.keys),
     ...bank,
     genesisNonce: hex(32),
-    allowance: v.optional(whole(1, MAX_ALLOWANCE)),
+    allowance: v.optional(integerIn(1, MAX_ALLOWANCE)),
   }),
   proposal: v.strictObject({
     ...header(SETUP_FORMATS.proposal),
     digest: hex(32),
-    protocol: whole(1, 2 ** 16 - 1),
+    protocol: integerIn(1, 2 ** 16 - 1),
     name: v.pipe(
       v.string(),
       v.check((text) => labelProblem(text, 256) === null, 'is not a name'),
     ),
-    faults: whole(0, MAX_BANKS),
+    faults: integerIn(0, MAX_BANKS),
     profile: v.picklist(PROFILES),
     parameters: v.strictObject({
-      delta: whole(1, 2 ** 32 - 1),
+      delta: integerIn(1, 2 ** 32 - 1),
       statistics: v.picklist(STATISTICS_MODES),
-      maxDifferences: whole(MIN_DIFFERENCES, 2 ** 32 - 1),
-      disclosureRateLimit: v.nullable(whole(0, 2 ** 32 - 1)),
+      maxDifferences: integerIn(MIN_DIFFERENCES, 2 ** 32 - 1),
+      disclosureRateLimit: v.nullable(integerIn(0, 2 ** 32 - 1)),
       reconcileFunction: v.optional(
         v.pipe(
           v.strictObject({ name: v.string(), version: v.number(), timeLimitMs: v.number() }),
@@ -89,14 +87,14 @@ const shapes = {
     roles: v.optional(rolesShape),
     oprf: v.optional(
       v.strictObject({
-        version: whole(1, 2 ** 32 - 1),
-        allowances: v.pipe(v.array(whole(1, MAX_ALLOWANCE)), v.maxLength(MAX_BANKS)),
+        version: integerIn(1, 2 ** 32 - 1),
+        allowances: v.pipe(v.array(integerIn(1, MAX_ALLOWANCE)), v.maxLength(MAX_BANKS)),
       }),
     ),
     proofs: v.optional(
       v.strictObject({
-        provingTime: whole(1, 2 ** 32 - 1),
-        maxRows: whole(1, MAX_PROVEN_ROWS),
+        provingTime: integerIn(1, 2 ** 32 - 1),
+        maxRows: integerIn(1, MAX_PROVEN_ROWS),
         circuit: hex(32),
         key: hex(1600),
         transcript: hex(32),

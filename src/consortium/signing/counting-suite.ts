@@ -10,33 +10,30 @@ export interface SignatureCounts {
 
 /** Wraps a suite so that it adds its signature operations to `work`. */
 export function countingSuite(suite: Suite, work: SignatureCounts): Suite {
-  const signed = <T>(result: T): T => {
-    work.signatures++;
-    return result;
-  };
-  const checked = <T>(result: T): T => {
-    work.verifications++;
-    return result;
-  };
+  const counted =
+    <Args extends unknown[], Result>(kind: keyof SignatureCounts, operation: (...args: Args) => Result) =>
+    (...args: Args) => {
+      work[kind]++;
+      return operation(...args);
+    };
   const { bls, vrf, identity } = suite;
   return {
     ...suite,
     bls: {
       ...bls,
-      sign: (secret, message) => signed(bls.sign(secret, message)),
-      verify: (key, message, signature) => checked(bls.verify(key, message, signature)),
-      fastAggregateVerify: (keys, message, signature) =>
-        checked(bls.fastAggregateVerify(keys, message, signature)),
-      aggregateVerify: (keys, messages, signature) => checked(bls.aggregateVerify(keys, messages, signature)),
+      sign: counted('signatures', bls.sign),
+      verify: counted('verifications', bls.verify),
+      fastAggregateVerify: counted('verifications', bls.fastAggregateVerify),
+      aggregateVerify: counted('verifications', bls.aggregateVerify),
     },
     vrf: {
       ...vrf,
-      prove: (secret, alpha) => signed(vrf.prove(secret, alpha)),
-      verify: (key, alpha, proof) => checked(vrf.verify(key, alpha, proof)),
+      prove: counted('signatures', vrf.prove),
+      verify: counted('verifications', vrf.verify),
     },
     identity: {
-      sign: (secret, message) => signed(identity.sign(secret, message)),
-      verify: (key, message, signature) => checked(identity.verify(key, message, signature)),
+      sign: counted('signatures', identity.sign),
+      verify: counted('verifications', identity.verify),
     },
   };
 }

@@ -7,14 +7,13 @@
 const KINDS = ['message', 'hello', 'ack', 'next'] as const;
 export type FrameKind = (typeof KINDS)[number];
 
+import { encode, varint } from '../../crypto/encoding/encoding.js';
+
 const MAX_HEADER_BYTES = 7;
 const EMPTY = new Uint8Array(0);
 
 export function frameHeader(kind: FrameKind, value: number): Uint8Array {
-  const bytes: number[] = [];
-  let rest = value * 4 + KINDS.indexOf(kind);
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push(128 + (rest % 128));
-  return Uint8Array.of(...bytes, rest);
+  return encode(varint, value * 4 + KINDS.indexOf(kind));
 }
 
 /** The frame that tells a bank that two of its processes are linking to the sender. */

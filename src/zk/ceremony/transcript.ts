@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { hexOf } from '../../consortium/manifest/document-shapes.js';
 import { MAX_BANKS } from '../../consortium/manifest/manifest.js';
 import { fromHex, toHex, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
@@ -32,30 +33,30 @@ export function refused(reason: string): never {
 
 /** The value of a beacon: 16 to 128 bytes. */
 export const BEACON = /^([0-9a-f]{2}){16,128}$/;
-const hex = (bytes: number) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`)));
+
 const text = v.pipe(v.string(), v.minLength(1), v.maxLength(500));
 /**
  * The SHA-256 digests of a step's file and of the contribution record in it. All later files of the phase
  * contain the same record.
  */
-const made = { file: hex(32), record: hex(32) };
+const made = { file: hexOf(32), record: hexOf(32) };
 
 const SHAPE = v.strictObject({
   format: v.literal('concordat-ceremony'),
   version: v.literal(1),
   practice: v.boolean(),
-  circuit: hex(32),
-  nonce: hex(32),
+  circuit: hexOf(32),
+  nonce: hexOf(32),
   beaconSource: text,
   banks: v.pipe(
-    v.array(v.strictObject({ id: text, identity: hex(32) })),
+    v.array(v.strictObject({ id: text, identity: hexOf(32) })),
     v.minLength(1),
     v.maxLength(MAX_BANKS),
   ),
   steps: v.pipe(
     v.array(
       v.union([
-        v.strictObject({ bank: text, ...made, signature: hex(64) }),
+        v.strictObject({ bank: text, ...made, signature: hexOf(64) }),
         v.strictObject({ beacon: v.pipe(v.string(), v.regex(BEACON)), ...made }),
       ]),
     ),
