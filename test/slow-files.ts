@@ -125,7 +125,6 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/reconcile-silent-faults.test.ts',
   'test/cli/width.test.ts',
   'test/crypto/arguments.test.ts',
-  'test/crypto/bls/batch.test.ts',
   'test/crypto/bls/bls-eth.test.ts',
   'test/crypto/bls/bls.test.ts',
   'test/crypto/bls/refusals-bls.test.ts',

@@ -66,7 +66,7 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     name: 'BLS batches with derived weights, certificates',
     files: ['src/crypto/bls/'],
     testedAgainst: 'single verification on both backends; properties',
-    tests: ['test/crypto/bls/batch.test.ts'],
+    tests: ['test/crypto/bls/possession.test.ts'],
   },
   {
     name: 'One set of accepted Ed25519 signatures over two verifiers; checks of public keys',

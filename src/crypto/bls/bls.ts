@@ -178,19 +178,4 @@ export interface Bls {
     messages: readonly Uint8Array[],
     signature: Uint8Array,
   ): boolean;
-
-  /**
-   * Verifies that each `signatures[i]` is the signature of `keys[i]` on `messages[i]`. Each term gets an
-   * unpredictable weight, so errors cannot cancel out as they can in an aggregate. Returns false for empty
-   * lists, lists of different lengths and malformed arguments. Never throws.
-   *
-   * With noble, a bad batch passes with a probability of about 2^-128; the weights are a hash of the batch,
-   * so an attacker gets one attempt per hash. With blst the probability is about 2^-63; it draws random
-   * 64-bit weights, which is the only randomness in this interface.
-   */
-  verifyBatch(
-    keys: readonly ProvenKey[],
-    messages: readonly Uint8Array[],
-    signatures: readonly Uint8Array[],
-  ): boolean;
 }

@@ -1,9 +1,8 @@
 import { expectAnyBytes } from '../encoding/bytes.js';
-import { ConcordatError } from '../encoding/error.js';
-import { type Bls, type BlsError, ProvenKey } from './bls.js';
+import { type Bls, ProvenKey } from './bls.js';
 import {
+  decodeSignatures,
   decodeSignature as decodeWithNoble,
-  distinctMessages,
   expectSecretKey,
   haveSameLength,
   provePossession,
@@ -11,7 +10,7 @@ import {
 import type { WeightedSum } from './possession.js';
 
 /** A curve point of blst that can be serialized. */
-export interface SerializablePoint {
+export interface BlstPoint {
   /** Serializes the point, in compressed form by default. */
   toBytes(compress?: boolean): Uint8Array;
 }
@@ -20,47 +19,35 @@ export interface SerializablePoint {
  * The part of `@chainsafe/blst` that is used. It is declared here so that type checking does not need that
  * optional package.
  */
-export interface BlstModule<
-  P extends SerializablePoint = SerializablePoint,
-  S extends SerializablePoint = SerializablePoint,
-> {
+export interface BlstModule {
   /** Secret keys: big-endian scalars, above zero and below the group order. */
   readonly SecretKey: {
     /** Decodes a secret key from 32 bytes. */
     fromBytes(bytes: Uint8Array): {
       /** Returns the public key, a point of G1. */
-      toPublicKey(): P;
+      toPublicKey(): BlstPoint;
       /** Returns the signature of a message, a point of G2. */
-      sign(message: Uint8Array): S;
+      sign(message: Uint8Array): BlstPoint;
     };
   };
   /** Public keys: points of G1. The checks for the curve, the subgroup and infinity need `validate`. */
   readonly PublicKey: {
     /** Decodes a public key from 48 bytes. */
-    fromBytes(bytes: Uint8Array, validate?: boolean): P;
+    fromBytes(bytes: Uint8Array, validate?: boolean): BlstPoint;
   };
   /** Signatures: points of G2. They are validated only on request. */
   readonly Signature: {
     /** Decodes a signature from 96 bytes. */
-    fromBytes(bytes: Uint8Array, validate?: boolean, checkInfinity?: boolean): S;
+    fromBytes(bytes: Uint8Array, validate?: boolean, checkInfinity?: boolean): BlstPoint;
   };
   /** Adds signatures. */
-  aggregateSignatures(signatures: S[], groupCheck?: boolean): S;
+  aggregateSignatures(signatures: BlstPoint[], groupCheck?: boolean): BlstPoint;
   /** The ciphersuite's Verify, with its domain separation tag for signatures. */
-  verify(message: Uint8Array, key: P, signature: S): boolean;
+  verify(message: Uint8Array, key: BlstPoint, signature: BlstPoint): boolean;
   /** The ciphersuite's FastAggregateVerify. */
-  fastAggregateVerify(message: Uint8Array, keys: P[], signature: S): boolean;
+  fastAggregateVerify(message: Uint8Array, keys: BlstPoint[], signature: BlstPoint): boolean;
   /** The ciphersuite's AggregateVerify. */
-  aggregateVerify(messages: Uint8Array[], keys: P[], signature: S): boolean;
-  /** Sums keys and compressed signatures with the same random weights. Throws on a malformed signature. */
-  aggregateWithRandomness(sets: { readonly pk: P; readonly sig: Uint8Array }[]): {
-    readonly pk: P;
-    readonly sig: S;
-  };
-  /** Verifies all sets at once, as one sum with random weights. */
-  verifyMultipleAggregateSignatures(
-    sets: { readonly msg: Uint8Array; readonly pk: P; readonly sig: S }[],
-  ): boolean;
+  aggregateVerify(messages: Uint8Array[], keys: BlstPoint[], signature: BlstPoint): boolean;
 }
 
 /**
@@ -74,12 +61,10 @@ export interface BlstModule<
  * each point once, when it decodes it.
  * @param blst the module `@chainsafe/blst`
  */
-export function blstBls<P extends SerializablePoint, S extends SerializablePoint>(
-  blst: BlstModule<P, S>,
-): Bls {
-  const points = new WeakMap<ProvenKey, P>();
+export function blstBls(blst: BlstModule): Bls {
+  const points = new WeakMap<ProvenKey, BlstPoint>();
 
-  const pointOf = (key: ProvenKey): P => {
+  const pointOf = (key: ProvenKey): BlstPoint => {
     if (!ProvenKey.is(key)) throw new TypeError('not a ProvenKey');
     let point = points.get(key);
     if (point === undefined) {
@@ -90,20 +75,16 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
   };
 
   // Check the length first, because blst would also accept the uncompressed form of 192 bytes.
-  const decodeSignature = (signature: Uint8Array): S => {
+  const decodeSignature = (signature: Uint8Array): BlstPoint => {
     if (signature.length !== 96) throw new RangeError('a signature is 96 bytes');
     return blst.Signature.fromBytes(signature, true, true);
   };
 
   // blst multiplies only by weights that it keeps secret, so this doubles and adds, for all signatures at once.
   const weightedSum: WeightedSum = (signatures, weights) => {
-    let decoded: S[];
-    try {
-      decoded = signatures.map(decodeSignature);
-    } catch {
-      return null;
-    }
-    let total: S | undefined;
+    const decoded = unlessThrown(() => signatures.map(decodeSignature));
+    if (!decoded) return null;
+    let total: BlstPoint | undefined;
     for (let bit = 1n << 127n; bit > 0n; bit >>= 1n) {
       const terms = decoded.filter((_, i) => (weights[i]! & bit) !== 0n);
       if (total) terms.push(total, total);
@@ -132,19 +113,9 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
       holds(() => blst.verify(message, pointOf(key), decodeSignature(signature))),
 
     aggregate(signatures) {
-      if (!Array.isArray(signatures) || signatures.length === 0)
-        throw new ConcordatError<BlsError>({ code: 'BLS_AGGREGATE_EMPTY' }, 'no signatures to aggregate');
-      // `Array.from` here and below, because `map` skips the holes of a sparse array.
-      const decoded = Array.from(signatures as readonly Uint8Array[], (signature, index) => {
-        try {
-          return decodeSignature(signature);
-        } catch {
-          throw new ConcordatError<BlsError>(
-            { code: 'BLS_SIGNATURE_INVALID', index },
-            `signatures[${index}] is not a point of the subgroup`,
-          );
-        }
-      });
+      const decoded = decodeSignatures(signatures, (signature) =>
+        unlessThrown(() => decodeSignature(signature)),
+      );
       return blst.aggregateSignatures(decoded).toBytes(true);
     },
 
@@ -161,30 +132,17 @@ export function blstBls<P extends SerializablePoint, S extends SerializablePoint
         blst.aggregateVerify([...messages], Array.from(keys, pointOf), decodeSignature(signature)),
       );
     },
-
-    verifyBatch(keys, messages, signatures) {
-      if (!haveSameLength(keys, messages, signatures)) return false;
-      const distinct = distinctMessages(messages);
-      // Check the lengths here too, because `aggregateWithRandomness` decodes the signatures itself.
-      if (distinct === null || Array.from(signatures).some((each) => each?.length !== 96)) return false;
-      return holds(() => {
-        const sets = distinct.map(({ message, indices }) => ({
-          msg: message,
-          ...blst.aggregateWithRandomness(
-            indices.map((index) => ({ pk: pointOf(keys[index]!), sig: signatures[index]! })),
-          ),
-        }));
-        return blst.verifyMultipleAggregateSignatures(sets);
-      });
-    },
   };
 }
 
 /** Runs a verification. Malformed input makes blst throw, which counts as a failed verification. */
-function holds(verify: () => boolean): boolean {
+const holds = (verify: () => boolean): boolean => unlessThrown(verify) ?? false;
+
+/** Returns the result of a call to blst, or null if the call throws, as it does for malformed input. */
+export function unlessThrown<T>(call: () => T): T | null {
   try {
-    return verify();
+    return call();
   } catch {
-    return false;
+    return null;
   }
 }

@@ -1,10 +1,10 @@
 // Quorum certificates: an aggregate BLS signature on one message, with the set of its signers.
-import { expectList, expectObject } from '../encoding/argument.js';
+import { expectObject } from '../encoding/argument.js';
 import { areAscending, bitmapCodec } from '../encoding/bitmap.js';
 import { toHex } from '../encoding/bytes.js';
 import { type Codec, encodingError, fixed, u16 } from '../encoding/encoding.js';
 import { ConcordatError } from '../encoding/error.js';
-import { bisect } from './batch.js';
+
 import { type Bls, type BlsError, ProvenKey } from './bls.js';
 
 /** A compact proof that several parties signed one message: their aggregate signature and their indices. */
@@ -66,7 +66,6 @@ const isReached = (threshold: number, count: number): boolean =>
  *
  * It does not prove that each signer's individual signature was valid: colluding signers can submit errors
  * that cancel out. The aggregate proves only that they jointly endorse the message.
- * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` if `bls` is not a backend, and nothing else.
  */
 export function verifyCertificate(
   bls: Bls,
@@ -80,11 +79,7 @@ export function verifyCertificate(
   if (!isReached(threshold, signers.length)) return false;
   const signing = signers.map((signer) => keys[signer] as ProvenKey);
   if (!signing.every(ProvenKey.is) || new Set(signing.map(hexOf)).size < signing.length) return false;
-  return expectObject(bls, 'bls', 'fastAggregateVerify').fastAggregateVerify(
-    signing,
-    message,
-    certificate.signature,
-  );
+  return bls.fastAggregateVerify(signing, message, certificate.signature);
 }
 
 /**
@@ -93,7 +88,7 @@ export function verifyCertificate(
  * Finding k bad signatures among m takes at most 2k·log₂(m/k) + 2k aggregate checks, including the final one.
  *
  * A signature counts as bad only if it makes a sum invalid. Colluding signers can submit errors that cancel
- * out; the sum is then valid and nobody is reported. Use `findInvalid` to check signatures individually.
+ * out; the sum is then valid and nobody is reported. Use {@link Bls.verify} to check signatures individually.
  */
 export class SignatureCollector {
   readonly #signatures = new Map<number, Uint8Array>();
@@ -104,16 +99,12 @@ export class SignatureCollector {
    * Creates an empty collector.
    * @param keys the keys of all possible signers; a signer is an index into this list
    * @param message the message that they sign
-   * @throws `ArgumentError` `ARGUMENT_WRONG_TYPE` if `bls` is not a backend or `keys` is not an array.
    */
   constructor(
     private readonly bls: Bls,
     private readonly keys: readonly ProvenKey[],
     private readonly message: Uint8Array,
-  ) {
-    expectObject(bls, 'bls', 'aggregate', 'fastAggregateVerify');
-    expectList(keys, 'keys');
-  }
+  ) {}
 
   /**
    * Adds a signature without verifying it. Only the first signature of each signer counts, even if it turns
@@ -177,4 +168,20 @@ export class SignatureCollector {
     const keys = signers.map((signer) => this.keys[signer]!);
     return this.bls.fastAggregateVerify(keys, this.message, sum) ? sum : null;
   }
+}
+
+/**
+ * Finds the elements that make a group check fail, by bisection. `holds` checks a part of the group. The
+ * caller already knows that the whole group fails, so that check is not repeated.
+ *
+ * If a group fails and its first half passes, its second half must fail and is not checked either. Finding k
+ * bad elements among m takes at most 2k·log₂(m/k) + 2k − 2 checks.
+ */
+export function bisect<T>(group: readonly T[], holds: (part: readonly T[]) => boolean): T[] {
+  if (group.length <= 1) return [...group];
+  const middle = group.length >> 1;
+  const left = group.slice(0, middle);
+  const right = group.slice(middle);
+  if (holds(left)) return bisect(right, holds);
+  return [...bisect(left, holds), ...(holds(right) ? [] : bisect(right, holds))];
 }

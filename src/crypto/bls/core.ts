@@ -3,7 +3,7 @@
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectAnyBytes, toHex, uint64 } from '../encoding/bytes.js';
+import { expectAnyBytes, uint64 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 
@@ -166,36 +166,29 @@ export function provePossession(secretKey: Uint8Array, publicKey = publicKeyOf(s
   return coreSign(secretKey, publicKey, POSSESSION_DST);
 }
 
-/** A message and the indices at which it occurs in a list. */
-export interface DistinctMessage {
-  readonly message: Uint8Array;
-  readonly indices: number[];
-}
+/** Returns whether both arguments are arrays of the same length, which is not zero. */
+export const haveSameLength = (a: unknown, b: unknown): boolean =>
+  Array.isArray(a) && Array.isArray(b) && a.length > 0 && a.length === b.length;
 
 /**
- * Groups equal messages, since each distinct message costs a pairing. Returns null if one is not a
- * Uint8Array.
+ * Decodes the signatures to aggregate with a backend's `decode`, which returns null for an invalid one.
+ * @throws {@link BlsError} `BLS_AGGREGATE_EMPTY` or `BLS_SIGNATURE_INVALID`.
  */
-export function distinctMessages(messages: readonly Uint8Array[]): DistinctMessage[] | null {
-  const distinct = new Map<string, DistinctMessage>();
-  for (const [index, message] of messages.entries()) {
-    if (!(message instanceof Uint8Array)) return null;
-    const id = toHex(message);
-    const known = distinct.get(id);
-    if (known) known.indices.push(index);
-    else distinct.set(id, { message, indices: [index] });
-  }
-  return [...distinct.values()];
-}
-
-/** Whether all arguments are non-empty arrays of the same length. */
-export function haveSameLength(...lists: readonly unknown[]): boolean {
-  const [first] = lists;
-  return (
-    Array.isArray(first) &&
-    first.length > 0 &&
-    lists.every((list) => Array.isArray(list) && list.length === first.length)
-  );
+export function decodeSignatures<Point>(
+  signatures: readonly Uint8Array[],
+  decode: (signature: Uint8Array) => Point | null,
+): Point[] {
+  if (!Array.isArray(signatures) || signatures.length === 0)
+    throw new ConcordatError<BlsError>({ code: 'BLS_AGGREGATE_EMPTY' }, 'no signatures to aggregate');
+  // `map` would skip the holes of a sparse array.
+  return Array.from(signatures, (signature, index) => {
+    const point = decode(signature);
+    if (point !== null) return point;
+    throw new ConcordatError<BlsError>(
+      { code: 'BLS_SIGNATURE_INVALID', index },
+      `signatures[${index}] is not a point of the subgroup`,
+    );
+  });
 }
 
 /**
@@ -203,13 +196,9 @@ export function haveSameLength(...lists: readonly unknown[]): boolean {
  * Bellare, Garay and Rabin (1998), made deterministic with the Fiat-Shamir heuristic. A weight is from 1
  * to 2^128 − 1, because zero would omit its term.
  */
-export function batchWeights(
-  keys: readonly Uint8Array[],
-  messages: readonly Uint8Array[],
-  signatures: readonly Uint8Array[],
-): bigint[] {
+export function batchWeights(keys: readonly Uint8Array[], signatures: readonly Uint8Array[]): bigint[] {
   const seed = keys.reduce<Uint8Array>(
-    (chained, key, i) => hash('batch', chained, key, messages[i]!, signatures[i]!),
+    (chained, key, i) => hash('batch', chained, key, signatures[i]!),
     new Uint8Array(),
   );
   return keys.map((_, i) => bytesToNumberBE(hash('batch', seed, uint64(i)).subarray(0, 16)) || 1n);

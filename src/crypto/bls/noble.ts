@@ -1,21 +1,18 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
-import { ConcordatError } from '../encoding/error.js';
-import { type Bls, type BlsError, ProvenKey } from './bls.js';
+import { fromHex, toHex } from '../encoding/bytes.js';
+import { type Bls, ProvenKey } from './bls.js';
 import {
-  batchWeights,
   coreSign,
   coreVerify,
-  type DistinctMessage,
   decodePublicKey,
   decodeSignature,
-  distinctMessages,
+  decodeSignatures,
   hashToPoint,
   haveSameLength,
   type PublicPoint,
   provePossession,
   publicKeyOf,
   SIGNATURE_DST,
-  type SignaturePoint,
 } from './core.js';
 import type { WeightedSum } from './possession.js';
 
@@ -45,25 +42,6 @@ function pointsOf(keys: readonly ProvenKey[]): PublicPoint[] | null {
 
 const sum = (keys: readonly PublicPoint[]): PublicPoint =>
   keys.reduce((total, key) => total.add(key), G1.ZERO);
-
-/**
- * Checks that the product of e(keys[i], H(message i)) equals e(G, signature). It takes one pairing per
- * distinct message, since e(k₁, H(m))·e(k₂, H(m)) = e(k₁ + k₂, H(m)).
- */
-function pairingHolds(
-  keys: readonly PublicPoint[],
-  distinct: readonly DistinctMessage[],
-  signature: SignaturePoint,
-): boolean {
-  // Pairs with a point at infinity are dropped below: they contribute the factor one, and noble would throw
-  // on them. They arise if keys of one owner cancel out, or if forged signatures in a batch do.
-  const pairs = [{ g1: G1.BASE.negate(), g2: signature }];
-  for (const { message, indices } of distinct) {
-    const key = sum(indices.map((index) => keys[index]!));
-    pairs.push({ g1: key, g2: hashToPoint(message, SIGNATURE_DST) });
-  }
-  return Fp12.eql(bls12_381.pairingBatch(pairs.filter(({ g1, g2 }) => !g1.is0() && !g2.is0())), Fp12.ONE);
-}
 
 const weightedSum: WeightedSum = (signatures, weights) => {
   let total = G2.ZERO;
@@ -95,18 +73,7 @@ export const nobleBls: Bls = {
   verify: (key, message, signature) => nobleBls.fastAggregateVerify([key], message, signature),
 
   aggregate(signatures) {
-    if (!Array.isArray(signatures) || signatures.length === 0)
-      throw new ConcordatError<BlsError>({ code: 'BLS_AGGREGATE_EMPTY' }, 'no signatures to aggregate');
-    let total = G2.ZERO;
-    for (const [index, signature] of signatures.entries()) {
-      const point = decodeSignature(signature);
-      if (point === null)
-        throw new ConcordatError<BlsError>(
-          { code: 'BLS_SIGNATURE_INVALID', index },
-          `signatures[${index}] is not a point of the subgroup`,
-        );
-      total = total.add(point);
-    }
+    const total = decodeSignatures(signatures, decodeSignature).reduce((sum, point) => sum.add(point));
     // noble can encode infinity only as its constant `ZERO`, and not in other projective coordinates.
     return (total.is0() ? G2.ZERO : total).toBytes();
   },
@@ -120,29 +87,19 @@ export const nobleBls: Bls = {
   aggregateVerify(keys, messages, signature) {
     if (!haveSameLength(keys, messages)) return false;
     const found = pointsOf(keys);
-    const distinct = distinctMessages(messages);
     const point = decodeSignature(signature);
-    return found !== null && distinct !== null && point !== null && pairingHolds(found, distinct, point);
-  },
-
-  verifyBatch(keys, messages, signatures) {
-    if (!haveSameLength(keys, messages, signatures)) return false;
-    const found = pointsOf(keys);
-    const distinct = distinctMessages(messages);
-    const points = Array.from(signatures, decodeSignature);
-    if (found === null || distinct === null || points.includes(null)) return false;
-    const weights = batchWeights(
-      keys.map((key) => key.bytes),
-      messages,
-      signatures,
-    );
-    return pairingHolds(
-      found.map((key, i) => key.multiplyUnsafe(weights[i]!)),
-      distinct,
-      points.reduce<SignaturePoint>(
-        (total, point, i) => total.add(point!.multiplyUnsafe(weights[i]!)),
-        G2.ZERO,
-      ),
-    );
+    if (found === null || point === null) return false;
+    // The keys that signed the same message are added up, so that each message costs one pairing.
+    const signers = new Map<string, PublicPoint>();
+    for (const [i, message] of messages.entries()) {
+      if (!(message instanceof Uint8Array)) return false;
+      const hex = toHex(message);
+      signers.set(hex, found[i]!.add(signers.get(hex) ?? G1.ZERO));
+    }
+    const pairs = [{ g1: G1.BASE.negate(), g2: point }];
+    // A pairing with infinity is one, but noble refuses to compute it.
+    for (const [hex, key] of signers)
+      if (!key.is0()) pairs.push({ g1: key, g2: hashToPoint(fromHex(hex), SIGNATURE_DST) });
+    return Fp12.eql(bls12_381.pairingBatch(pairs), Fp12.ONE);
   },
 };

@@ -42,7 +42,7 @@ export function provenInBatch(batch: readonly KeyWithProof[], weightedSum: Weigh
   if (points === null || !proofs.every((proof) => proof instanceof Uint8Array)) return null;
   const keys = points.map((point) => point.toBytes());
   // A proof of possession is a signature whose message is the key itself.
-  const weights = batchWeights(keys, keys, proofs);
+  const weights = batchWeights(keys, proofs);
   const sum = weightedSum(proofs, weights);
   if (sum === null) return null;
   const pairs = points.map(

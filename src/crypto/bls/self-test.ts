@@ -1,5 +1,6 @@
 import { equalBytes, fromHex } from '../encoding/bytes.js';
-import type { BlstModule, SerializablePoint } from './blst.js';
+import type { BlstModule } from './blst.js';
+import { unlessThrown } from './blst.js';
 
 /** A signing case from Ethereum's consensus specification, which uses the same ciphersuite. */
 export const KNOWN_ANSWER = {
@@ -15,8 +16,6 @@ export const KNOWN_ANSWER = {
 } as const;
 const { secret: SECRET, message: MESSAGE, key: KEY, signature: SIGNATURE } = KNOWN_ANSWER;
 const OTHER_MESSAGE = new Uint8Array(32).fill(0x56);
-/** Negates a compressed point by flipping its sign bit. */
-const negated = (signature: Uint8Array): Uint8Array => signature.with(0, signature[0]! ^ 0x20);
 
 const INFINITE_KEY = new Uint8Array(48).with(0, 0xc0);
 const INFINITE_SIGNATURE = new Uint8Array(96).with(0, 0xc0);
@@ -25,21 +24,12 @@ const KEY_OUTSIDE_SUBGROUP = new Uint8Array(48).with(0, 0x80);
 /** A point with x = 2 on the curve of G2, which is outside the subgroup. */
 const SIGNATURE_OUTSIDE_SUBGROUP = new Uint8Array(96).with(0, 0xa0).with(95, 2);
 
-const throws = (decode: () => unknown): boolean => {
-  try {
-    decode();
-    return false;
-  } catch {
-    return true;
-  }
-};
+const throws = (decode: () => object): boolean => unlessThrown(decode) === null;
 
 /**
  * Returns the checks by name. Each verifier also gets a negative case, so one that accepts everything fails.
  */
-function selfTestChecks<P extends SerializablePoint, S extends SerializablePoint>(
-  blst: BlstModule<P, S>,
-): Record<string, () => boolean> {
+function selfTestChecks(blst: BlstModule): Record<string, () => boolean> {
   const key = () => blst.PublicKey.fromBytes(KEY, true);
   const signature = () => blst.Signature.fromBytes(SIGNATURE, true, true);
   const twice = () => blst.aggregateSignatures([signature(), signature()]);
@@ -65,37 +55,6 @@ function selfTestChecks<P extends SerializablePoint, S extends SerializablePoint
     aggregateVerify: () =>
       only((message) => blst.aggregateVerify([MESSAGE, message], keys(), twice())) &&
       !blst.aggregateVerify([MESSAGE, MESSAGE], keys(), signature()),
-    verifyBatch: () => {
-      const sums = (sig: Uint8Array) =>
-        blst.aggregateWithRandomness([key(), key()].map((pk) => ({ pk, sig })));
-      return (
-        only((msg) => blst.verifyMultipleAggregateSignatures([{ msg, ...sums(SIGNATURE) }])) &&
-        [INFINITE_SIGNATURE, SIGNATURE_OUTSIDE_SUBGROUP].every((bytes) => throws(() => sums(bytes)))
-      );
-    },
-    // Tests errors that cancel out in an unweighted sum, both within one message and across two. A correct
-    // library accepts them with a probability of about 2^-63.
-    'the weights of verifyBatch': () => {
-      const point = (bytes: Uint8Array) => blst.Signature.fromBytes(bytes, true, true);
-      const other = blst.SecretKey.fromBytes(SECRET).sign(OTHER_MESSAGE).toBytes(true);
-      const error = twice().toBytes(true);
-      const off = (sig: Uint8Array, by: Uint8Array) =>
-        blst.aggregateSignatures([point(sig), point(by)]).toBytes(true);
-      const onOne = (...signatures: Uint8Array[]) => {
-        const weighted = blst.aggregateWithRandomness(signatures.map((sig) => ({ pk: key(), sig })));
-        return blst.verifyMultipleAggregateSignatures([{ msg: MESSAGE, ...weighted }]);
-      };
-      const onTwo = (first: Uint8Array, second: Uint8Array) =>
-        blst.verifyMultipleAggregateSignatures([
-          { msg: MESSAGE, pk: key(), sig: point(first) },
-          { msg: OTHER_MESSAGE, pk: key(), sig: point(second) },
-        ]);
-      return (
-        onTwo(SIGNATURE, other) &&
-        !onOne(off(SIGNATURE, error), off(SIGNATURE, negated(error))) &&
-        !onTwo(off(SIGNATURE, error), off(other, negated(error)))
-      );
-    },
   };
 }
 
@@ -105,15 +64,8 @@ function selfTestChecks<P extends SerializablePoint, S extends SerializablePoint
  * one.
  * @returns the name of the first failed check, or null
  */
-export function failedSelfTest<P extends SerializablePoint, S extends SerializablePoint>(
-  blst: BlstModule<P, S>,
-): string | null {
-  for (const [name, passes] of Object.entries(selfTestChecks(blst))) {
-    try {
-      if (!passes()) return name;
-    } catch {
-      return name; // It threw on valid input, or lacks a function.
-    }
-  }
+export function failedSelfTest(blst: BlstModule): string | null {
+  // A check throws if the module refuses valid input, or lacks a function.
+  for (const [name, passes] of Object.entries(selfTestChecks(blst))) if (!unlessThrown(passes)) return name;
   return null;
 }

@@ -24,16 +24,14 @@ export interface Codec<T> {
 /** The value type of a codec for objects, so that the codec is the only place that lists their members. */
 export type Decoded<C> = C extends Codec<infer T> ? Readonly<T> : never;
 
-const expectCodec = <C>(codec: Codec<C>, argument: string): Codec<C> =>
-  typeof codec === 'object' && typeof codec?.write === 'function' && typeof codec.read === 'function'
-    ? codec
-    : expectObject(codec, argument, 'write', 'read');
-
 /** Returns `limit` if it is a non-negative integer. NaN or a non-number would disable the limit. */
 const expectLimit = (limit: number, what: string): number =>
   Number.isSafeInteger(limit) && limit >= 0
     ? limit
     : encodingError({ code: 'ENCODING_OUT_OF_RANGE', what: `limit of ${String(what)}` });
+
+const withinLimit = (got: number, limit: number, what: string): number =>
+  got > limit ? encodingError({ code: 'ENCODING_TOO_LARGE', what, limit, got }) : got;
 
 /**
  * Encodes a value in its canonical form.
@@ -43,7 +41,7 @@ const expectLimit = (limit: number, what: string): number =>
 export function encode<T>(codec: Codec<T>, value: T): Uint8Array {
   const writer = pooledWriter ?? new Writer();
   pooledWriter = null;
-  expectCodec(codec, 'codec').write(writer, value);
+  codec.write(writer, value);
   const encoded = writer.finish();
   if (encoded.length <= MAX_POOLED_LENGTH) {
     writer.erase();
@@ -63,7 +61,7 @@ const MAX_POOLED_LENGTH = 1 << 16;
  */
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
   const reader = new Reader(bytes);
-  const value = expectCodec(codec, 'codec').read(reader);
+  const value = codec.read(reader);
   reader.finish();
   return value;
 }
@@ -140,14 +138,13 @@ export function fixed(length: number, what = 'bytes'): Codec<Uint8Array> {
  */
 export function bytes(limit: number, what = 'bytes'): Codec<Uint8Array> {
   expectLimit(limit, what);
-  const checked = (got: number): number =>
-    got > limit ? encodingError({ code: 'ENCODING_TOO_LARGE', what, limit, got }) : got;
+
   return {
     write: (writer, value) => {
-      varint.write(writer, checked(expectAnyBytes(value, what).length));
+      varint.write(writer, withinLimit(expectAnyBytes(value, what).length, limit, what));
       writer.bytes(value);
     },
-    read: (reader) => reader.bytes(checked(varint.read(reader)), what),
+    read: (reader) => reader.bytes(withinLimit(varint.read(reader), limit, what), what),
   };
 }
 
@@ -162,8 +159,7 @@ export function text(limit: number, what = 'text'): Codec<string> {
     write: (writer, value) => writer.text(value, limit, what),
     read: (reader) => {
       const offset = reader.offset;
-      const got = varint.read(reader);
-      if (got > limit) encodingError({ code: 'ENCODING_TOO_LARGE', what, limit, got });
+      const got = withinLimit(varint.read(reader), limit, what);
       return reader.text(got, what) ?? encodingError({ code: 'ENCODING_NOT_CANONICAL', what, offset });
     },
   };
@@ -172,20 +168,18 @@ export function text(limit: number, what = 'text'): Codec<string> {
 /**
  * Returns a codec for at most `limit` items, prefixed with their count as a varint. Decoding checks the count
  * against the remaining bytes before it allocates.
- * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid limit, or `ArgumentError`.
+ * @throws {@link EncodingError} `ENCODING_OUT_OF_RANGE` for an invalid limit.
  */
 export function list<T>(item: Codec<T>, limit: number, what = 'list'): Codec<T[]> {
-  expectCodec(item, 'item');
   expectLimit(limit, what);
-  const checked = (got: number): number =>
-    got > limit ? encodingError({ code: 'ENCODING_TOO_LARGE', what, limit, got }) : got;
+
   return {
     write: (writer, values) => {
-      varint.write(writer, checked(expectList(values, what).length));
+      varint.write(writer, withinLimit(expectList(values, what).length, limit, what));
       for (const value of values) item.write(writer, value);
     },
     read: (reader) => {
-      const count = checked(varint.read(reader));
+      const count = withinLimit(varint.read(reader), limit, what);
       if (count > reader.left) encodingError({ code: 'ENCODING_TRUNCATED', what, offset: reader.offset });
       const values: T[] = [];
       for (let i = 0; i < count; i++) values.push(item.read(reader));
@@ -196,10 +190,8 @@ export function list<T>(item: Codec<T>, limit: number, what = 'list'): Codec<T[]
 
 /**
  * Returns a codec for a value or `null`: a presence byte, then the value if present.
- * @throws `ArgumentError`
  */
 export function nullable<T>(item: Codec<T>): Codec<T | null> {
-  expectCodec(item, 'item');
   return {
     write: (writer, value) => {
       bool.write(writer, value !== null);
@@ -211,11 +203,10 @@ export function nullable<T>(item: Codec<T>): Codec<T | null> {
 
 /**
  * Returns a codec for an object: its fields in the order of `fields`.
- * @throws `ArgumentError`
  */
 export function struct<T extends object>(fields: { [K in keyof T]: Codec<T[K]> }): Codec<T> {
-  const entries = Object.entries(expectObject(fields, 'fields')) as [keyof T, Codec<T[keyof T]>][];
-  for (const [name, codec] of entries) expectCodec(codec, String(name));
+  const entries = Object.entries(fields) as [keyof T, Codec<T[keyof T]>][];
+
   const members = entries.map(([name, codec]) => ({ name, codec }));
   return {
     write: (writer, value) => {
@@ -232,10 +223,8 @@ export function struct<T extends object>(fields: { [K in keyof T]: Codec<T[K]> }
 
 /**
  * Returns a codec for one of a fixed list of names: its index in one byte.
- * @throws `ArgumentError`
  */
 export function oneOf<const N extends readonly string[]>(names: N, what = 'name'): Codec<N[number]> {
-  expectList(names, 'names');
   return {
     write: (writer, value) =>
       writer.uint(names.indexOf(value) < 0 ? Number.NaN : names.indexOf(value), 1, what),
@@ -249,14 +238,13 @@ export function oneOf<const N extends readonly string[]>(names: N, what = 'name'
 /**
  * Returns a codec for a discriminated union: a type byte, which is the index of the case in `cases`, then the
  * value.
- * @throws `ArgumentError`
  */
 export function union<M extends Record<string, object>>(
   cases: { [K in keyof M]: Codec<M[K]> },
 ): Codec<{ [K in keyof M]: { readonly type: K } & M[K] }[keyof M]> {
   type Any = { [K in keyof M]: { readonly type: K } & M[K] }[keyof M];
-  const names = Object.keys(expectObject(cases, 'cases')) as (keyof M & string)[];
-  for (const name of names) expectCodec(cases[name], name);
+  const names = Object.keys(cases) as (keyof M & string)[];
+
   const tag = oneOf(names, 'type');
   return {
     write: (writer, value) => {

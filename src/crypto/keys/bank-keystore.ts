@@ -1,7 +1,6 @@
 import { mnemonicToEntropy } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 import type { Bls } from '../bls/bls.js';
-import { expectObject } from '../encoding/argument.js';
 import { equalBytes, eraseBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { type BankSecrets, deriveSecrets, generateMnemonic } from './keys.js';
@@ -29,15 +28,13 @@ const DESCRIPTION = 'Entropy of a Concordat bank’s mnemonic (BIP-39). Not a BL
  * The entropy and derived secrets are erased afterwards. The mnemonic is a string and may remain in memory.
  *
  * @param mnemonic 24 words, used without a BIP-39 passphrase
- * @throws as `deriveSecrets` and {@link encryptKeystore}, or `ArgumentError`
+ * @throws as `deriveSecrets` and {@link encryptKeystore}
  */
 export function createBankKeystore(
   mnemonic: string,
   bls: Bls,
   options: Pick<KeystoreOptions, 'password' | 'random' | 'cost'>,
 ): Keystore {
-  expectObject(bls, 'bls', 'publicKey');
-  expectObject(options, 'options');
   const pubkey = publicKeyOfMnemonic(bls, mnemonic);
   const entropy = mnemonicToEntropy(mnemonic, wordlist);
   try {
@@ -61,7 +58,6 @@ export function openBankKeystore(
   bls: Bls,
   limits: OpeningLimits = {},
 ): BankSecrets {
-  expectObject(bls, 'bls', 'publicKey');
   return secretsIn(decryptKeystore(document, password, limits), bls);
 }
 
@@ -77,7 +73,6 @@ export async function openBankKeystoreWith(
   bls: Bls,
   limits: OpeningLimits = {},
 ): Promise<BankSecrets> {
-  expectObject(bls, 'bls', 'publicKey');
   return secretsIn(await decryptKeystoreWith(derive, document, password, limits), bls);
 }
 

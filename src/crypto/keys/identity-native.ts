@@ -1,5 +1,6 @@
 // Ed25519 by `node:crypto`, as a fast path for identity.ts. It is used only after a self-test.
 import { ed25519 } from '@noble/curves/ed25519.js';
+import { numberToBytesLE } from '@noble/curves/utils.js';
 import { concatBytes, equalBytes, eraseBytes, fromHex, toHex } from '../encoding/bytes.js';
 import { type NodeCrypto, type NodeKey, nodeCrypto } from '../hashes/node-crypto.js';
 
@@ -100,9 +101,7 @@ function passesSelfTest(native: NativeEd25519): boolean {
   );
   const { ORDER } = ed25519.Point.Fn;
   const scalar = ed25519.Point.Fn.fromBytes(signature.subarray(32));
-  const raised = Uint8Array.from({ length: 32 }, (_, i) =>
-    Number(((scalar + ORDER) >> BigInt(8 * i)) & 0xffn),
-  );
+  const raised = numberToBytesLE(scalar + ORDER, 32);
   const wrong = [
     signature.with(0, signature[0]! ^ 1),
     signature.with(31, signature[31]! ^ 0x80),

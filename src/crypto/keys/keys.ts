@@ -365,7 +365,6 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
  * secret is not 32 bytes; {@link KeysError} `KEYS_ERASED`; `ArgumentError`.
  */
 export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
-  expectObject(bls, 'bls', 'publicKey', 'provePossession');
   if (secrets instanceof BankSecrets) return derivePublicKeys(bls, secrets);
   const own = new BankSecrets(secrets);
   try {

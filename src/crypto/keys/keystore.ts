@@ -267,7 +267,6 @@ export async function decryptKeystoreWith(
   password: string,
   limits: OpeningLimits = {},
 ): Promise<OpenedKeystore> {
-  expectFunction(derive, 'derive');
   const { crypto, pubkey } = expectOpenable(document, limits);
   const passwordData = passwordBytes(password);
   try {

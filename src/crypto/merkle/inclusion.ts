@@ -15,42 +15,21 @@ export interface Inclusion {
 }
 
 /**
- * Calls `step` with the side of each sibling from a leaf to the root. At each height, `node` is the index of
- * the leaf's ancestor and `last` that of the last node. A last node with an even index has no sibling and is
- * promoted. Sizes exceed 32 bits, so this divides instead of shifting.
+ * Returns the side of each sibling in a leaf's audit path (RFC 9162 section 2.1.3). At each height, `node` is the index of
+ * the leaf's ancestor and `last` that of the last node. A last node with an even index has no sibling and is promoted.
+ * @param index below `size`; the caller checks this
+ * @param size at most 2^53 − 1
  */
-function climb(index: number, size: number, step: (side: 'left' | 'right') => void): void {
+export function siblingSides(index: number, size: number): ('left' | 'right')[] {
+  const sides: ('left' | 'right')[] = [];
+  // Division is used because shifts would overflow for sizes above 2^31.
   for (
     let node = index, last = size - 1;
     last > 0;
     node = Math.floor(node / 2), last = Math.floor(last / 2)
   ) {
-    if (node % 2 === 1) step('left');
-    else if (node < last) step('right');
+    if (node % 2 === 1) sides.push('left');
+    else if (node < last) sides.push('right');
   }
-}
-
-/**
- * Returns the number of hashes in a leaf's audit path (RFC 9162 §2.1.3.1).
- * @param index below `size`; the caller checks this
- * @param size at most 2^53 − 1
- */
-export function inclusionLength(index: number, size: number): number {
-  let length = 0;
-  climb(index, size, () => length++);
-  return length;
-}
-
-/** Computes the root from an audit path of {@link inclusionLength} hashes (RFC 9162 §2.1.3.2). */
-export function inclusionRoot(
-  { index, size, leaf, proof }: Omit<Inclusion, 'root'>,
-  parent: (left: Uint8Array, right: Uint8Array) => Uint8Array,
-): Uint8Array {
-  let hash = leaf;
-  let used = 0;
-  climb(index, size, (side) => {
-    const sibling = proof[used++]!;
-    hash = side === 'left' ? parent(sibling, hash) : parent(hash, sibling);
-  });
-  return hash;
+  return sides;
 }

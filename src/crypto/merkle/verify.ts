@@ -4,7 +4,7 @@
 import { expectList, expectObject } from '../encoding/argument.js';
 import { equalBytes, joinBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
-import { type Inclusion, inclusionLength, inclusionRoot } from './inclusion.js';
+import { type Inclusion, siblingSides } from './inclusion.js';
 import { HASH_LENGTH, nodeHash, rootOfLeaves } from './layers.js';
 import { type MultiInclusion, multiproofLength, multiproofRoot } from './multiproof.js';
 
@@ -95,8 +95,12 @@ export function verifyInclusion(claim: Inclusion): void {
   const { index, size, leaf, proof, root } = expectObject(claim, 'claim');
   expectIndex(index, size);
   expectHash(root, 'root');
-  expectProof(proof, inclusionLength(index, size));
-  const hash = inclusionRoot({ index, size, leaf: expectHash(leaf, 'leaf'), proof }, nodeHash);
+  const sides = siblingSides(index, size);
+  expectProof(proof, sides.length);
+  const hash = proof.reduce(
+    (node, sibling, i) => (sides[i] === 'left' ? nodeHash(sibling, node) : nodeHash(node, sibling)),
+    expectHash(leaf, 'leaf'),
+  );
   if (!equalBytes(hash, root)) merkleError({ code: 'MERKLE_ROOT_MISMATCH', index, size });
 }
 

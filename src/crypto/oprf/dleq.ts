@@ -13,7 +13,7 @@ import {
   Scalars,
   unpack,
 } from './ristretto.js';
-import { expectGroup, expectNoIdentity, hashToScalar, inContext, prefixed, twoBytes } from './voprf.js';
+import { expectNoIdentity, hashToScalar, inContext, prefixed, twoBytes } from './voprf.js';
 
 /** The length of a DLEQ proof in bytes: two scalars. */
 export const PROOF_LENGTH = 64;
@@ -71,7 +71,7 @@ export function evaluateWithNonce(
   blinded: Uint8Array,
   nonceOf: typeof derivedNonce,
 ): Evaluation {
-  const publicKey = expectGroup(group).multiplyBase(expectScalar(key, 1n));
+  const publicKey = group.multiplyBase(expectScalar(key, 1n));
   const elements = unpack(blinded, 'blinded');
   const { evaluated } = evaluateWithoutProof(group, key, blinded);
   const m = group.sum(weightsOf(publicKey, elements, unpack(evaluated, 'evaluated')), elements);
@@ -106,7 +106,6 @@ export function verifyEvaluation(
   blinded: Uint8Array,
   evaluation: Evaluation,
 ): boolean {
-  expectGroup(group);
   const holds = (): boolean => {
     const proof = expectBytes(expectObject(evaluation, 'evaluation').proof, PROOF_LENGTH, 'proof');
     const c = decodeScalar(proof.subarray(0, ELEMENT_LENGTH));

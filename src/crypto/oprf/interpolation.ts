@@ -1,6 +1,5 @@
 import { expectList } from '../encoding/argument.js';
 import { type Ristretto, refuse, Scalars, SMALL_SCALAR } from './ristretto.js';
-import { expectGroup } from './voprf.js';
 
 /** The maximum number of shareholders. */
 export const MAX_HOLDERS = 1024;
@@ -23,7 +22,7 @@ export function publicShare(
 ): Uint8Array {
   const x = coordinateOf(holder);
   const powers = expectList(commitments, 'commitments', MAX_HOLDERS).map((_, j) => Scalars.pow(x, BigInt(j)));
-  return expectGroup(group).sum(powers, commitments);
+  return group.sum(powers, commitments);
 }
 
 /** Returns the Lagrange coefficients at 0 as fractions of integers. */

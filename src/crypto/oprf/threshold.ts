@@ -18,7 +18,7 @@ import {
   unpack,
   WEIGHT_LENGTH,
 } from './ristretto.js';
-import { expectGroup, expectNoIdentity, hashToGroup } from './voprf.js';
+import { expectNoIdentity, hashToGroup } from './voprf.js';
 
 /** A batch of inputs that a client wants evaluated. Both members are secret. */
 export interface OprfBatch {
@@ -120,7 +120,6 @@ export function combine(
   blinded: Uint8Array,
   shares: readonly ShareEvaluation[],
 ): CombinedEvaluations {
-  expectGroup(group);
   const { blinds, weights, mask } = secretsOf(batch);
   expectBytes(blinded, ELEMENT_LENGTH * blindedCount(blinds.length), 'blinded');
   if (expectList(shares, 'shares', MAX_HOLDERS).length !== expectList(commitments, 'commitments').length)

@@ -1,5 +1,4 @@
 import { expand_message_xmd } from '@noble/curves/abstract/hash-to-curve.js';
-import { expectObject } from '../encoding/argument.js';
 import { expectAnyBytes, expectBytes, joinBytes, utf8 } from '../encoding/bytes.js';
 import { sha512 } from '../hashes/sha512.js';
 import {
@@ -22,10 +21,6 @@ export const twoBytes = (value: number): Uint8Array => Uint8Array.of(value >> 8,
 /** Prefixes each part with its two-byte length, as all transcripts of the RFC do. */
 export const prefixed = (...parts: Uint8Array[]): Uint8Array[] =>
   parts.flatMap((part) => [twoBytes(part.length), part]);
-
-/** Returns `group` if it has the methods of a backend. */
-export const expectGroup = (group: Ristretto): Ristretto =>
-  expectObject(group, 'group', 'multiply', 'fromUniform', 'sum');
 
 /**
  * Returns `element` if it is 32 bytes long and not the identity. The backend validates the rest of the
@@ -50,9 +45,7 @@ export const hashToScalar = (parts: readonly Uint8Array[]): bigint =>
  * @throws `OprfError`
  */
 export const hashToGroup = (group: Ristretto, input: Uint8Array): Uint8Array =>
-  expectNoIdentity(
-    expectGroup(group).fromUniform(expand_message_xmd(expectInput(input), TO_GROUP, 64, sha512)),
-  );
+  expectNoIdentity(group.fromUniform(expand_message_xmd(expectInput(input), TO_GROUP, 64, sha512)));
 
 /**
  * Computes the 32-byte OPRF element of an input, key·HashToGroup(input). It needs the full OPRF key, which
@@ -60,7 +53,7 @@ export const hashToGroup = (group: Ristretto, input: Uint8Array): Uint8Array =>
  * @throws `OprfError`
  */
 export const oprfElementOf = (group: Ristretto, key: bigint, input: Uint8Array): Uint8Array =>
-  expectGroup(group).multiply(expectScalar(key, 1n), hashToGroup(group, input));
+  group.multiply(expectScalar(key, 1n), hashToGroup(group, input));
 
 /**
  * Computes the 64-byte output from an input and its unblinded OPRF element: the last step of RFC 9497's

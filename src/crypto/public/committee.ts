@@ -1,6 +1,3 @@
-// Quorum certificates for callers' protocols. A committee fixes the domain, the keys and the threshold once, so
-// that no later call can be given an unproven key or a wrong threshold.
-import { findInvalid } from '../bls/batch.js';
 import type { Bls, ProvenKey } from '../bls/bls.js';
 import { certificateCodec, verifyCertificate } from '../bls/certificate.js';
 import { loadBls } from '../bls/load.js';
@@ -57,7 +54,7 @@ export interface Committee {
   /**
    * Aggregates untrusted votes into a certificate of 98 + ⌈size / 8⌉ bytes, or returns null if too few members
    * voted for `message`. Malformed, forged and repeated votes are ignored, and cannot displace a valid one.
-   * Each forged vote costs a few signature checks, so limit how many one peer may send.
+   * Each vote costs at most one signature check, so limit how many one peer may send.
    * @param votes at most 65,536, in any order
    */
   certify(message: Uint8Array, votes: readonly Uint8Array[]): Uint8Array | null;
@@ -170,14 +167,13 @@ function committeeOf(backend: Bls, id: Uint8Array, keys: readonly ProvenKey[], t
 
     certify(message, votes) {
       const digest = digestOf(message);
-      const claims = expectList(votes, 'votes', MAX_VOTES)
-        .flatMap((bytes) => readVote(bytes) ?? [])
-        .map((vote) => ({ ...vote, message: digest }));
+      const claims = expectList(votes, 'votes', MAX_VOTES).flatMap((bytes) => readVote(bytes) ?? []);
       // Callers try again whenever a vote arrives, so nothing is verified until there could be enough.
       if (new Set(claims.map(({ member }) => member)).size < threshold) return null;
-      const invalid = new Set(findInvalid(backend, claims));
-      const valid = claims.filter((_, index) => !invalid.has(index));
-      const signatures = new Map(valid.map(({ member, signature }) => [member, signature]));
+      const signatures = new Map<number, Uint8Array>();
+      for (const { member, key, signature } of claims)
+        if (!signatures.has(member) && backend.verify(key, digest, signature))
+          signatures.set(member, signature);
       if (signatures.size < threshold) return null;
       const signers = [...signatures.keys()].sort((a, b) => a - b);
       return encode(codec, { signers, signature: backend.aggregate([...signatures.values()]) });

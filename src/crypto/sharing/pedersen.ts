@@ -126,16 +126,6 @@ export function verifyPublic(commitment: Uint8Array, values: readonly bigint[], 
 }
 
 /**
- * Returns `commitment` if it canonically encodes a point of the prime-order subgroup. That includes the
- * neutral element, which opens to zeros. It does not show that the sender knows an opening.
- * @throws `GroupError` `GROUP_POINT_INVALID`.
- */
-export function validate(commitment: Uint8Array): Uint8Array {
-  decodePoint(commitment);
-  return commitment;
-}
-
-/**
  * Adds two commitments. The result commits to the sum of the vectors under the sum of the blindings, modulo
  * {@link ORDER}.
  * @throws `GroupError` `GROUP_POINT_INVALID`.

@@ -8,13 +8,11 @@ import {
   decodePoint,
   encodePoint,
   type GroupPoint,
-  isPoint,
   linearCombination,
   WIDE_LENGTH,
 } from '../groups/babyjubjub.js';
 import { addScalars, evaluate, Interpolation, isScalar, weightedSum } from '../groups/scalars.js';
 import type { Basis } from './basis.js';
-import { MAX_VALUES } from './pedersen.js';
 import {
   expectThreshold,
   isCoordinate,
@@ -81,7 +79,7 @@ export interface VerifiableSharing {
  */
 export function deal(basis: Basis, secrets: readonly bigint[], options: SharingOptions): VerifiableSharing {
   const { threshold, shares } = expectObject(options, 'options');
-  expectBasis(basis);
+
   expectThreshold(threshold, shares);
   if (expectList(secrets, 'secrets').length !== basis.length)
     sharingError({ code: 'SHARING_WRONG_WIDTH', expected: basis.length, got: secrets.length });
@@ -106,12 +104,6 @@ export function deal(basis: Basis, secrets: readonly bigint[], options: SharingO
   };
 }
 
-/** Checks that a basis consists of points, so that a wrong argument gives a typed error. */
-function expectBasis(basis: Basis): void {
-  if (expectList(basis, 'basis', MAX_VALUES + 1).findIndex((generator) => !isPoint(generator)) >= 0)
-    wrongType('basis', 'a list of generators');
-}
-
 /**
  * Reconstructs the scalars from exactly `threshold` shares with distinct x-coordinates, without verifying
  * them.
@@ -121,6 +113,11 @@ function combine(shares: readonly VectorShare[]): bigint[] {
     shares.map((share) => share.x),
     shares.length,
   );
+  return weightedShares(weights, shares);
+}
+
+/** Returns the weighted sum of the shares, for each secret. */
+function weightedShares(weights: readonly bigint[], shares: readonly VectorShare[]): bigint[] {
   return shares[0]!.ys.map((_, i) =>
     weightedSum(
       weights,
@@ -159,7 +156,6 @@ export class SharingCommitments {
    * @throws {@link SharingError} `SHARING_WRONG_DEGREE`, `SHARING_POINT_INVALID`, `SHARING_DEGREE_TOO_LOW`.
    */
   static decode(basis: Basis, threshold: number, encoded: readonly Uint8Array[]): SharingCommitments {
-    expectBasis(basis);
     const got = Array.isArray(encoded) ? encoded.length : 0;
     if (got !== threshold || got === 0)
       sharingError({ code: 'SHARING_WRONG_DEGREE', expected: threshold, got });
@@ -182,9 +178,6 @@ export class SharingCommitments {
    * @throws {@link SharingError} `SHARING_NOT_SUMMABLE`.
    */
   static sum(sharings: readonly SharingCommitments[]): SharingCommitments {
-    expectList(sharings, 'sharings', MAX_SHARES);
-    if (sharings.findIndex((sharing) => !(sharing instanceof SharingCommitments)) >= 0)
-      return wrongType('sharings', 'a list of commitments that were decoded');
     const [first, ...rest] = sharings;
     if (!first) return sharingError({ code: 'SHARING_NOT_SUMMABLE', reason: 'nothing to add' });
     for (const { basis, threshold } of rest) {
@@ -238,14 +231,7 @@ export class SharingCommitments {
   #interpolated(x: number): bigint[] | null {
     if (this.#verified.size < this.threshold) return null;
     this.#interpolation ??= new Interpolation([...this.#verified.keys()]);
-    const weights = this.#interpolation.weightsAt(x);
-    const shares = [...this.#verified.values()];
-    return this.basis.map((_, i) =>
-      weightedSum(
-        weights,
-        shares.map(({ ys }) => ys[i]!),
-      ),
-    );
+    return weightedShares(this.#interpolation.weightsAt(x), [...this.#verified.values()]);
   }
 
   #satisfiesEquation(share: VectorShare): boolean {

@@ -1,7 +1,7 @@
 import { wrongType } from '../encoding/argument.js';
 import { expectAnyBytes } from '../encoding/bytes.js';
 import { erasureError, fragmentLength } from './fragments.js';
-import { fillData, fillParity } from './reed-solomon.js';
+import { fillShards } from './reed-solomon.js';
 
 export { fragmentLength, MAX_CODED, MAX_FRAGMENTS } from './fragments.js';
 
@@ -46,7 +46,7 @@ export function encode(payload: Uint8Array, k: number, n: number): Uint8Array[] 
     const width = to - from;
     const stripe = new Uint8Array(n * width);
     for (let i = 0; i < k; i++) stripe.set(fragments[i]!.subarray(from, to), i * width);
-    expectDone(fillParity(stripe, k, n - k));
+    expectDone(fillShards(stripe, k, n - k));
     for (let i = k; i < n; i++) fragments[i]!.set(stripe.subarray(i * width, (i + 1) * width), from);
   });
   return fragments;
@@ -99,7 +99,7 @@ export function decode(
       const width = to - from;
       const stripe = new Uint8Array(n * width);
       for (const i of used) stripe.set(fragments.get(i)!.subarray(from, to), i * width);
-      expectDone(fillData(stripe, k, n - k, flags));
+      expectDone(fillShards(stripe, k, n - k, flags));
       for (let i = 0; i < k; i++) data.set(stripe.subarray(i * width, (i + 1) * width), i * each + from);
     });
   }

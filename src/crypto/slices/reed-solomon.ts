@@ -51,32 +51,22 @@ function put({ memory, __wbindgen_malloc }: Coder, bytes: Uint8Array): number {
 }
 
 /**
- * Computes the parity shards in place. `shards` is the concatenation of `data` + `parity` shards of equal
- * length. The caller must validate the shape: the module traps and becomes unusable if either count is 0, the
- * total exceeds 256 or the shards are empty.
+ * Computes shards in place, and returns the coder's result code, which is 0 on success. `shards` holds the data
+ * shards and then the parity shards, all of one length. Without `flags`, the parity shards are computed. With one
+ * flag for each shard, which is 1 if it is present, the missing data shards are restored.
  *
- * @returns 0 on success
- */
-export function fillParity(shards: Uint8Array, data: number, parity: number): number {
-  const rs = coder();
-  const pointer = put(rs, shards);
-  const result = rs.encode(pointer, shards.length, data, parity);
-  shards.set(new Uint8Array(rs.memory.buffer, pointer, shards.length));
-  rs.__wbindgen_free(pointer, shards.length);
-  return result;
-}
-
-/**
- * Reconstructs in place the data shards whose flag is 0, from the shards whose flag is 1. The conditions of
- * {@link fillParity} apply.
+ * The caller must validate the shape: the module traps and becomes unusable if either count is 0, the total exceeds
+ * 256 or the shards are empty.
  *
  * The WebAssembly module frees the flags itself. The npm package's JavaScript wrapper is not used, because it
  * frees them a second time and corrupts the heap.
  */
-export function fillData(shards: Uint8Array, data: number, parity: number, flags: Uint8Array): number {
+export function fillShards(shards: Uint8Array, data: number, parity: number, flags?: Uint8Array): number {
   const rs = coder();
   const pointer = put(rs, shards);
-  const result = rs.reconstruct(pointer, shards.length, data, parity, put(rs, flags), flags.length);
+  const result = flags
+    ? rs.reconstruct(pointer, shards.length, data, parity, put(rs, flags), flags.length)
+    : rs.encode(pointer, shards.length, data, parity);
   shards.set(new Uint8Array(rs.memory.buffer, pointer, shards.length));
   rs.__wbindgen_free(pointer, shards.length);
   return result;

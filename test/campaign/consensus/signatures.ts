@@ -68,11 +68,6 @@ export function simulatedSuite(real: Bls = nobleBls): Suite {
         signature,
       ),
     aggregateVerify: holds,
-    verifyBatch: (
-      keys: readonly ProvenKey[],
-      messages: readonly Uint8Array[],
-      signatures: readonly Uint8Array[],
-    ) => keys.length > 0 && keys.every((key, i) => holds([key], [messages[i]!], signatures[i]!)),
   };
   const identity = {
     publicKey: (secret: Uint8Array) => {

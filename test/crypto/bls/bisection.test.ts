@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bisect } from '../../../src/crypto/bls/batch.js';
+import { bisect } from '../../../src/crypto/bls/certificate.js';
 import { pick } from '../fixtures/sharing-fixture.js';
 
 /** What is found among the numbers below `size` when these are bad, and the questions asked on the way. */

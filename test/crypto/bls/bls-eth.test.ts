@@ -128,7 +128,7 @@ describeWithExternalData('Wycheproof', () => {
   const anyKey = nobleBls.proveKey(KNOWN_ANSWER.key, nobleBls.provePossession(KNOWN_ANSWER.secret));
   test.each(all)('blst, $tcId: $comment', ({ pk, msg, sig, result }) => {
     const PublicKey = { fromBytes: () => blst.PublicKey.fromBytes(pk, true) };
-    const bls = blstBls<blst.PublicKey, blst.Signature>({ ...blst, PublicKey });
+    const bls = blstBls({ ...blst, PublicKey });
     expect(bls.verify(anyKey, fromHex(msg), fromHex(sig))).toBe(result === 'valid');
     expect(bls.fastAggregateVerify([anyKey], fromHex(msg), fromHex(sig))).toBe(result === 'valid');
     expect(bls.aggregateVerify([anyKey], [fromHex(msg)], fromHex(sig))).toBe(result === 'valid');

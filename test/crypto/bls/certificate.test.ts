@@ -221,20 +221,6 @@ describe('a collector of signatures', () => {
     expect(votes.aggregate(2)!.signers).toEqual([0, 1]);
   });
 
-  it('is made of a backend and a list of keys', () => {
-    for (const junk of NONSENSE) {
-      expect(codeOf(() => new SignatureCollector(junk as never, keys, message))).toBe('ARGUMENT_WRONG_TYPE');
-      expect(codeOf(() => new SignatureCollector(bls, junk as never, message))).toBe('ARGUMENT_WRONG_TYPE');
-      expect(codeOf(() => verifyCertificate(junk as never, keys, 1, message, certify([1])))).toBe(
-        'ARGUMENT_WRONG_TYPE',
-      );
-      const votes = new SignatureCollector(bls, keys, junk as never);
-      votes.add(0, good[0]!);
-      expect(votes.aggregate(1)).toBeNull();
-      expect(votes.bad).toEqual([0]);
-    }
-  });
-
   it('has no place for a signer without a key, and needs at least one', () => {
     for (const signer of [-1, N, 0.5, ...NONSENSE])
       expect(codeOf(() => collector().add(signer as number, good[0]!))).toBe('BLS_SIGNER_UNKNOWN');

@@ -93,33 +93,7 @@ describe('loadBls', () => {
     ],
     ['a yes to every sum of messages', { aggregateVerify: () => true }, 'aggregateVerify'],
     ['a no to every sum of messages', { aggregateVerify: () => false }, 'aggregateVerify'],
-    ['a yes to every batch', { verifyMultipleAggregateSignatures: () => true }, 'verifyBatch'],
-    ['a no to every batch', { verifyMultipleAggregateSignatures: () => false }, 'verifyBatch'],
-    ['no sums under weights', { aggregateWithRandomness: undefined }, 'verifyBatch'],
-    [
-      'weights of one on one message',
-      {
-        aggregateWithRandomness: (sets: { pk: blst.PublicKey; sig: Uint8Array }[]) => ({
-          pk: blst.aggregatePublicKeys(sets.map(({ pk }) => pk)),
-          sig: blst.aggregateSignatures(sets.map(({ sig }) => Signature.fromBytes(sig, true, true))),
-        }),
-      },
-      'the weights of verifyBatch',
-    ],
-    [
-      'weights of one on several messages',
-      {
-        verifyMultipleAggregateSignatures: (
-          sets: { msg: Uint8Array; pk: blst.PublicKey; sig: blst.Signature }[],
-        ) =>
-          blst.aggregateVerify(
-            sets.map(({ msg }) => msg),
-            sets.map(({ pk }) => pk),
-            blst.aggregateSignatures(sets.map(({ sig }) => sig)),
-          ),
-      },
-      'the weights of verifyBatch',
-    ],
+
     [
       'a trap in the binary',
       {

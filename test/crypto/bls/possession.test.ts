@@ -63,7 +63,7 @@ describe.each(backends)('a batch of proofs of possession, with $name', (bls) => 
 
   it('refuses errors that cancel out under the weights of the valid batch', () => {
     const keys = [first.publicKey, second.publicKey];
-    const [a, b] = batchWeights(keys, keys, [first.possession, second.possession]);
+    const [a, b] = batchWeights(keys, [first.possession, second.possession]);
     const adapted = [shifted(first, G2.BASE.multiply(b!)), shifted(second, G2.BASE.multiply(a!).negate())];
     expect(() => bls.proveKeys(adapted)).toThrow(notProven(0));
   });

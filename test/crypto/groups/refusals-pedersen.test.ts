@@ -62,8 +62,8 @@ describeVerifier('pedersen.verify', {
   without: { domain: 'the generators are one set for all; whoever commits binds the purpose beside it' },
 });
 
-const valid = (bytes: Uint8Array) => holds(() => commitments.validate(bytes));
-describeVerifier('pedersen.validate', {
+const valid = (bytes: Uint8Array) => holds(() => commitments.addAll([bytes]));
+describeVerifier('pedersen.addAll', {
   accepts: {
     'a commitment': () => valid(commitment),
     'the neutral element, which opens to zeros': () => valid(encodePoint(ZERO)),

@@ -6,12 +6,12 @@ import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { decodePoint, encodePoint, hashToGroup } from '../../../src/crypto/groups/babyjubjub.js';
 import {
   add,
+  addAll,
   blinding,
   commit,
   generators,
   MAX_VALUES,
   ORDER,
-  validate,
   verify,
 } from '../../../src/crypto/sharing/pedersen.js';
 
@@ -176,7 +176,7 @@ describe('commit', () => {
     expect(commit([], 0n)).toEqual(neutral);
     expect(commit([0n, 0n], 0n)).toEqual(neutral);
     expect(commit([], 1n)).toEqual(encodePoint(generators(0).blinding));
-    expect(validate(neutral)).toEqual(neutral);
+    expect(addAll([neutral])).toEqual(neutral);
   });
 
   it('refuses what is out of range instead of reducing it, and names no value', () => {
@@ -294,7 +294,7 @@ function smallOrder(): Affine[] {
 describe('validate', () => {
   const reason = (bytes: Uint8Array): string => {
     try {
-      validate(bytes);
+      addAll([bytes]);
     } catch (error) {
       return isConcordatError(error, 'GROUP_POINT_INVALID')
         ? (error.detail as unknown as { reason: string }).reason
@@ -306,7 +306,7 @@ describe('validate', () => {
 
   it('returns a commitment as it is', () => {
     const commitment = commit([7n], 8n);
-    expect(validate(commitment)).toBe(commitment);
+    expect(addAll([commitment])).toEqual(commitment);
   });
 
   it('refuses every point of small order but the neutral one', () => {
