@@ -77,6 +77,11 @@ interface BarrierHost {
 const PAUSE_MS = 5;
 /** The interval between the barrier's decisions while nothing happens, in milliseconds, as in a node. */
 const POLL_MS = 200;
+/**
+ * The invented wall-clock time at which every virtual world starts. It gives statuses and runs the length that they have
+ * among nodes. It is not on the minute, because statuses are shorter in a minute's first eight seconds.
+ */
+const START_TIME = Date.parse('2030-01-01T00:00:10Z');
 
 /**
  * The virtual process of one honest bank: an {@link EpochMachine} with stores in memory, which crashes where a scenario
@@ -182,7 +187,8 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
 
   protected step([input]: InputBatch<MachineInput>): ProcessStep | null {
     this.#crash = undefined;
-    const steps = this.#machine.step(input, { elapsed: this.options.barrier?.now() ?? 0, wall: 0 });
+    const elapsed = this.options.barrier?.now() ?? 0;
+    const steps = this.#machine.step(input, { elapsed, wall: START_TIME + Math.floor(elapsed) });
     const crash = this.#crash ?? this.#oprf?.crash;
     // Most messages of the barrier have no effect until its next decision.
     if (steps.length === 0 && !crash) return null;
@@ -267,6 +273,7 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
     const { delta } = manifest.parameters;
     const core = new StartBarrier({
       thresholds: manifest,
+      protocol: manifest.protocol,
       self: index,
       firstEpoch: next.epoch,
       delta,

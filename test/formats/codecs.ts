@@ -42,11 +42,7 @@ import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segmen
 import { runCodec } from '../../src/node/storage/run-store.js';
 import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
-import {
-  consentCodec as consentsCodec,
-  shortStatusCodec,
-  statusCodec,
-} from '../../src/protocol/barrier/status.js';
+import { consentCodec as consentsCodec, statusCodec } from '../../src/protocol/barrier/status.js';
 import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
 import { evidenceCodec } from '../../src/protocol/evidence/format.js';
 import { countsCodec } from '../../src/protocol/oprf/budget-counts.js';
@@ -124,8 +120,8 @@ const LINK: Codecs = {
 const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
   epochs: epochsCodec(BANKS, protocol),
   oprf: oprfMessageCodec,
-  'start-barrier': shortStatusCodec,
-  ...(protocol >= 9 && { 'start-barrier': statusCodec, recovery: recoveryCodec }),
+  'start-barrier': statusCodec(protocol),
+  ...(protocol >= 9 && { recovery: recoveryCodec }),
   receipts: rootSignatureCodec,
   log: logMessageCodec,
   decisions: decisionsCodec,

@@ -297,7 +297,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     const kinds = logged('status received').map(({ protocol, hex }) => {
       const bytes = fromHex(hex);
       const isNew = Buffer.from(bytes).indexOf('trial') === 0;
-      return `${protocol}: ${decodeBarrierStatus(bytes) ? 'old' : ''}${isNew ? 'new' : ''}`;
+      return `${protocol}: ${decodeBarrierStatus(9, bytes) ? 'old' : ''}${isNew ? 'new' : ''}`;
     });
     expect([...new Set(kinds)].sort()).toEqual(['10: new', '9: old']);
     expect(logged('message refused').filter(({ code }) => code.includes('MALFORMED'))).toEqual([]);

@@ -29,22 +29,19 @@ const PATCHES: Readonly<Record<string, readonly (readonly [find: string, replace
           read: (reader) => codec10.read(reader).status,
         };
       }
-      export function encodeBarrierStatus(protocol, `,
+      export function encodeBarrierStatus(`,
     ],
-    ['encode(statusCodec,', 'encode(codecOf(protocol, statusCodec),'],
-    ['decodeBarrierStatus(bytes)', 'decodeBarrierStatus(protocol, bytes)'],
-    ['decode(statusCodec,', 'decode(codecOf(protocol, statusCodec),'],
+    ['encode(statusCodec(protocol),', 'encode(codecOf(protocol, statusCodec(protocol)),'],
+    ['decode(statusCodec(protocol),', 'decode(codecOf(protocol, statusCodec(protocol)),'],
   ],
   // The log line shows the test what has arrived from another bank.
   'protocol/barrier/start-barrier.js': [
     [
-      'const status = decodeBarrierStatus(bytes);',
-      `const { protocol } = this.options.thresholds;
+      'const status = decodeBarrierStatus(this.options.protocol, bytes);',
+      `const { protocol } = this.options;
       console.log(JSON.stringify({ msg: 'status received', protocol, hex: Buffer.from(bytes).toString('hex') }));
       const status = decodeBarrierStatus(protocol, bytes);`,
     ],
-    ['(this.status, 0)', '(this.options.thresholds.protocol, this.status, 0)'],
-    ['(this.status, now.wall)', '(this.options.thresholds.protocol, this.status, now.wall)'],
   ],
   // Neither release can decode the progress of the other.
   'node/reconciliation/result-writer.js': [

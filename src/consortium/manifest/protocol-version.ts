@@ -16,6 +16,8 @@ export const OLDEST_VERIFIED_PROTOCOL = 8;
 export interface ProtocolRules {
   /** Whether a bank's status says what the bank has lost, so that the others can explain a halt. */
   readonly announcesLosses: boolean;
+  /** Whether a status gives its runs as differences, and omits the members that are not set. */
+  readonly hasCompactStatus: boolean;
   /** Whether a dealer opens its own payload after the decision, so that its slices are released only on request. */
   readonly dealersReveal: boolean;
   /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
@@ -46,6 +48,7 @@ const PROTOCOL_8: ProtocolRules = {
   dealersReveal: false,
   viewBackoff: 'exponential',
   announcesLosses: false,
+  hasCompactStatus: false,
   requiresNfc: true,
 };
 
@@ -57,6 +60,7 @@ const PROTOCOL_9: ProtocolRules = {
   dealersReveal: true,
   viewBackoff: 'linear',
   announcesLosses: true,
+  hasCompactStatus: true,
   requiresNfc: false,
 };
 

@@ -99,6 +99,7 @@ export class Session {
     const create = () =>
       new StartBarrier({
         thresholds: manifest,
+        protocol: manifest.protocol,
         self: manifest.indexOf(config.bank),
         firstEpoch: chain.epoch,
         delta: manifest.parameters.delta,

@@ -1,5 +1,6 @@
 /** The one message of the start barrier and the reconfiguration handshake, and the thresholds over it. */
 
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -8,6 +9,7 @@ import {
   encode,
   fixed,
   list,
+  mapped,
   nullable,
   oneOf,
   struct,
@@ -98,14 +100,15 @@ interface StatusMessage extends BarrierStatus {
   readonly sentAt: number;
 }
 
+const successorCodec = fixed(32, 'successor');
+const givenConsentCodec = struct<ReconfigurationConsent>({
+  successor: successorCodec,
+  signature: nullable(fixed(64, 'signature')),
+  done: bool,
+});
+
 /** The codec of a consent, or of its absence. */
-export const consentCodec = nullable(
-  struct<ReconfigurationConsent>({
-    successor: fixed(32, 'successor'),
-    signature: nullable(fixed(64, 'signature')),
-    done: bool,
-  }),
-);
+export const consentCodec = nullable(givenConsentCodec);
 
 /** The members of a status that `stop-agreement.ts` reads and writes. They must be durable before they are sent. */
 export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
@@ -113,35 +116,89 @@ export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 
-/** The codec of a status without losses, which is the only form under protocol 8. */
-export const shortStatusCodec = struct<Omit<StatusMessage, 'losses'>>({
+const leadingCodecs = {
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
   run: varint,
   served: varint,
-  pending: nullable(fixed(32, 'successor')),
+};
+
+/** The codec of a status with absolute times and without losses. */
+const plainCodec = struct<StatusMessage>({
+  ...leadingCodecs,
+  pending: nullable(successorCodec),
   ...voteCodecs,
   consent: consentCodec,
   sentAt: varint,
 });
 
-const lossesCodec = struct<Losses>({ log: bool, result: bool, share: bool });
+/** The number of positive runs. Differences are taken modulo this, so every run has one code and every code one run. */
+const RUNS = Number.MAX_SAFE_INTEGER;
 
-export const statusCodec: Codec<StatusMessage> = withOptionalMember('losses', lossesCodec, shortStatusCodec);
+/** Reduces a safe integer to its residue of least magnitude. */
+const wrap = (value: number) => (Math.abs(value) > RUNS / 2 ? value - Math.sign(value) * RUNS : value);
 
-/** Encodes a status as a message for the channel `start-barrier`. */
-export function encodeBarrierStatus(status: BarrierStatus, wall: number): Uint8Array {
-  const losses = Object.values(status.losses ?? {}).includes(true) ? status.losses : undefined;
-  return encode(statusCodec, { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
+/** Returns 0 for no run, and 1, 2, 3, 4, … for a run that differs from `base` by 0, 1, −1, 2, … */
+function toCode(run: number, base: number): number {
+  const difference = wrap(run - base);
+  return run && (difference > 0 ? 2 * difference : 1 - 2 * difference);
 }
 
-/** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
-const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
+/** Inverts {@link toCode}. The shift by 2⁵² keeps the sum a safe integer. */
+const fromCode = (code: number, base: number) =>
+  code && wrap(base - 2 ** 52 + (code % 2 ? 1 - code : code) / 2) + 2 ** 52;
+
+/** Converts the runs of a status to or from their codes. The selected run is usually the wish, so that is its base. */
+const convertRuns = (status: StatusMessage, convert: typeof toCode, wish: number): StatusMessage => ({
+  ...status,
+  wish: convert(status.wish, status.sentAt),
+  run: convert(status.run, wish || status.sentAt),
+  served: convert(status.served, status.sentAt),
+});
+
+const lossesCodec = struct<Losses>({ log: bool, result: bool, share: bool });
+
+/** The codec in which the members that are rarely set take no bytes otherwise. */
+const sparseCodec = withOptionalMember<StatusMessage, 'consent'>(
+  'consent',
+  givenConsentCodec,
+  withOptionalMember(
+    'pending',
+    successorCodec,
+    withOptionalMember('losses', lossesCodec, struct({ ...leadingCodecs, ...voteCodecs, sentAt: varint })),
+    Uint8Array.of(0x81, 0),
+  ),
+  Uint8Array.of(0x82, 0),
+);
+
+const UNSET = { pending: null, consent: null };
+
+const compactCodec: Codec<StatusMessage> = mapped(
+  sparseCodec,
+  (status) => convertRuns(status, toCode, status.wish),
+  (coded) => convertRuns({ ...UNSET, ...coded }, fromCode, fromCode(coded.wish, coded.sentAt)),
+);
+
+/** Returns the codec of a status under a protocol version. */
+export const statusCodec = (protocol: number): Codec<StatusMessage> =>
+  protocolRules(protocol).hasCompactStatus ? compactCodec : plainCodec;
+
+/** Encodes a status as a message for the channel `start-barrier`. */
+export function encodeBarrierStatus(protocol: number, status: BarrierStatus, wall: number): Uint8Array {
+  const losses = Object.values(status.losses ?? {}).includes(true) ? status.losses : undefined;
+  return encode(statusCodec(protocol), { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
+}
+
+/** The statuses by protocol and bytes. All simulated receivers get the same array, so they share one decoded status. */
+const decoded: WeakMap<Uint8Array, StatusMessage | null>[] = [];
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
-export function decodeBarrierStatus(bytes: Uint8Array): StatusMessage | null {
-  return getOrInsert(decoded, bytes, () => unlessRefused(() => decode(statusCodec, bytes)));
+export function decodeBarrierStatus(protocol: number, bytes: Uint8Array): StatusMessage | null {
+  decoded[protocol] ??= new WeakMap();
+  return getOrInsert(decoded[protocol], bytes, () =>
+    unlessRefused(() => decode(statusCodec(protocol), bytes)),
+  );
 }
 
 /** The sizes from which the thresholds follow. A manifest has them. */

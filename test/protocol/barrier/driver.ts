@@ -86,6 +86,7 @@ export class Driver {
     const daily = (time: number) => first + DAY * (Math.floor((time - first) / DAY) + 1);
     this.barrier = new StartBarrier({
       thresholds: { size: 4, faults: 1, quorum: 3 },
+      protocol: 9,
       self: 0,
       firstEpoch: 0,
       delta: DELTA,
@@ -133,7 +134,7 @@ export class Driver {
   hear(statuses: readonly (BarrierStatus | null)[], facts: Partial<BarrierTick> = {}): this {
     this.#linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
     for (const from of this.#linked)
-      this.step({ type: 'message', from, bytes: encodeBarrierStatus(statuses[from - 1]!, this.time) });
+      this.step({ type: 'message', from, bytes: encodeBarrierStatus(9, statuses[from - 1]!, this.time) });
     return this.tick(facts);
   }
 

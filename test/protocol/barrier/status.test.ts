@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { type BarrierStatus, StatusBoard } from '../../../src/protocol/barrier/status.js';
-import { EPOCH, statusOf } from './driver.js';
+import { encode, varint } from '../../../src/crypto/encoding/encoding.js';
+import {
+  type BarrierStatus,
+  decodeBarrierStatus,
+  encodeBarrierStatus,
+  StatusBoard,
+} from '../../../src/protocol/barrier/status.js';
+import { EPOCH, NOON, statusOf, successorId } from './driver.js';
 
 /** Returns a board on which all four banks are present, and the first have announced these statuses. */
 function boardOf(...statuses: Partial<BarrierStatus>[]): StatusBoard {
@@ -26,5 +32,41 @@ describe('a status board', () => {
     const board = boardOf({ wish: 3 }, { wish: 4 }, { wish: 8, epoch: EPOCH + 1 }, { wish: 9 });
     board.present = [0, 1, 2];
     expect(board.wishedRun(EPOCH)).toBe(3);
+  });
+});
+
+describe('a compact status', () => {
+  const edges = [0, 1, 2, NOON, 2 ** 52 - 1, 2 ** 52, 2 ** 52 + 1, 2 ** 53 - 2, 2 ** 53 - 1];
+  const pairs = edges.flatMap((a) => edges.map((b) => [a, b] as const));
+  const times = pairs.flatMap((a) => pairs.map((b) => [...a, ...b] as const));
+
+  it('carries any runs at any time', () => {
+    for (const [wish, run, served, sentAt] of times) {
+      const status = statusOf({ wish, run, served });
+      expect(decodeBarrierStatus(9, encodeBarrierStatus(9, status, sentAt))).toEqual({ ...status, sentAt });
+    }
+  });
+
+  it('decodes any differences from a peer to safe runs, which encode to the same bytes', () => {
+    for (const [wish, run, served, sentAt] of times) {
+      const members = [EPOCH, wish, 0, run, served, 0, 0, sentAt];
+      const bytes = Uint8Array.from(members.flatMap((each) => [...encode(varint, each)]));
+      const status = decodeBarrierStatus(9, bytes)!;
+      const runs = [status.wish, status.run, status.served];
+      expect(runs.every((each) => Number.isSafeInteger(each) && each >= 0)).toBe(true);
+      expect(encodeBarrierStatus(9, status, sentAt)).toEqual(bytes);
+    }
+  });
+
+  it('carries every combination of its optional members', () => {
+    for (const pending of [null, successorId(1)])
+      for (const consent of [null, { successor: successorId(2), signature: null, done: false }])
+        for (const losses of [undefined, { log: false, result: true, share: false }]) {
+          const status = statusOf({ pending, consent, losses });
+          expect(decodeBarrierStatus(9, encodeBarrierStatus(9, status, NOON))).toEqual({
+            ...status,
+            sentAt: NOON,
+          });
+        }
   });
 });

@@ -28,6 +28,7 @@ function createMachine(
 ): EpochMachine {
   const core = new StartBarrier({
     thresholds: manifest,
+    protocol: manifest.protocol,
     self,
     firstEpoch: bank.next.epoch,
     delta: DELTA,

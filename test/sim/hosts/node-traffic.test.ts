@@ -6,11 +6,12 @@ import { createTestConsortium } from '../../../src/testing/index.js';
 import { SimulatedNetwork } from '../../../src/testing/network.js';
 
 const BANKS = ['a', 'b', 'c', 'd'];
+const PAIRS = BANKS.length * (BANKS.length - 1);
 /** Every message takes equally long, because a bank merges the changes of its status that fall close together. */
 const LATENCY_MS = 20;
 
 it.each(['shared', 'private'] as const)(
-  'the simulator counts the messages that nodes send in a quiet %s epoch',
+  'the simulator counts the messages and the barrier’s bytes that nodes send in a quiet %s epoch',
   async (profile) => {
     const { schema, datasets, truth } = generateDatasets({ banks: BANKS, records: 3, divergence: 0 });
     const network = {
@@ -33,16 +34,23 @@ it.each(['shared', 'private'] as const)(
 
     for (const epoch of [0, 1]) {
       const sent: Record<string, number> = {};
+      const sizes: Record<string, number> = {};
       (latency.mock.contexts[0] as SimulatedNetwork).onSend = ({ bytes }) => {
         const { channel, message } = decodeFrame(bytes);
         const step = channel === 'epochs' ? messageTypeOf(message) : channel!;
         sent[step] = (sent[step] ?? 0) + 1;
+        sizes[step] = (sizes[step] ?? 0) + message.length;
       };
       await nodes.runEpoch();
       await nodes.clock.advance(1000);
       const { report } = simulation.runEpoch();
       // Only nodes collect signatures for receipts, which follows the epoch.
-      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
+      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: 2 * PAIRS });
+      expect(sizes).toMatchObject({
+        'start-barrier': report.bytes.byStep['start-barrier'],
+        receipts: 82 * PAIRS,
+      });
+      console.log(profile, sizes, sent);
     }
   },
 );
