@@ -19,20 +19,16 @@ import { EpochMachine } from '../protocol/machine/epoch-machine.js';
 import { lingerMs } from '../protocol/sync/epoch-sync.js';
 import type { CallRequest, Effects, Input, Output } from '../protocol/wire/effects.js';
 import type { ProofAnswer, ProofRequest } from '../protocol/wire/proofs.js';
-import { type CrashPoint, HostedProcess, type InputBatch } from './process.js';
+import { type CrashPoint, HostedProcess, type HostedProcessOptions, type InputBatch } from './process.js';
 import type { DelayedAnswer } from './shared-call.js';
 import { SimulatedStore } from './simulated-store.js';
 import type { VirtualOprf } from './virtual-oprf.js';
 import { NO_EFFECTS, type NodeEffects } from './world.js';
 
 /** The options of a {@link BankProcess}. */
-export interface BankProcessOptions {
+export interface BankProcessOptions extends Omit<HostedProcessOptions, 'peers' | 'batchInputs'> {
   /** Creates the bank's core. After a crash it is given the stored state. */
   readonly create: (restart?: Pick<BankCoreOptions, 'log' | 'chain' | 'bases'>) => Bank;
-  /** The planned crashes. */
-  readonly crashes?: readonly CrashPoint[];
-  /** Returns whether crashes are currently enabled. By default they always are. */
-  readonly mayCrash?: () => boolean;
   readonly manifest: Manifest;
   /** The chain state at the first epoch. */
   readonly chain: ChainState;
@@ -90,7 +86,7 @@ const START_TIME = Date.parse('2030-01-01T00:00:10Z');
 export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   /** Whether an adversary has stopped the bank. */
   isHalted = false;
-  protected readonly store: SimulatedStore;
+  readonly store: SimulatedStore;
   /** The latest run, with its dataset, of each epoch in which the bank is to take part. */
   readonly #planned = new Map<number, { readonly run: number; readonly dataset: Dataset }>();
   /** The last run that the machine has been given. */
@@ -105,20 +101,15 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   #crash: CrashPoint | undefined;
 
   constructor(protected readonly options: BankProcessOptions) {
-    const { manifest, chain, crashes = [], mayCrash } = options;
-    super({ peers: manifest.size, crashes, mayCrash });
-    this.store = new SimulatedStore(this.log, manifest, chain, options.keepEpochs, options.bases);
-    this.#machine = this.#createMachine(options.create({ bases: options.bases }));
+    const { manifest, chain, bases, keepEpochs } = options;
+    super({ ...options, peers: manifest.size });
+    this.store = new SimulatedStore(this.log, manifest, chain, keepEpochs, bases);
+    this.#machine = this.#createMachine(options.create({ bases }));
   }
 
   /** The bank's core. A restart replaces it. */
   get bank(): Bank {
     return this.#machine.parts.bank;
-  }
-
-  /** The bank's store of bases. The loss of the disk replaces it. */
-  get bases(): BaseStore {
-    return this.store.bases;
   }
 
   start(): NodeEffects {
@@ -147,11 +138,6 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   /** Stores the dataset of a run without stepping the bank, which may be down. */
   provideDataset(epoch: number, dataset: Dataset, run = 0): void {
     if (run >= (this.#planned.get(epoch)?.run ?? 0)) this.#planned.set(epoch, { run, dataset });
-  }
-
-  /** Returns one page of the encoded sealed epochs, starting at `epoch`. */
-  historyPage(epoch: number): readonly Uint8Array[] {
-    return this.store.historyPage(epoch);
   }
 
   /** Catches up with the other banks, and starts the interrupted epoch again with its latest run. */
@@ -298,7 +284,7 @@ export class BankProcess extends HostedProcess<MachineInput, ProcessStep> {
   }
 
   #provide(epoch: number, run: number, dataset: Dataset | undefined): void {
-    const claims = dataset && claimsOf(this.bases.empty, dataset);
+    const claims = dataset && claimsOf(this.store.bases.empty, dataset);
     const snapshot = claims ? { claims, expiresAt: null, isCurrent: () => true } : null;
     this.host.add({ type: 'records', epoch, run, snapshot });
   }

@@ -47,13 +47,13 @@ const completedBeforeCrash = <T>(items: readonly T[], share: number): T[] =>
   items.slice(0, Math.floor(share * (items.length + 1)));
 
 /** The options of a {@link HostedProcess}. */
-interface HostedProcessOptions {
+export interface HostedProcessOptions {
   /** The number of nodes that may send to the process. */
   readonly peers: number;
   /** The most inputs in one step; 1 by default. */
   readonly batchInputs?: number;
   /** The planned crashes. Of several at the same step, the last one applies. */
-  readonly crashes?: readonly CrashPoint[];
+  readonly crashes?: readonly CrashPoint[] | undefined;
   /** Returns whether crashes are enabled. A crash point that is reached while they are not is skipped. */
   readonly mayCrash?: (() => boolean) | undefined;
 }
@@ -76,13 +76,11 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
   crashes = 0;
   /** The environment since the last restart. */
   protected environment = new DeterministicEnvironment();
-  readonly #crashPoints: ReadonlyMap<number, CrashPoint>;
   #downMs: number | undefined;
   #steps = 0;
   #anonymousTimers = 0;
 
   constructor(private readonly hosting: HostedProcessOptions) {
-    this.#crashPoints = new Map(hosting.crashes?.map((point) => [point.step, point]));
     this.#createHost();
   }
 
@@ -129,7 +127,8 @@ export abstract class HostedProcess<Input, Step extends SimulatedStep> implement
 
   /** Counts one step of the state machine, and returns the crash that is planned for it, if any. */
   protected countStep(): CrashPoint | undefined {
-    const point = this.#crashPoints.get(++this.#steps);
+    this.#steps++;
+    const point = this.hosting.crashes?.findLast(({ step }) => step === this.#steps);
     return point && (this.hosting.mayCrash?.() ?? true) ? point : undefined;
   }
 

@@ -1,6 +1,5 @@
 import type { ChainState } from '../consortium/manifest/chain.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
-import type { BaseStore } from '../data/base/base.js';
 import { memoryBases } from '../data/base/base-store.js';
 import type { Claims } from '../data/base/claims.js';
 import type { StartOutput } from '../protocol/machine/effects.js';
@@ -23,8 +22,8 @@ export class SimulatedStore {
   readonly #runs = new Map<number, Claims>();
   /** The root of the base that each sealed epoch left. */
   readonly #baseRoots = new Map<number, Uint8Array>();
-  #bases: BaseStore;
-  #chain: ChainState;
+  /** The stored chain state, from which the bank restarts. */
+  chain: ChainState;
   #checkpoints: readonly ChainState[] = [];
   /** The first epoch whose seal is served. Earlier ones were pruned or skipped. */
   #firstAvailable = 0;
@@ -35,15 +34,10 @@ export class SimulatedStore {
     private readonly manifest: Manifest,
     private readonly initialChain: ChainState,
     private readonly keepEpochs = Infinity,
-    bases = memoryBases(manifest),
+    /** The store of bases. It survives a crash, and is lost with the disk. */
+    public bases = memoryBases(manifest),
   ) {
-    this.#chain = initialChain;
-    this.#bases = bases;
-  }
-
-  /** The store of bases. It survives a crash, and is lost with the disk. */
-  get bases(): BaseStore {
-    return this.#bases;
+    this.chain = initialChain;
   }
 
   /** Returns the input, if any, that deletes the bases of the epochs that are no longer kept once `epoch` is sealed. */
@@ -52,20 +46,16 @@ export class SimulatedStore {
     return before ? [{ type: 'prune-bases', before }] : [];
   }
 
-  /** The stored chain state, from which the bank restarts. */
-  get chain(): ChainState {
-    return this.#chain;
-  }
-
   /** Stores the effects of one step. `chain` is the bank's chain state after that step. */
   save({ persist, output }: Pick<Effects, 'persist' | 'output'>, chain: ChainState): void {
-    for (const event of output)
-      if (event.type === 'sealed' && !this.#sealed.has(event.epoch))
+    for (const event of output) {
+      if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
+      if (event.type !== 'sealed') continue;
+      if (!this.#sealed.has(event.epoch))
         this.#sealed.set(event.epoch, encodeSealedEpoch(this.manifest, event));
-    for (const event of output)
-      if (event.type === 'sealed') this.#baseRoots.set(event.epoch, event.seal.base.root);
-    for (const event of output) if (event.type === 'skipped') this.#firstAvailable = event.chain.epoch;
-    if (chain.epoch > this.#chain.epoch) this.#advance(chain, persist);
+      this.#baseRoots.set(event.epoch, event.seal.base.root);
+    }
+    if (chain.epoch > this.chain.epoch) this.#advance(chain, persist);
     else this.log.append(persist);
   }
 
@@ -99,17 +89,17 @@ export class SimulatedStore {
     this.#sealed.clear();
     this.#runs.clear();
     this.#baseRoots.clear();
-    this.#bases = memoryBases(this.manifest);
+    this.bases = memoryBases(this.manifest);
     this.#firstAvailable = 0;
     this.#checkpoints = [];
-    this.#chain = this.initialChain;
+    this.chain = this.initialChain;
   }
 
   /** Moves to a later epoch, and compacts the log to the entries that outlive the earlier ones. */
   #advance(chain: ChainState, persist: readonly Uint8Array[]): void {
     const codec = logEntryCodec(this.manifest.size);
     this.log.replace([...compactLog(this.log.entries, codec, chain.epoch), ...persist]);
-    this.#chain = chain;
+    this.chain = chain;
     this.#checkpoints = checkpointsAt(chain, this.#checkpoints);
     this.#firstAvailable = Math.max(this.#firstAvailable, chain.epoch - this.keepEpochs);
   }

@@ -31,23 +31,15 @@ export function formatTraceEvent(event: TraceEvent): string {
  * the same bytes.
  */
 export class TraceDigest {
-  #chain: Uint8Array = hash('simulation', utf8('trace'));
-  #events = 0;
+  /** The 32-byte SHA-256 chain over all events so far. */
+  digest: Uint8Array = hash('simulation', utf8('trace'));
+  /** The number of events so far. */
+  events = 0;
 
   /** Adds an event. Pass this function to a `World` as `onTrace`. */
   readonly record = (event: TraceEvent): void => {
     const bytes = event.kind === 'deliver' ? event.bytes : new Uint8Array();
-    this.#chain = hash('simulation', this.#chain, utf8(formatTraceEvent(event)), bytes);
-    this.#events++;
+    this.digest = hash('simulation', this.digest, utf8(formatTraceEvent(event)), bytes);
+    this.events++;
   };
-
-  /** The 32-byte SHA-256 chain over all events so far. */
-  get digest(): Uint8Array {
-    return this.#chain;
-  }
-
-  /** The number of events so far. */
-  get events(): number {
-    return this.#events;
-  }
 }

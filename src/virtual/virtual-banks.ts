@@ -23,6 +23,7 @@ import {
 } from '../protocol/local/epoch-record.js';
 import { type DryRunProofs, ProofHost } from '../protocol/local/proof-host.js';
 import { trafficBetween } from '../protocol/local/traffic.js';
+import type { MachineInput } from '../protocol/machine/effects.js';
 import type { Output } from '../protocol/wire/effects.js';
 import { messageTypeOf } from '../protocol/wire/message-codec.js';
 import type { Message } from '../protocol/wire/messages.js';
@@ -118,7 +119,7 @@ export class VirtualBanks {
     this.#datasets = datasets;
     this.begun = null;
     this.world.resetDepths();
-    for (const bank of this.linked) this.world.inject(bank, this.nodes[bank]!.enqueue({ type: 'resend' }));
+    for (const bank of this.linked) this.step(bank, { type: 'resend' });
   }
 
   /** Notes that the epoch begins, unless it has begun already. */
@@ -129,9 +130,9 @@ export class VirtualBanks {
     this.options.onBegin();
   }
 
-  /** Steps a bank's machine, so that it acts on a change that was made to one of its parts. */
-  wake(bank: number): void {
-    this.world.inject(bank, this.nodes[bank]!.enqueue({ type: 'decide' }));
+  /** Steps a bank's machine. Without an input, it acts on a change that was made to one of its parts. */
+  step(bank: number, input: MachineInput = { type: 'decide' }): void {
+    this.world.inject(bank, this.nodes[bank]!.enqueue(input));
   }
 
   /** Completes the record of the epoch. */

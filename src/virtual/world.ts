@@ -138,8 +138,7 @@ type Event =
   | { readonly type: 'start' | 'restart'; readonly node: number }
   | { readonly type: 'timer'; readonly node: number; readonly id: string }
   | { readonly type: 'call'; readonly action: () => void }
-  | { readonly type: 'transmit'; readonly packet: Packet }
-  | { readonly type: 'deliver'; readonly packet: Packet };
+  | { readonly type: 'transmit' | 'deliver'; readonly packet: Packet };
 
 /**
  * A discrete-event simulation of nodes that send each other bytes. The same nodes, network model and seed
@@ -151,7 +150,6 @@ export class World {
   isScenarioPaused = false;
   /** The network of all channels that have not been given one of their own. */
   readonly network: Network;
-  readonly #options: WorldOptions;
   readonly #main: Channel;
   readonly #channels = new Map<string, Channel>();
   readonly #meter: TrafficMeter;
@@ -170,17 +168,18 @@ export class World {
    * `stop`.
    */
   readonly #restarts = new Map<number, Event>();
-  #now = 0;
+  /** The simulated time in milliseconds. */
+  now = 0;
   #depthGeneration = 0;
-  #slowestMs = 0;
+  /** The most milliseconds that a message on the main channel has taken to first arrive, including retransmissions. */
+  slowestMs = 0;
 
   /**
    * Creates the world and schedules the start of each node.
    * @throws `NetworkError` if the model is invalid for this number of nodes
    */
-  constructor(options: WorldOptions) {
+  constructor(private readonly options: WorldOptions) {
     const { nodes, network, random } = options;
-    this.#options = options;
     this.network = new Network(network, nodes.length, random);
     this.#main = { network: this.network, origin: 0, inFlight: 0 };
     this.#meter = new TrafficMeter(nodes.length);
@@ -191,14 +190,9 @@ export class World {
     for (const node of nodes.keys()) this.#queue.add(0, { type: 'start', node });
   }
 
-  /** The simulated time in milliseconds. */
-  get now(): number {
-    return this.#now;
-  }
-
   /** The simulated time since the network's `faultsFromMs`, without the pauses. The main channel's partitions and instability follow this clock. */
   get scenarioMs(): number {
-    return Math.max(0, this.#now - this.#main.origin - this.network.faultsFromMs);
+    return Math.max(0, this.now - this.#main.origin - this.network.faultsFromMs);
   }
 
   /**
@@ -206,8 +200,8 @@ export class World {
    * strike the OPRF and the epoch with the same faults.
    */
   separateChannel(name: string, model: NetworkModel, random: Random): void {
-    const network = new Network(model, this.#options.nodes.length, random);
-    this.#channels.set(name, { name, network, origin: this.#now, inFlight: 0 });
+    const network = new Network(model, this.options.nodes.length, random);
+    this.#channels.set(name, { name, network, origin: this.now, inFlight: 0 });
   }
 
   /** Returns whether no message is in flight on a channel. */
@@ -220,14 +214,6 @@ export class World {
     return this.#meter.snapshot();
   }
 
-  /**
-   * The longest time that any message on the main channel has taken from sending to first arrival, including retransmissions, in
-   * milliseconds.
-   */
-  get slowestMs(): number {
-    return this.#slowestMs;
-  }
-
   /** Returns whether the node has crashed and not yet restarted. */
   isDown(node: number): boolean {
     return this.#down.has(node);
@@ -235,8 +221,8 @@ export class World {
 
   /** Crashes the node. It stays down until {@link World.restart} is called. */
   stop(node: number): void {
-    if (this.#options.nodes[node] === undefined) this.#noSuchNode(node);
-    this.#options.onTrace?.({ at: this.#now, kind: 'crash', to: node });
+    this.#checkNode(node);
+    this.options.onTrace?.({ at: this.now, kind: 'crash', to: node });
     this.#crashes[node]!++;
     this.#down.add(node);
     this.#restarts.delete(node);
@@ -252,7 +238,7 @@ export class World {
     if (!this.#down.has(node)) return;
     const event: Event = { type: 'restart', node };
     this.#restarts.set(node, event);
-    this.#queue.add(this.#now + after, event);
+    this.#queue.add(this.now + after, event);
   }
 
   /**
@@ -262,7 +248,8 @@ export class World {
    * @param onSide whether to count the messages of the side channels, which form chains of their own
    */
   depthOf(node: number, onSide = false): number {
-    return (onSide ? this.#sideDepths : this.#depths)[node] ?? this.#noSuchNode(node);
+    this.#checkNode(node);
+    return (onSide ? this.#sideDepths : this.#depths)[node]!;
   }
 
   /** Runs an action in `ms` milliseconds, or immediately if `ms` is 0 or undefined. */
@@ -273,7 +260,7 @@ export class World {
 
   /** Runs an action as an event of its own in `ms` milliseconds. */
   schedule(ms: number, action: () => void): void {
-    this.#queue.add(this.#now + ms, { type: 'call', action });
+    this.#queue.add(this.now + ms, { type: 'call', action });
   }
 
   /** Resets all depths to 0. Messages that are already in flight no longer affect them. */
@@ -288,11 +275,13 @@ export class World {
    * @throws {@link WorldError}
    */
   inject(node: number, requested: NodeEffects): void {
-    if (this.#options.nodes[node] === undefined) this.#noSuchNode(node);
-    const effects = this.#options.observe?.(node, requested) ?? requested;
+    this.#checkNode(node);
+    const effects = this.options.observe?.(node, requested) ?? requested;
     for (const { to, bytes, channel } of effects.send) this.#send(node, to, bytes, channel);
     for (const { id, after } of effects.timers) this.#setTimer(node, id, after);
-    if (effects.downMs !== undefined) this.#crash(node, effects.downMs);
+    if (effects.downMs === undefined) return;
+    this.stop(node);
+    this.restart(node, effects.downMs);
   }
 
   /**
@@ -305,7 +294,7 @@ export class World {
       const at = this.#queue.nextAt;
       if (at === undefined) return 'quiet';
       if (at > maxTimeMs) {
-        this.#advance(Math.max(this.#now, maxTimeMs));
+        this.#advance(Math.max(this.now, maxTimeMs));
         return 'time';
       }
       if (events >= maxEvents) return 'events';
@@ -326,14 +315,14 @@ export class World {
       case 'restart':
         this.#down.delete(event.node);
         this.#restarts.delete(event.node);
-        this.#options.onTrace?.({ at, kind: 'restart', to: event.node });
-        this.inject(event.node, this.#options.nodes[event.node]!.restart?.() ?? NO_EFFECTS);
+        this.options.onTrace?.({ at, kind: 'restart', to: event.node });
+        this.inject(event.node, this.options.nodes[event.node]!.restart?.() ?? NO_EFFECTS);
         if (this.#missedStarts.delete(event.node)) this.#start(event.node);
         break;
       case 'timer':
         this.#timers[event.node]!.delete(event.id);
-        this.#options.onTrace?.({ at, kind: 'timer', to: event.node, id: event.id });
-        this.inject(event.node, this.#options.nodes[event.node]!.timer(event.id));
+        this.options.onTrace?.({ at, kind: 'timer', to: event.node, id: event.id });
+        this.inject(event.node, this.options.nodes[event.node]!.timer(event.id));
         break;
       case 'call':
         event.action();
@@ -349,8 +338,8 @@ export class World {
   }
 
   #advance(to: number): void {
-    if (this.isScenarioPaused) this.#main.origin += to - this.#now;
-    this.#now = to;
+    if (this.isScenarioPaused) this.#main.origin += to - this.now;
+    this.now = to;
   }
 
   #start(node: number): void {
@@ -359,29 +348,29 @@ export class World {
       this.#missedStarts.add(node);
       return;
     }
-    this.#options.onTrace?.({ at: this.#now, kind: 'start', to: node });
-    this.inject(node, this.#options.nodes[node]!.start());
+    this.options.onTrace?.({ at: this.now, kind: 'start', to: node });
+    this.inject(node, this.options.nodes[node]!.start());
   }
 
   #deliver({ channel, from, to, bytes, label, depth, depthGeneration, sentAt, crashes }: Packet): void {
     if (this.#down.has(to) || crashes.to !== this.#crashes[to]) return;
     this.#meter.received(to, bytes.length);
-    const countsAsDelay = this.#options.countsAsDelay?.(label) ?? true;
+    const countsAsDelay = this.options.countsAsDelay?.(label) ?? true;
     const depths = channel.name ? this.#sideDepths : this.#depths;
     if (depthGeneration === this.#depthGeneration && countsAsDelay) depths[to] = Math.max(depths[to]!, depth);
-    this.#options.onTrace?.({ at: this.#now, kind: 'deliver', from, to, label, bytes, sentAt });
-    this.inject(to, this.#options.nodes[to]!.message(from, bytes, channel.name, sentAt));
+    this.options.onTrace?.({ at: this.now, kind: 'deliver', from, to, label, bytes, sentAt });
+    this.inject(to, this.options.nodes[to]!.message(from, bytes, channel.name, sentAt));
   }
 
   #send(from: number, to: number, bytes: Uint8Array, channel?: string): void {
-    if (this.#options.nodes[to] === undefined) this.#noSuchNode(to);
+    this.#checkNode(to);
     // A message to oneself never crosses the network, so counting it would distort the traffic figures.
     if (to === from)
       throw new ConcordatError<WorldError>(
         { code: 'WORLD_SELF_SEND', node: from },
         `node ${from} sends to itself`,
       );
-    const label = channel ?? this.#options.label(bytes);
+    const label = channel ?? this.options.label(bytes);
     if (channel && !this.#channels.has(channel))
       this.#channels.set(channel, { ...this.#main, name: channel, inFlight: 0 });
     const depth = this.depthOf(from, channel !== undefined) + 1;
@@ -394,33 +383,27 @@ export class World {
       label,
       depth,
       depthGeneration: this.#depthGeneration,
-      sentAt: this.#now,
+      sentAt: this.now,
       crashes,
     });
-  }
-
-  #crash(node: number, downMs: number): void {
-    checkTime(node, 'restart', downMs);
-    this.stop(node);
-    this.restart(node, downMs);
   }
 
   #transmit(packet: Packet): void {
     const { channel, from, to, bytes, label, sentAt, crashes } = packet;
     const { network, origin } = channel;
     if (crashes.from !== this.#crashes[from]) return;
-    const transmission = network.transmit(this.#now - origin, from, to, bytes.length);
-    if (transmission.kind !== 'held') this.#meter.sent(from, label, bytes.length);
+    const transmission = network.transmit(this.now - origin, from, to, bytes.length);
+    if (transmission.kind === 'lost' || transmission.kind === 'dropped')
+      this.#meter.sent(from, label, bytes.length);
     if (transmission.kind === 'dropped') return;
     channel.inFlight += transmission.kind === 'sent' ? transmission.arrivals.length : 1;
     if (transmission.kind !== 'sent') {
       this.#queue.add(origin + transmission.retryAt, { type: 'transmit', packet });
       return;
     }
-    const [first, ...copies] = transmission.arrivals as [number, ...number[]];
-    if (channel === this.#main) this.#slowestMs = Math.max(this.#slowestMs, origin + first - sentAt);
-    this.#queue.add(origin + first, { type: 'deliver', packet });
-    for (const at of copies) {
+    const { arrivals } = transmission;
+    if (channel === this.#main) this.slowestMs = Math.max(this.slowestMs, origin + arrivals[0]! - sentAt);
+    for (const at of arrivals) {
       this.#meter.sent(from, label, bytes.length);
       this.#queue.add(origin + at, { type: 'deliver', packet });
     }
@@ -435,11 +418,12 @@ export class World {
     checkTime(node, id, after);
     const event: Event = { type: 'timer', node, id };
     timers.set(id, event);
-    this.#queue.add(this.#now + after, event);
+    this.#queue.add(this.now + after, event);
   }
 
-  #noSuchNode(node: number): never {
-    const nodes = this.#options.nodes.length;
+  #checkNode(node: number): void {
+    if (this.options.nodes[node]) return;
+    const nodes = this.options.nodes.length;
     throw new ConcordatError<WorldError>(
       { code: 'WORLD_NO_SUCH_NODE', node, nodes },
       `there is no node ${node} among ${nodes}`,

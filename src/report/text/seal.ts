@@ -52,9 +52,9 @@ const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
     .map((name) => `${grouped(totals[name])} ${name}`)
     .join(', ');
 
-/** Formats a run with the time that it stands for, unless it is too large to be one. */
-function runInWords(run: number): string {
-  const time = new Date(run).toJSON();
+/** Formats a run with the time that it stands for, unless it is too large to be one, or a dry run has invented it. */
+function runInWords(run: number, isInvented = false): string {
+  const time = !isInvented && new Date(run).toJSON();
   return time ? `${run} (as a time: ${time})` : `${run}`;
 }
 
@@ -120,7 +120,7 @@ export function sealLines(
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
     ['Profile', manifest.profile],
     ['Epoch', grouped(seal.epoch)],
-    ['Run', seal.run ? runInWords(seal.run) : undefined],
+    ['Run', seal.run ? runInWords(seal.run, seal.dryRun) : undefined],
     ['Result', seal.resultRoot],
     ['Function', seal.resolution && resolutionInWords(seal.resolution)],
     ['Keys', keysInWords(seal)],

@@ -145,7 +145,7 @@ export class OprfScenario {
       alarm('termination', 'banks wait for OPRF outputs that no refill provides');
     this.#epochsToday++;
     this.fixDatasets(banks);
-    for (const bank of banks.linked) if (adversaries.has(bank)) banks.wake(bank);
+    for (const bank of banks.linked) if (adversaries.has(bank)) banks.step(bank);
     const { guesses, confirmedGuesses: byzantineOutputs, days } = this.checker;
     const got = asked.map((total, bank) => total - count(wanted[bank]));
     const daysWaited = this.options.day - firstDay;
@@ -218,7 +218,7 @@ export class OprfScenario {
       this.rounds[bank] = { dataset, steps: 0, isAsking: wanted[bank]!.length > 0, tools };
       this.storages[bank]!.begun = [];
       this.#parts[bank]!.beginRound(linked.length >= consortium.manifest.quorum && !tools);
-      banks.wake(bank);
+      banks.step(bank);
     }
     const awaited = startBarrier ? linked : present;
     const isBusy = (bank: number) => world.isDown(bank) || this.#parts[bank]!.isBusy;
@@ -226,7 +226,7 @@ export class OprfScenario {
       for (const { as, to, bytes } of this.spoofed.splice(0)) {
         if (world.isDown(to)) continue;
         this.#parts[to]!.receive(as, bytes, true);
-        banks.wake(to);
+        banks.step(to);
       }
       return banks.begun !== null || (world.isQuiet('oprf') && !awaited.some(isBusy));
     };

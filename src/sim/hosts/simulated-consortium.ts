@@ -54,6 +54,7 @@ export class SimulatedConsortium {
   readonly #banks: VirtualBanks;
   readonly #nodes: readonly BankProcess[];
   readonly #world: World;
+  readonly #honest: number[];
   readonly #trace = new TraceDigest();
   readonly #read: (bytes: Uint8Array) => Message | null;
   readonly #random: Random;
@@ -84,13 +85,15 @@ export class SimulatedConsortium {
   ) {
     const { schema, banks, faults, adversaries, network, seed, meter } = options;
     this.#random = new Random(seed);
+    this.#honest = [...banks.keys()].filter((bank) => !adversaries.has(bank));
+    const ids = banks.map(({ id }) => id);
     const memoised = memoisedSuite(options.suite, meter?.shared);
     const suite = meter?.withMeteredShares(memoised) ?? memoised;
     const consortium =
       options.consortium ??
       createConsortium({
         name: schema.name,
-        ids: banks.map(({ id }) => id),
+        ids,
         faults,
         schema,
         suite,
@@ -114,7 +117,7 @@ export class SimulatedConsortium {
     this.#firstEpoch = chain.epoch;
     this.#epoch = chain.epoch;
     this.checker = new InvariantChecker({
-      ids: banks.map(({ id }) => id),
+      ids,
       faults,
       schema,
       rateLimit: manifest.disclosureRateLimit,
@@ -124,8 +127,8 @@ export class SimulatedConsortium {
       functionTimeLimitMs: manifest.parameters.reconcileFunction?.timeLimitMs,
       privacy: privacyFacts(options, manifest),
       skipsRecomputation: options.skipsRecomputation,
-      honest: this.#honest(),
-      bases: { empty: memoryBases(manifest).empty, storeOf: (bank) => this.#nodes[bank]!.bases },
+      honest: this.#honest,
+      bases: { empty: memoryBases(manifest).empty, storeOf: (bank) => this.#nodes[bank]!.store.bases },
       clock: {
         deltaMs: network.deltaMs,
         hasOlderTimeouts: manifest.viewBackoff === 'exponential',
@@ -172,7 +175,7 @@ export class SimulatedConsortium {
         createOprf: () => this.#oprf?.createPart(index),
         keepEpochs: options.keepEpochs,
         bases: inherited?.basesOf(banks[index]!.id) ?? createBases(),
-        crashes: (adversary ? [] : (options.crashes ?? [])).filter(({ bank }) => bank === index),
+        crashes: options.crashes?.filter(({ bank }) => !adversary && bank === index),
         mayCrash: () => this.#crashesEnabled && !this.#world.isScenarioPaused,
         reconcile: (request) => {
           const compute = () => reconcileOutcome(request);
@@ -264,31 +267,30 @@ export class SimulatedConsortium {
     }
     this.#scheduleRuns();
     const { network, crashesUntilMs = Infinity, patience = DEFAULT_PATIENCE } = this.options;
-    const began = this.#world.now;
+    const began = this.now;
     const { provingTime, parameters } = this.consortium.manifest;
     const functionMs = parameters.reconcileFunction?.timeLimitMs ?? 0;
     const limit = began + patience * (network.deltaMs + provingTime) + functionMs + healedAtMs(network);
     const until = (): boolean => {
       this.#crashesEnabled = this.#world.scenarioMs < crashesUntilMs;
-      this.#stopBanks(this.#world.now - began);
+      this.#stopBanks(this.now - began);
       return this.#isOver();
     };
     this.#runWorld({ until: () => until() || isPaused(), maxTimeMs: limit });
     const hasPaused = isPaused();
     return () => {
       if (hasPaused) this.#runWorld({ until, maxTimeMs: limit });
-      return this.#endEpoch(this.#world.now - began, limit);
+      return this.#endEpoch(this.now - began, limit);
     };
   }
 
   #endEpoch(tookMs: number, limit: number): EpochRecord {
-    const { network } = this.options;
     this.#stopBanks(Infinity);
     this.#crashesEnabled = false;
     if (this.#isOver()) this.#followSeal(limit);
     // Deliver the messages in flight, such as a slow bank's seal, evidence, or a Byzantine bank's delayed
     // message.
-    this.#runWorld({ maxTimeMs: this.#world.now + 4 * network.deltaMs });
+    this.#runWorld({ maxTimeMs: this.now + 4 * this.options.network.deltaMs });
     this.checker.endEpoch();
     this.#epoch++;
     return this.#banks.endEpoch(this.#isOver(), tookMs);
@@ -301,8 +303,8 @@ export class SimulatedConsortium {
   attemptEpoch(datasets: readonly Dataset[], forMs: number): number[] {
     this.#beginEpoch(datasets);
     for (const bank of this.#nodes.keys()) this.#startBank(bank);
-    this.#runWorld({ maxTimeMs: this.#world.now + forMs });
-    return this.#honest().filter((bank) => this.#current.finished.has(bank));
+    this.#runWorld({ maxTimeMs: this.now + forMs });
+    return this.#honest.filter((bank) => this.#current.finished.has(bank));
   }
 
   /** Returns the chain state after the last epoch that a bank knows to be sealed. */
@@ -312,12 +314,12 @@ export class SimulatedConsortium {
 
   /** @internal Returns the store of bases of the bank with this name, if it is a member. */
   basesOf(id: string): BaseStore | undefined {
-    return this.#nodes[this.consortium.manifest.indexOf(id)]?.bases;
+    return this.#nodes[this.consortium.manifest.indexOf(id)]?.store.bases;
   }
 
   /** Returns the first page of encoded sealed epochs that a bank would send to a bank that is catching up. */
   sealedEpochs(bank: number): readonly Uint8Array[] {
-    return this.#nodes[bank]!.historyPage(this.#firstEpoch);
+    return this.#nodes[bank]!.store.historyPage(this.#firstEpoch);
   }
 
   /**
@@ -328,13 +330,8 @@ export class SimulatedConsortium {
   signReconfiguration(bank: number, successor: Manifest, epoch: number): ReconfigurationSignature | null {
     this.#awaitBase(bank);
     this.#reconfigurationSignature = null;
-    this.#world.inject(bank, this.#nodes[bank]!.enqueue({ type: 'reconfigure', successor, epoch }));
+    this.#banks.step(bank, { type: 'reconfigure', successor, epoch });
     return this.#reconfigurationSignature;
-  }
-
-  /** Makes a bank ask the others for their seals, as a node does when the start barrier shows a later epoch. */
-  #catchUp(bank: number): void {
-    this.#world.inject(bank, this.#nodes[bank]!.enqueue({ type: 'catch-up' }));
   }
 
   /** Runs until a bank has the base of its next epoch. */
@@ -347,8 +344,8 @@ export class SimulatedConsortium {
   /** Lets the banks fetch the inherited base, as nodes do at the start barrier, and restarts the checker's clock. */
   #fetchInheritedBase(): void {
     this.#runWorld({ maxTimeMs: this.now + Math.max(0, ...(this.options.startsMs ?? [])) });
-    for (const bank of this.#honest().filter((each) => !this.#nodes[each]!.bank.base)) {
-      this.#catchUp(bank);
+    for (const bank of this.#honest.filter((each) => !this.#nodes[each]!.bank.base)) {
+      this.#banks.step(bank, { type: 'catch-up' });
       this.#awaitBase(bank);
     }
     this.#world.resetDepths();
@@ -361,7 +358,7 @@ export class SimulatedConsortium {
 
   /** Returns whether every honest bank has finished this epoch or is excused from it. */
   #isOver(): boolean {
-    return this.#honest().every((bank) => this.#current.finished.has(bank) || this.checker.isExcused(bank));
+    return this.#honest.every((bank) => this.#current.finished.has(bank) || this.checker.isExcused(bank));
   }
 
   /** Gives each bank the runs of this epoch at their times, unless the epoch is over by then. */
@@ -378,7 +375,6 @@ export class SimulatedConsortium {
   /** Starts the epoch or a later run at a bank without a start barrier. A bank that returns from an outage first catches up. */
   #startBank(bank: number, dataset = this.#current.datasets[bank]!, run = this.#banks.begun!.run): void {
     const node = this.#nodes[bank]!;
-    const outages = (this.options.outages ?? []).filter((each) => each.bank === bank);
     const place = this.#epoch - this.#firstEpoch;
     if (node.hasBarrier || this.#absent(1).has(bank) || this.#sittingOut.includes(bank)) return;
     if (!this.#world.isDown(bank)) {
@@ -386,7 +382,8 @@ export class SimulatedConsortium {
       return;
     }
     node.provideDataset(this.#epoch, dataset, run);
-    if (outages.some(({ until }) => until === place)) this.#world.restart(bank, 0);
+    if (this.options.outages?.some((each) => each.bank === bank && each.until === place))
+      this.#world.restart(bank, 0);
   }
 
   /** Takes down the banks whose outage has begun by `elapsed` milliseconds into the epoch. */
@@ -397,10 +394,6 @@ export class SimulatedConsortium {
       this.#current.stopped.add(bank);
       this.#world.stop(bank);
     }
-  }
-
-  #honest(): number[] {
-    return this.options.banks.map((_, i) => i).filter((i) => !this.options.adversaries.has(i));
   }
 
   /** Returns the datasets as the adversaries alter them. */
@@ -472,7 +465,7 @@ export class SimulatedConsortium {
   #followSeal(maxTimeMs: number): void {
     const banks = this.#sittingOut;
     if (banks.length === 0) return;
-    for (const bank of banks) if (!this.#world.isDown(bank)) this.#catchUp(bank);
+    for (const bank of banks) if (!this.#world.isDown(bank)) this.#banks.step(bank, { type: 'catch-up' });
     const until = () => banks.every((bank) => this.chainOf(bank).epoch > this.#epoch);
     this.#runWorld({ until, maxTimeMs });
   }
@@ -496,18 +489,15 @@ export class SimulatedConsortium {
   /** Returns the banks that are down in this epoch, and whose outage began at least `ago` epochs earlier. */
   #absent(ago = 0): Set<number> {
     const place = this.#epoch - this.#firstEpoch;
-    const outages = (this.options.outages ?? []).filter(
-      ({ from, until }) => from + ago <= place && place < until,
-    );
-    return new Set(outages.map(({ bank }) => bank));
+    const outages = this.options.outages?.filter(({ from, until }) => from + ago <= place && place < until);
+    return new Set(outages?.map(({ bank }) => bank));
   }
 
   #onOutput(bank: number, output: Output): void {
     this.checker.onOutput(bank, output);
     this.options.onOutput?.(bank, output);
-    const isHonest = !this.options.adversaries.has(bank);
     if (output.type === 'reconfiguration-signed') this.#reconfigurationSignature = output.signed;
-    if (output.type === 'sealed' && isHonest) this.#noteSealed(bank, output.epoch);
+    if (output.type === 'sealed' && this.#honest.includes(bank)) this.#noteSealed(bank, output.epoch);
   }
 
   /** Records a seal. A bank that first reports the seal of an earlier epoch has caught up. */

@@ -79,6 +79,8 @@ describe('a seal', () => {
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toContain('the seal is valid');
     expect(stdout).toContain('Dry run     one process generated the keys of all banks');
+    // The date of a dry run is invented, so its run is shown only as a number.
+    expect(stdout).toMatch(/Run +\d+\n/);
     expect(stdout).toContain(seal.resultRoot);
     for (const { accused } of seal.evidence) expect(stdout).toContain(`${accused} signed two different`);
   });

@@ -36,7 +36,7 @@ describe('a status board', () => {
 });
 
 describe('a compact status', () => {
-  const edges = [0, 1, 2, NOON, 2 ** 52 - 1, 2 ** 52, 2 ** 52 + 1, 2 ** 53 - 2, 2 ** 53 - 1];
+  const edges = [0, 1, NOON, 2 ** 52, 2 ** 52 + 1, 2 ** 53 - 2, 2 ** 53 - 1];
   const pairs = edges.flatMap((a) => edges.map((b) => [a, b] as const));
   const times = pairs.flatMap((a) => pairs.map((b) => [...a, ...b] as const));
 

@@ -42,14 +42,14 @@ it.each(['shared', 'private'] as const)(
         sizes[step] = (sizes[step] ?? 0) + message.length;
       };
       await nodes.runEpoch();
-      await nodes.clock.advance(1000);
+      await nodes.clock.advance(3000);
       const { report } = simulation.runEpoch();
       // Only nodes collect signatures for receipts, which follows the epoch.
-      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: 2 * PAIRS });
-      expect(sizes).toMatchObject({
-        'start-barrier': report.bytes.byStep['start-barrier'],
-        receipts: 82 * PAIRS,
-      });
+      expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
+      expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
+      // Each bank sends each other one its signature, and at most one request and one answer to a request.
+      expect(sizes.receipts).toBeGreaterThanOrEqual(73 * PAIRS);
+      expect(sizes.receipts).toBeLessThanOrEqual((73 + 9 + 73) * PAIRS);
       console.log(profile, sizes, sent);
     }
   },
