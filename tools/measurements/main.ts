@@ -27,7 +27,7 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
   simulations: {
     title: 'Simulated epochs',
     legend:
-      'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF.',
+      'Each row is the last epoch of `concordat simulate` with these options. The rounds, messages and bytes include the start barrier and the OPRF. They end at the seal, after which nodes exchange [signatures for receipts](../explanation/costs.md#bytes).',
     program: 'tools/run.mjs tools/measurements/simulations.ts',
   },
   'bad-days': {
