@@ -274,7 +274,7 @@ function oprfDataset(
       : Dataset.sorted(schema, RecordStore.of(schema, dataset.store, dataset.rows));
   const store = new OprfRecords(plain, table, tableRows);
   const positions = Uint32Array.from({ length: plain.size }, (_, position) => position);
-  return Dataset.withOprfOutputs(store, sortByKey(store.digestsAround(), positions), {
+  return Dataset.ofRows(schema, store, sortByKey(store.digestsAround(), positions), {
     publicKey,
     plain,
     find(keyDigest) {

@@ -39,8 +39,6 @@ export type DatasetError =
       /** The bank whose row it is, if the rows were given to `reconcile` or `simulate`. */
       readonly bank?: string;
     }
-  /** A key digest in `DatasetChanges.removed`, at index `place`, matches no record. */
-  | { readonly code: 'DATASET_KEY_UNKNOWN'; readonly place: number }
   /** The dataset lacks OPRF outputs under the manifest's OPRF key. */
   | { readonly code: 'DATASET_OPRF_REQUIRED' }
   /** The dataset has OPRF outputs, but the operation needs the plain dataset. */
@@ -50,7 +48,7 @@ export type DatasetError =
 export interface DatasetChanges {
   /** Records to add or replace, each as its values in schema order. */
   readonly records?: Iterable<readonly Value[]>;
-  /** The key digests (`Entry.keyDigest`) of the records to remove. */
+  /** The key digests (`Entry.keyDigest`) of the records to remove, if the dataset holds them. */
   readonly removed?: Iterable<Uint8Array>;
 }
 
@@ -63,12 +61,6 @@ export interface OprfOrigin {
   /** Returns the entry with OPRF outputs for a plain key digest, if there is one. */
   find(keyDigest: Uint8Array): Entry | undefined;
 }
-
-/**
- * The slack for compaction: a store is compacted once its unused rows outnumber its used rows by more than
- * this.
- */
-const SPARE_ROWS = 1024;
 
 /**
  * Decodes untrusted canonical bytes into an entry.
@@ -219,40 +211,28 @@ export class Dataset<S extends Schema = any> {
 
   /**
    * @internal Returns a new dataset with some records added, replaced or removed. Unchanged records are neither copied
-   * nor hashed again, so the time depends mainly on the number of changes. The two datasets share memory until
-   * the new one uses less than half of it. A dataset on disk is first copied into memory.
+   * nor hashed again, so the time depends mainly on the number of changes. The two datasets share a store,
+   * which only grows, so this suits simulations and not nodes. A dataset on disk is first copied into memory.
    *
    * @throws `DATASET_ROW_INVALID` or `DATASET_DUPLICATE_KEY` for the given records, as
-   * {@link Dataset.fromRecords} does; `DATASET_KEY_UNKNOWN`; `DATASET_NOT_PLAIN`
+   * {@link Dataset.fromRecords} does; `DATASET_NOT_PLAIN`
    */
   update({ records = [], removed = [] }: DatasetChanges): Dataset {
     const { schema, store } = expectPlain(this);
     if (!(store instanceof RecordStore))
       return Dataset.sorted(schema, RecordStore.of(schema, store, this.rows)).update({ records, removed });
-    const rows = this.rows.slice();
-    const isRemoved = new Uint8Array(rows.length);
-    for (const [place, key] of [...removed].entries()) {
-      const held = searchKey(store, this.rows, key);
-      if (held < 0) throwKeyUnknown(place);
-      isRemoved[held] = 1;
+    const changes = Array.from(removed, (key): RowChange => [key, null]);
+    const given = Dataset.fromRecords(schema, records);
+    for (const row of given.rows) {
+      const key = given.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
+      const bytes = given.store.bytes(row);
+      const held = this.rows[searchKey(store, this.rows, key)];
+      changes.push(
+        [key, null],
+        [key, held !== undefined && store.holds(held, bytes) ? held : store.add(bytes, key)],
+      );
     }
-    const changes = Dataset.fromRecords(schema, records);
-    /** The new rows, and the position before which each is inserted. Both lists are sorted. */
-    const added: number[] = [];
-    const before: number[] = [];
-    for (const row of changes.rows) {
-      const key = changes.store.digestsAround(row).keyDigests.subarray(DIGEST * row, DIGEST * (row + 1));
-      const held = searchKey(store, this.rows, key);
-      const bytes = changes.store.bytes(row);
-      if (held < 0) {
-        added.push(store.add(bytes, key));
-        before.push(-1 - held);
-      } else {
-        isRemoved[held] = 0;
-        if (!store.holds(rows[held]!, bytes)) rows[held] = store.add(bytes, key);
-      }
-    }
-    return Dataset.#compacted(schema, store, mergeRows(rows, isRemoved, added, before));
+    return this.subset(mergeRows(this, changes));
   }
 
   /**
@@ -270,14 +250,12 @@ export class Dataset<S extends Schema = any> {
     return new Dataset(schema, store, rows);
   }
 
-  /** @internal Wraps some rows of a store, which must be in key-digest order and have unique keys. */
-  static ofRows(schema: Schema, store: RecordStorage, rows: Uint32Array): Dataset {
-    return new Dataset(schema, store, rows);
-  }
-
-  /** @internal Wraps rows whose digests are OPRF outputs, sorted by those outputs. */
-  static withOprfOutputs(store: RecordStorage, rows: Uint32Array, tagging: OprfOrigin): Dataset {
-    return new Dataset(tagging.plain.schema, store, rows, tagging);
+  /**
+   * @internal Wraps some rows of a store, which must be in key-digest order and have unique keys.
+   * @param oprf is given if the digests are OPRF outputs
+   */
+  static ofRows(schema: Schema, store: RecordStorage, rows: Uint32Array, oprf?: OprfOrigin | null): Dataset {
+    return new Dataset(schema, store, rows, oprf);
   }
 
   /**
@@ -286,14 +264,8 @@ export class Dataset<S extends Schema = any> {
    */
   static unchecked(schema: Schema, entries: readonly Entry[]): Dataset {
     const store = new RecordStore(schema);
-    for (const entry of entries) store.addUnchecked(entry);
-    return new Dataset(schema, store, sortByKey(store, Uint32Array.from(entries.keys())));
-  }
-
-  /** Wraps these rows, and copies them to a new store if most of the old store would be unused. */
-  static #compacted(schema: Schema, store: RecordStore, rows: Uint32Array): Dataset {
-    if (store.size <= 2 * rows.length + SPARE_ROWS) return new Dataset(schema, store, rows);
-    return Dataset.sorted(schema, RecordStore.of(schema, store, rows));
+    const rows = Uint32Array.from(entries, (entry) => store.addUnchecked(entry));
+    return new Dataset(schema, store, sortByKey(store, rows));
   }
 
   /**
@@ -381,16 +353,22 @@ export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Datase
     );
 }
 
-/**
- * Returns `rows` without the removed ones, and with each row of `added` inserted before its position in
- * `before`.
- */
-export function mergeRows(
-  rows: Uint32Array,
-  isRemoved: Uint8Array,
-  added: readonly number[],
-  before: readonly number[],
-): Uint32Array {
+/** A row of the store to insert for a key, or null to remove the row that the key has. */
+type RowChange = readonly [keyDigest: Uint8Array, row: number | null];
+
+/** Returns the sorted rows of a dataset after some changes. The insertions must be in key-digest order. */
+export function mergeRows({ store, rows }: Dataset, changes: readonly RowChange[]): Uint32Array {
+  const isRemoved = new Uint8Array(rows.length);
+  /** The new rows, and the position before which each is inserted. */
+  const added: number[] = [];
+  const before: number[] = [];
+  for (const [key, row] of changes) {
+    const found = searchKey(store, rows, key);
+    if (row !== null) {
+      added.push(row);
+      before.push(found < 0 ? -1 - found : found);
+    } else if (found >= 0) isRemoved[found] = 1;
+  }
   const out = new Uint32Array(rows.length + added.length);
   let end = 0;
   let next = 0;
@@ -403,13 +381,6 @@ export function mergeRows(
 
 const hasMethod = (value: unknown, name: symbol): boolean =>
   typeof value === 'object' && value !== null && name in value;
-
-function throwKeyUnknown(place: number): never {
-  throw new ConcordatError<DatasetError>(
-    { code: 'DATASET_KEY_UNKNOWN', place },
-    `key digest ${place} of those to remove matches no record`,
-  );
-}
 
 /** Throws `DATASET_DUPLICATE_KEY`. */
 export function throwDuplicateKey(row: number, earlier: number, key: string, identical: boolean): never {

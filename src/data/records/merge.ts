@@ -1,7 +1,8 @@
 /** Joins part of a dataset with new records, without copying a dataset that may be larger than memory. */
 
+import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { Dataset, mergeRows } from './dataset.js';
-import { compareDigests, searchKey, sortByKey } from './key-order.js';
+import { compareDigests, sortByKey } from './key-order.js';
 import { DIGEST, type DigestBlock, type Entry, type RecordStorage, RecordStore } from './record-store.js';
 
 /** The number of rows up to which a part of a dataset is copied, so that the rest of its storage can be freed. */
@@ -39,7 +40,7 @@ export function mergeRecords(kept: Dataset, added: RecordStore): Dataset {
     rows[end++] = row;
   }
   while (next < upper.length) rows[end++] = lower.size + upper[next++]!;
-  return Dataset.sorted(schema, new LayeredStorage(lower, added)).subset(rows);
+  return Dataset.ofRows(schema, new LayeredStorage(lower, added), rows);
 }
 
 /**
@@ -49,25 +50,35 @@ export function mergeRecords(kept: Dataset, added: RecordStore): Dataset {
  * of keys that it no longer holds
  */
 export function changedCopies(
-  { schema, store, rows }: Dataset,
+  dataset: Dataset,
   lists: readonly (readonly { readonly keyDigest: Uint8Array; readonly bytes: Uint8Array | null }[])[],
 ): Dataset[] {
+  const { schema, store } = dataset;
   const upper = new RecordStore(schema);
-  const copies = lists.map((changes) => {
-    const isRemoved = new Uint8Array(rows.length);
-    const added: number[] = [];
-    const before: number[] = [];
-    for (const { keyDigest, bytes } of changes) {
-      const found = searchKey(store, rows, keyDigest);
-      if (bytes) {
-        added.push(store.size + upper.add(bytes, keyDigest));
-        before.push(found < 0 ? -1 - found : found);
-      } else isRemoved[found] = 1;
-    }
-    return mergeRows(rows, isRemoved, added, before);
-  });
+  const copies = lists.map((changes) =>
+    mergeRows(
+      dataset,
+      changes.map(({ keyDigest, bytes }) => [keyDigest, bytes && store.size + upper.add(bytes, keyDigest)]),
+    ),
+  );
   const shared = new LayeredStorage(store, upper);
   return copies.map((each) => Dataset.ofRows(schema, shared, each));
+}
+
+/**
+ * Returns a dataset with the records of another and these entries, which keep their OPRF outputs and elements.
+ * It is not checked that their keys are new. The `oprf` origin does not know the added records.
+ */
+export function withEntries(dataset: Dataset, entries: readonly Entry[]): Dataset {
+  if (entries.length === 0) return dataset;
+  const { schema, store, oprf } = dataset;
+  const added = entries.toSorted((a, b) => compareBytes(a.keyDigest, b.keyDigest));
+  const upper = new RecordStore(schema);
+  const merged = mergeRows(
+    dataset,
+    added.map((entry) => [entry.keyDigest, store.size + upper.addUnchecked(entry)]),
+  );
+  return Dataset.ofRows(schema, new LayeredStorage(store, upper, added), merged, oprf);
 }
 
 /** The rows of one storage, followed by those of another. */
@@ -79,6 +90,8 @@ class LayeredStorage implements RecordStorage {
   constructor(
     readonly lower: RecordStorage,
     private readonly upper: RecordStore,
+    /** The entries of `upper`, if they may have OPRF elements, which a `RecordStore` does not keep. */
+    private readonly entries: readonly Entry[] = [],
   ) {
     this.#firstUpper = lower.size;
     this.size = lower.size + upper.size;
@@ -91,7 +104,14 @@ class LayeredStorage implements RecordStorage {
   }
 
   entry(row: number): Entry {
-    return row < this.#firstUpper ? this.lower.entry(row) : this.upper.entry(row - this.#firstUpper);
+    if (row < this.#firstUpper) return this.lower.entry(row);
+    return this.entries[row - this.#firstUpper] ?? this.upper.entry(row - this.#firstUpper);
+  }
+
+  oprfElements(row: number): Uint8Array | undefined {
+    return row < this.#firstUpper
+      ? this.lower.oprfElements?.(row)
+      : this.entries[row - this.#firstUpper]?.oprfElements;
   }
 
   bytes(row: number): Uint8Array {

@@ -115,9 +115,10 @@ export class RecordStore implements RecordStorage {
   }
 
   /** Adds a record without checking that its digests match its bytes, to simulate a Byzantine bank. */
-  addUnchecked({ keyDigest, digest, bytes }: Entry): void {
+  addUnchecked({ keyDigest, digest, bytes }: Entry): number {
     const row = this.add(bytes, keyDigest);
     this.digests.set(digest, DIGEST * row);
+    return row;
   }
 
   /** The record digests, 32 bytes a row. Those of new rows are computed on access. */

@@ -3,7 +3,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { isReserved } from '../../data/conflict/base-version.js';
 import { decodeWireRecord } from '../../data/oprf/wire-record.js';
 import type { Entry } from '../../data/records/dataset.js';
-import { withEntries } from '../../data/records/joined-records.js';
+import { withEntries } from '../../data/records/merge.js';
 import {
   claimsRoot,
   commonSetRoot,

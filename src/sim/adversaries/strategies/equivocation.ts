@@ -235,7 +235,7 @@ function withoutFirstRecord(input: Extract<Input, { type: 'start' }>): Input {
   if (input.claims) return input;
   const { dataset } = input;
   const shorter = dataset.oprf
-    ? Dataset.withOprfOutputs(dataset.store, dataset.rows.slice(1), dataset.oprf)
+    ? dataset.subset(dataset.rows.slice(1))
     : Dataset.fromRecords(
         dataset.schema,
         dataset.entries.slice(1).map(({ values }) => values),
