@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, openSync, readSync } from '../system/files.js';
+import { closeSync, constants, fstatSync, openSync, readFully } from '../system/files.js';
 import { CHANGED_WHILE_READ, sourceError, sourceFailed } from './source-error.js';
 
 /**
@@ -34,11 +34,9 @@ export class SourceFile {
       sourceError('SOURCE_UNREADABLE', this.name, 'it is cut short or damaged');
     try {
       const bytes = reused?.subarray(0, to - from) ?? Buffer.allocUnsafeSlow(to - from);
-      let filled = 0;
-      for (let count = 1; count > 0 && filled < bytes.length; filled += count)
-        count = readSync(this.#descriptor, bytes, filled, bytes.length - filled, from + filled);
+      const isWhole = readFully(this.#descriptor, bytes, from);
       const { size, mtimeMs } = fstatSync(this.#descriptor);
-      if (filled < bytes.length || size !== this.size || mtimeMs !== this.#written)
+      if (!isWhole || size !== this.size || mtimeMs !== this.#written)
         sourceError('SOURCE_UNREADABLE', this.name, CHANGED_WHILE_READ);
       return bytes;
     } catch (error) {

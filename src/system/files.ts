@@ -6,32 +6,37 @@ import { facility } from './platform.js';
 
 export const fileCalls = facility<Partial<Record<keyof typeof fs, unknown>>>(fs);
 
-function fileCall<Name extends keyof typeof fs>(name: Name): (typeof fs)[Name] {
-  type Call = (...parameters: unknown[]) => unknown;
-  const call: Call = (...parameters) => (fileCalls()[name] as Call)(...parameters);
-  return call as (typeof fs)[Name];
-}
+type FileCall = (...parameters: unknown[]) => unknown;
+
+/** The functions of `node:fs`. Each looks up the file system in force when it is called. */
+const forwarded = new Proxy({} as typeof fs, {
+  get:
+    (_, name: keyof typeof fs): FileCall =>
+    (...parameters) =>
+      (fileCalls()[name] as FileCall)(...parameters),
+});
 
 export const { constants } = fs;
-export const accessSync: typeof fs.accessSync = fileCall('accessSync');
-export const closeSync: typeof fs.closeSync = fileCall('closeSync');
-export const existsSync: typeof fs.existsSync = fileCall('existsSync');
-export const fstatSync: typeof fs.fstatSync = fileCall('fstatSync');
-export const fsyncSync: typeof fs.fsyncSync = fileCall('fsyncSync');
-export const linkSync: typeof fs.linkSync = fileCall('linkSync');
-export const lstatSync: typeof fs.lstatSync = fileCall('lstatSync');
-export const mkdirSync: typeof fs.mkdirSync = fileCall('mkdirSync');
-export const openSync: typeof fs.openSync = fileCall('openSync');
-export const readdirSync: typeof fs.readdirSync = fileCall('readdirSync');
-export const readFileSync: typeof fs.readFileSync = fileCall('readFileSync');
-export const readSync: typeof fs.readSync = fileCall('readSync');
-export const realpathSync: (path: string) => string = fileCall('realpathSync');
-export const renameSync: typeof fs.renameSync = fileCall('renameSync');
-export const rmSync: typeof fs.rmSync = fileCall('rmSync');
-export const statSync: typeof fs.statSync = fileCall('statSync');
-export const writeFileSync: typeof fs.writeFileSync = fileCall('writeFileSync');
-export const writeSync: typeof fs.writeSync = fileCall('writeSync');
-export const createReadStream: typeof fs.createReadStream = fileCall('createReadStream');
+export const {
+  accessSync,
+  closeSync,
+  createReadStream,
+  existsSync,
+  fstatSync,
+  fsyncSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} = forwarded;
+export const realpathSync: (path: string) => string = forwarded.realpathSync;
 
 /** Returns a function that closes a descriptor on the present computer, from wherever it is called. */
 export function closerOf(descriptor: number): () => void {
@@ -48,3 +53,16 @@ export const asyncFiles = () =>
 
 /** Imports the ES module in a file. */
 export const moduleImporter = facility((file: string) => import(pathToFileURL(file).href));
+
+/**
+ * Fills a buffer from an open file, repeating after a short read. Returns false if the file ends first.
+ * @param position the offset in the file, or null to continue where the last read ended
+ */
+export function readFully(descriptor: number, into: Uint8Array, position: number | null): boolean {
+  for (let at = 0; at < into.length; ) {
+    const read = readSync(descriptor, into, at, into.length - at, position === null ? null : position + at);
+    if (read === 0) return false;
+    at += read;
+  }
+  return true;
+}

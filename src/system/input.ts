@@ -9,7 +9,7 @@ import {
   existsSync,
   openSync,
   readFileSync,
-  readSync,
+  readFully,
   statSync,
 } from './files.js';
 import { findSyntaxError } from './json-position.js';
@@ -44,15 +44,11 @@ export function sizeOfInput(file: string): number {
   });
 }
 
-/** The least number of bytes that an {@link InputFile} reads from the disk at a time. */
-const READ_AHEAD_BYTES = 1 << 16;
-
 /** A file of any size that is read piece by piece, from start to end. Every method throws `INPUT_UNREADABLE`. */
 export class InputFile {
   /** The number of bytes that {@link read} has not returned yet. */
   remaining: number;
   readonly #file: number;
-  #buffered = new Uint8Array(0);
 
   private constructor(readonly path: string) {
     this.remaining = sizeOfInput(path);
@@ -69,26 +65,13 @@ export class InputFile {
     }
   }
 
-  /** Returns the next `length` bytes, or fewer at the end of the file. */
+  /** Returns the next `length` bytes, or fewer at the end of the file. Nothing is read ahead. */
   read(length: number): Uint8Array {
-    const wanted = Math.min(length, this.remaining);
-    if (wanted > this.#buffered.length)
-      this.#fill(Math.min(Math.max(wanted, READ_AHEAD_BYTES), this.remaining));
-    const bytes = this.#buffered.subarray(0, wanted);
-    this.#buffered = this.#buffered.subarray(wanted);
-    this.remaining -= wanted;
+    const bytes = new Uint8Array(Math.min(length, this.remaining));
+    if (!reading(this.path, () => readFully(this.#file, bytes, null)))
+      inputError(this.path, 'it became shorter while it was read');
+    this.remaining -= bytes.length;
     return bytes;
-  }
-
-  #fill(length: number): void {
-    const buffer = new Uint8Array(length);
-    buffer.set(this.#buffered);
-    for (let at = this.#buffered.length; at < length; ) {
-      const read = reading(this.path, () => readSync(this.#file, buffer, at, length - at, null));
-      if (read === 0) inputError(this.path, 'it became shorter while it was read');
-      at += read;
-    }
-    this.#buffered = buffer;
   }
 }
 

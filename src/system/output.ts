@@ -18,7 +18,7 @@ import {
   renameSync,
   rmSync,
   statSync,
-  writeSync,
+  writeFileSync,
 } from './files.js';
 import { randomBytes } from './random.js';
 import { deferSignals } from './signals.js';
@@ -342,32 +342,23 @@ const CHUNK_LENGTH = 1 << 16;
 function writeSynced(path: string, content: FileContent | Uint8Array, mode?: number): void {
   const file = openSync(path, 'wx', mode);
   try {
-    if (typeof content === 'string' || content instanceof Uint8Array) writeAll(file, content);
+    if (typeof content === 'string' || content instanceof Uint8Array) writeFileSync(file, content);
     else {
       let pending = '';
       for (const piece of content) {
         const isText = typeof piece === 'string';
         if (isText) pending += piece;
         if (isText && pending.length < CHUNK_LENGTH) continue;
-        writeAll(file, pending);
+        writeFileSync(file, pending);
         pending = '';
-        if (!isText) writeAll(file, piece);
+        if (!isText) writeFileSync(file, piece);
       }
-      writeAll(file, pending);
+      writeFileSync(file, pending);
     }
     fsyncSync(file);
   } finally {
     closeSync(file);
   }
-}
-
-/** Writes all of `content`, repeating after a short write. */
-function writeAll(file: number, content: string | Uint8Array): void {
-  // A text is written without a buffer if it can be, because the buffers of a large file cause full collections.
-  let at = typeof content === 'string' ? writeSync(file, content) : 0;
-  if (at === Buffer.byteLength(content)) return;
-  const bytes = typeof content === 'string' ? Buffer.from(content) : content;
-  while (at < bytes.length) at += writeSync(file, bytes, at);
 }
 
 /**

@@ -76,7 +76,6 @@ const SCHEMAS: Area = {
       'Correct that row, counted from 0. `error.cause` is the error of the value or property.',
     DATASET_DUPLICATE_KEY:
       "Remove one of the rows. If both are real, add a field to the schema's `key`, or number them with an `occurrence` field.",
-    DATASET_KEY_UNKNOWN: 'Remove only keys that the dataset holds.',
     DATASET_OPRF_REQUIRED:
       'Run the `private` profile with a node or `openBank`, which obtain the outputs from the other banks.',
     DATASET_NOT_PLAIN: 'Use the dataset that you made from your rows, and let the node add the outputs.',
@@ -190,8 +189,6 @@ const STORAGE: Area = {
       'Stop the other process. Delete the named lock file only when you are sure that its owner has ended.',
     LOG_EXISTS: `Start without \`--log new\`. If the message says that the log is gone, ${LOG_LOST}.`,
     LOG_CLOSED: 'Finish all calls before you close the store, or open it again.',
-    LOG_STATE_UNKNOWN: 'Pass one of the values that the message lists.',
-    LOG_KEEP_INVALID: 'Set `keepEpochs` to 2 or more.',
     WAL_CONFLICT:
       'Start the epoch with the records from before the restart, or leave it to the other banks. Never delete the log to get past this.',
     WAL_TOO_FAR_AHEAD: 'Ask again when the epoch in the message is sealed, or agree on an earlier epoch.',

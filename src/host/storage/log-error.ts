@@ -4,10 +4,6 @@ import { ConcordatError } from '../../crypto/encoding/error.js';
 export type LogError =
   /** There is no log. State why with `log: 'new'`, `'init'` or `'lost'`, but only if that is true. */
   | { readonly code: 'LOG_MISSING'; readonly path: string }
-  /** The `log` option has an unknown value. */
-  | { readonly code: 'LOG_STATE_UNKNOWN'; readonly path: string; readonly state: unknown }
-  /** `keepEpochs` is not an integer of at least 2. */
-  | { readonly code: 'LOG_KEEP_INVALID'; readonly path: string; readonly keepEpochs: unknown }
   /** A log already exists where a new one was to be created. */
   | { readonly code: 'LOG_EXISTS'; readonly path: string }
   /** Another process has the store open, or had it open on a machine that cannot be checked. */

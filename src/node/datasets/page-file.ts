@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Pages } from '../../data/paged/paged-records.js';
 import { systemCode } from '../../host/storage/log-error.js';
-import { closerOf, closeSync, openSync, readSync, rmSync, writeSync } from '../../system/files.js';
+import { closerOf, closeSync, openSync, readFully, rmSync, writeFileSync } from '../../system/files.js';
 import { randomBytes } from '../../system/random.js';
 
 /**
@@ -79,9 +79,11 @@ export class PageFile implements Pages {
   read(page: number): Uint8Array {
     if (this.#memory) return this.#memory[page]!;
     return onDisk(this.path, () => {
-      const stored = this.#get(this.#ends[page]!, this.#ends[page + 1]! - this.#ends[page]!);
+      const stored = Buffer.allocUnsafeSlow(this.#ends[page + 1]! - this.#ends[page]!);
+      const isWhole = readFully(this.#descriptor!, stored, this.#ends[page]!);
       const bytes = new Uint8Array(stored.buffer, 0, stored.length - TAG);
-      if (!this.#tag(page, bytes).equals(stored.subarray(-TAG))) throw new StorageFault(this.path, 'damaged');
+      if (!isWhole || !this.#tag(page, bytes).equals(stored.subarray(-TAG)))
+        throw new StorageFault(this.path, 'damaged');
       return bytes;
     });
   }
@@ -102,18 +104,7 @@ export class PageFile implements Pages {
   }
 
   #put(page: number, bytes: Uint8Array): void {
-    for (const part of [bytes, this.#tag(page, bytes)])
-      for (let done = 0; done < part.length; ) done += writeSync(this.#descriptor!, part, done);
-  }
-
-  #get(position: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafeSlow(length);
-    for (let done = 0; done < length; ) {
-      const got = readSync(this.#descriptor!, bytes, done, length - done, position + done);
-      if (got === 0) throw new StorageFault(this.path, 'damaged');
-      done += got;
-    }
-    return bytes;
+    for (const part of [bytes, this.#tag(page, bytes)]) writeFileSync(this.#descriptor!, part);
   }
 
   #tag(page: number, bytes: Uint8Array): Buffer {

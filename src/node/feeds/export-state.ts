@@ -5,7 +5,6 @@
  */
 
 import { createHash, type Hash, hash } from 'node:crypto';
-import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import { compareBytes, toHex } from '../../crypto/encoding/bytes.js';
@@ -25,6 +24,7 @@ import { SourceFile } from '../../sources/source-file.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { lstatSync } from '../../system/files.js';
 import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
+import { SOFTWARE_VERSION } from '../../system/software.js';
 import { StorageFault, scratchPages } from '../datasets/page-file.js';
 import type { DatasetStorageError } from '../datasets/read-dataset.js';
 import { changedTable, rulesOf, versionOf } from './export-changes.js';
@@ -137,9 +137,8 @@ function withChanges({ schema, store, rows }: Dataset, changes: readonly RecordC
 
 /** Starts a checksum with everything that determines how a row becomes a stored record. */
 function checksumFor(schema: Schema, { dialect }: TableFile): Hash {
-  const { version } = createRequire(import.meta.url)('concordat/package.json');
   const { unicode, tz } = process.versions;
-  const rules = [FORMAT, version, unicode, tz, endianness(), toHex(schema.digest), rulesOf(dialect)];
+  const rules = [FORMAT, SOFTWARE_VERSION, unicode, tz, endianness(), toHex(schema.digest), rulesOf(dialect)];
   return createHash('sha256').update(JSON.stringify(rules));
 }
 

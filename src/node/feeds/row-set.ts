@@ -6,6 +6,7 @@
 
 import { Writer } from '../../crypto/encoding/encoding.js';
 import { SIPHASH_KEY_LENGTH, sipHashBytes, sipHashKey } from '../../crypto/hashes/siphash.js';
+import { copyInto } from '../../data/records/record-store.js';
 import { randomBytes } from '../../system/random.js';
 import type { PageFile } from '../datasets/page-file.js';
 
@@ -16,12 +17,6 @@ const PAGE_BYTES = 2 ** 15;
 /** The bytes of the length that precedes each row on a page. */
 const LENGTH_BYTES = 4;
 const INITIAL_ENTRIES = 2 ** 8;
-
-function enlarged(words: Uint32Array): Uint32Array {
-  const larger = new Uint32Array(2 * words.length);
-  larger.set(words);
-  return larger;
-}
 
 /** Rows with a count each. An entry is the number of a distinct row, and stays when its count falls to zero. */
 export class RowSet {
@@ -131,8 +126,8 @@ export class RowSet {
   }
 
   #grow(): void {
-    this.#hashes = enlarged(this.#hashes);
-    this.#counts = enlarged(this.#counts);
+    this.#hashes = copyInto(new Uint32Array(2 * this.#hashes.length), this.#hashes);
+    this.#counts = copyInto(new Uint32Array(2 * this.#counts.length), this.#counts);
     this.#slots = new Uint32Array(2 * this.#counts.length);
     for (let entry = 0; entry < this.size; entry++) this.#index(entry);
   }

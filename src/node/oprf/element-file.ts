@@ -11,6 +11,7 @@ import { fileOperation } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
 import { oprfTermsOf } from '../../protocol/oprf/oprf.js';
 import { SerialQueue } from '../../system/serial-queue.js';
+import { exists } from '../storage/store.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
 import type { NodeOprfEvent, OprfLocation } from './types.js';
 
@@ -126,8 +127,7 @@ export class OprfElementFile {
     const { fs } = this.location;
     const path = this.#path;
     const identity = this.#identity;
-    while (await fileOperation(path, 'look', () => fs.exists(this.#archive(this.#archives))))
-      this.#archives++;
+    while (await exists(fs, this.#archive(this.#archives))) this.#archives++;
     const found = await this.#open(path, (entry) => this.#apply(entry));
     if (found === 'other-key') await this.#removeArchives();
     this.#file =

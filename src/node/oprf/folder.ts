@@ -8,15 +8,13 @@ import { join } from 'node:path';
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
-import { FileLock } from '../../host/storage/lock.js';
-import { fileOperation } from '../../host/storage/log-error.js';
+import type { FileLock } from '../../host/storage/lock.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
-import { nodeProcesses } from '../../host/storage/processes.js';
 import type { Instant } from '../../protocol/barrier/time.js';
 import type { MachineStep } from '../../protocol/machine/effects.js';
 import { BudgetCounts } from '../../protocol/oprf/budget-counts.js';
 import { OprfParticipant } from '../../protocol/oprf/participant.js';
-import type { StoreOptions } from '../storage/store.js';
+import { lockDirectory, type StoreOptions } from '../storage/store.js';
 import { OprfElementFile } from './element-file.js';
 import { OprfJobPool } from './job-pool.js';
 import { openOptionalFile, scanOptionalFile } from './optional-file.js';
@@ -74,8 +72,7 @@ export class OprfFolder {
    */
   async open(): Promise<void> {
     const { fs, directory } = this.#location;
-    await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
-    this.#lock = await FileLock.acquire(fs, join(directory, 'lock'), this.node.processes ?? nodeProcesses());
+    this.#lock = await lockDirectory(fs, directory, this.node.processes);
     const file = await openOptionalFile(fs, ...countsFileOf(this.#location), (record) => {
       this.#counts ??= record;
     });

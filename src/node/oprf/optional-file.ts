@@ -1,7 +1,8 @@
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { FileSystem } from '../../host/storage/file-system.js';
-import { fileOperation, type LogError } from '../../host/storage/log-error.js';
+import type { LogError } from '../../host/storage/log-error.js';
 import { LogFile, type LogIdentity } from '../../host/storage/log-file.js';
+import { exists } from '../storage/store.js';
 
 /**
  * Opens a log file that a node can do without, or returns the reason why it is unusable. If a record is
@@ -36,7 +37,7 @@ export async function scanOptionalFile(
   identity: LogIdentity,
   onRecord: (record: Uint8Array) => void,
 ): Promise<boolean> {
-  if (!(await fileOperation(path, 'look', () => fs.exists(path)))) return false;
+  if (!(await exists(fs, path))) return false;
   try {
     await LogFile.scan(fs, path, identity, onRecord);
   } catch (error) {

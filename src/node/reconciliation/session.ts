@@ -13,6 +13,7 @@ import { decode } from '../../crypto/encoding/encoding.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
 import { type Claims, tableSize } from '../../data/base/claims.js';
+import { claimCount } from '../../data/sketch/numbered-claims.js';
 import { StartBarrier } from '../../protocol/barrier/start-barrier.js';
 import type { HostFacts, StartOutput } from '../../protocol/machine/effects.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
@@ -410,5 +411,5 @@ export class Session {
 /** Counts the records of a bank's whole table, and its claims. */
 const countsOf = (claims: Claims) => ({
   records: tableSize(claims),
-  claims: claims.records.size + claims.removed.length,
+  claims: claimCount(claims),
 });

@@ -13,7 +13,7 @@ import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.
 import { FileLock } from '../../host/storage/lock.js';
 import { fileOperation, RECOVERY_ADVICE, throwLogError } from '../../host/storage/log-error.js';
 import { type DroppedTail, LogFile, type LogIdentity, throwTruncated } from '../../host/storage/log-file.js';
-import { nodeProcesses, type Processes } from '../../host/storage/processes.js';
+import type { Processes } from '../../host/storage/processes.js';
 import {
   decodeOrCorrupt,
   historyRecordCodec,
@@ -21,7 +21,7 @@ import {
   splitIntoRecords,
   throwCorrupt,
 } from '../../host/storage/records.js';
-import { checkpointsAt, MIN_KEPT_EPOCHS } from '../../protocol/sync/checkpoints.js';
+import { checkpointsAt } from '../../protocol/sync/checkpoints.js';
 import { encodeSealedEpoch } from '../../protocol/sync/history-sync.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import type { CheckpointOffer } from '../../protocol/wire/messages.js';
@@ -44,7 +44,6 @@ import { HistoryFile } from './history.js';
  * - `lost`: the log is missing or damaged. Its remains are moved aside.
  */
 export type LogState = 'existing' | 'new' | 'init' | 'lost';
-const LOG_STATES: readonly LogState[] = ['existing', 'new', 'init', 'lost'];
 
 /** The location and owner of a bank's store. */
 export interface StoreOptions {
@@ -111,19 +110,8 @@ export class BankStore {
    */
   static async open(options: StoreOptions): Promise<BankStore> {
     const { directory, manifest, log: state = 'existing', keepEpochs = Infinity } = options;
-    const { fileSystem: fs = nodeFileSystem, processes = nodeProcesses() } = options;
-    if (!LOG_STATES.includes(state))
-      throwLogError(
-        { code: 'LOG_STATE_UNKNOWN', path: directory, state },
-        `log is ${JSON.stringify(state)}, not one of ${LOG_STATES.join(', ')}`,
-      );
-    if (!(keepEpochs >= MIN_KEPT_EPOCHS && Math.floor(keepEpochs) === keepEpochs))
-      throwLogError(
-        { code: 'LOG_KEEP_INVALID', path: directory, keepEpochs },
-        `keepEpochs is ${keepEpochs}, not a whole number from ${MIN_KEPT_EPOCHS}`,
-      );
-    await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
-    const lock = await FileLock.acquire(fs, join(directory, 'lock'), processes);
+    const { fileSystem: fs = nodeFileSystem, processes } = options;
+    const lock = await lockDirectory(fs, directory, processes);
     try {
       if (state === 'lost') await setAside(fs, directory);
       const isMissing = state === 'init' && !(await exists(fs, join(directory, 'log')));
@@ -314,7 +302,18 @@ async function removeEmpty(fs: FileSystem, path: string, identity: LogIdentity):
   await fileOperation(path, 'remove', () => fs.remove(path));
 }
 
-const exists = (fs: FileSystem, path: string): Promise<boolean> =>
+/** Creates a folder if it is missing, and takes its lock. */
+export async function lockDirectory(
+  fs: FileSystem,
+  directory: string,
+  processes?: Processes,
+): Promise<FileLock> {
+  await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
+  return FileLock.acquire(fs, join(directory, 'lock'), processes);
+}
+
+/** Returns whether a file exists. A failure of the disk throws `LOG_FAILED`. */
+export const exists = (fs: FileSystem, path: string): Promise<boolean> =>
   fileOperation(path, 'look', () => fs.exists(path));
 
 /** Renames the store's files to `NAME.lost-N`, where an operator can inspect them. */

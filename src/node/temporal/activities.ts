@@ -2,13 +2,11 @@
 
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ApplicationFailure, Context } from '@temporalio/activity';
 import { WithStartWorkflowOperation } from '@temporalio/client';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
-import { defaultSuite } from '../../consortium/signing/suite.js';
-import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
@@ -19,14 +17,13 @@ import { asOutput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { makeDirectory, replaceFile } from '../../system/output.js';
 import { builtProgram } from '../../system/thread.js';
-import { genesisConfiguration } from '../jobs/registry.js';
+import { readNode } from '../jobs/read-node.js';
 import { epochFolder } from '../ledger/files.js';
 import { readProgress } from '../reconciliation/result-writer.js';
 import { readConfig } from '../service/config.js';
 import { errorFields, type LogFields, type NodeLog } from '../service/logger.js';
-import { latestConfiguration, readManifestFile } from '../service/reconfiguration.js';
 import { combinedSealFile, type PartitionedBank, partitionConfig } from '../setup/partitions.js';
-import { readStateLabel } from '../storage/state-version.js';
+import { readStateLabel, storeFolderNames } from '../storage/state-version.js';
 import { claimFolder } from './copy-guard.js';
 import type { LogLine } from './job-process.js';
 import type { Activities, CombinedSeal, EpochCut, SwapResult, TokenSwap } from './workflows.js';
@@ -107,7 +104,7 @@ async function runPartition(
   if (!existsSync(directory))
     throw failure('LOG_MISSING', 'this worker has no state folder of the partition');
   // The node takes the lock itself. This only saves starting a process that would fail.
-  for (const store of readdirSync(directory).filter((name) => name.startsWith('from-')))
+  for (const store of storeFolderNames(directory))
     await FileLock.expectFree(nodeFileSystem, join(directory, store, 'lock'));
   if (!(await claimFolder(directory, swap))) {
     const reason = `this folder is not the one that was started last, according to the workflow ${workflowId}`;
@@ -154,14 +151,12 @@ async function combineSeals(
   { folder, count }: PartitionedBank,
   { epoch, cut }: EpochCut,
 ): Promise<CombinedSeal> {
-  const suite = defaultSuite(await loadBls());
   const parts = [];
   const incomplete: number[] = [];
   for (let partition = 0; partition < count; partition++) {
-    const { manifest, successors, results } = readConfig(partitionConfig(folder, partition)).orThrow();
-    const genesis = genesisConfiguration(readManifestFile(manifest, suite));
-    const inForce = configurationAt(latestConfiguration(genesis, successors, suite), epoch);
-    const read = (name: string): unknown => readJson(join(epochFolder(results, epoch), name));
+    const { config, consortium } = await readNode(partitionConfig(folder, partition));
+    const inForce = configurationAt(consortium, epoch);
+    const read = (name: string): unknown => readJson(join(epochFolder(config.results, epoch), name));
     parts.push({ manifest: manifestDocument(inForce.manifest), seal: read('seal.json') });
     if ((read('epoch.json') as { state?: unknown }).state !== 'complete') incomplete.push(partition);
   }

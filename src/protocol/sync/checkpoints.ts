@@ -7,7 +7,7 @@ import type { CheckpointOffer } from '../wire/messages.js';
  * The minimum number of sealed epochs that a host keeps. A bank that is fewer epochs behind than this never
  * skips to a checkpoint.
  */
-export const MIN_KEPT_EPOCHS = 2;
+const MIN_KEPT_EPOCHS = 2;
 
 /**
  * Returns the checkpoints (chain states that lagging banks can skip to) that a host keeps when its bank moves

@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import { closeSync, openSync, rmSync, writeSync } from '../../system/files.js';
+import { closeSync, openSync, rmSync, writeFileSync } from '../../system/files.js';
+import { temporaryBeside } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { sourceError } from '../source-error.js';
 import { piecesOf, type SourceBytes, SourceFile } from '../source-file.js';
@@ -60,15 +61,12 @@ async function* unzip(packed: SourceFile): AsyncGenerator<Buffer> {
 
 async function spool(name: string, pieces: AsyncIterable<Buffer>): Promise<SourceBytes> {
   const key = randomBytes(16);
-  const path = join(tmpdir(), `concordat.tmp-${randomBytes(6).toString('hex')}`);
+  const path = temporaryBeside(join(tmpdir(), 'concordat'));
   const descriptor = openSync(path, 'wx+', 0o600);
   try {
     rmSync(path);
     const cipher = cipherAt(key, 0);
-    for await (const piece of pieces) {
-      const bytes = cipher.update(piece);
-      for (let done = 0; done < bytes.length; ) done += writeSync(descriptor, bytes, done);
-    }
+    for await (const piece of pieces) writeFileSync(descriptor, cipher.update(piece));
   } catch (error) {
     closeSync(descriptor);
     throw error;

@@ -98,14 +98,6 @@ describe('a store', () => {
     expect(await disk.exists('/bank/log')).toBe(false);
   });
 
-  it('refuses a word that it does not know before it touches anything', async () => {
-    const disk = new Disk();
-    for (const log of ['initial', 'New', '', null] as never[])
-      expect(await codeOf(open(disk, { log }))).toBe('LOG_STATE_UNKNOWN');
-    expect(await disk.exists('/bank/lock')).toBe(false);
-    expect(await codeOf(open(disk))).toBe('LOG_MISSING');
-  });
-
   it('says of files that were emptied what to do, whatever word it was opened with', async () => {
     for (const name of ['log', 'history'])
       for (const bytes of [new Uint8Array(0), new Uint8Array(4096)]) {
