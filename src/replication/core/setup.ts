@@ -10,11 +10,10 @@ import type { Role } from '../../consortium/manifest/roles.js';
 import type { SignatureCounts } from '../../consortium/signing/counting-suite.js';
 import { countingSuite } from '../../consortium/signing/counting-suite.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { choiceOption, expectKnownOptions } from '../../data/option-error.js';
 import { type Authenticator, countingAuthenticator, identityAuthenticator } from './engine/authenticator.js';
-import type { EngineError, EngineFactory } from './engine/engine.js';
+import type { EngineFactory } from './engine/engine.js';
 import { isCertified } from './linear/checkpoints.js';
 import { votersOf } from './linear/context.js';
 import { verifyLinearProof } from './linear/evidence.js';
@@ -155,11 +154,6 @@ function configurationOf(
  * @throws `EngineError` `ENGINE_OPTION`
  */
 export function replicaSetup(engine: EngineName, options: SetupOptions): ReplicaSetup {
-  if (!ENGINE_NAMES.includes(engine))
-    throw new ConcordatError<EngineError>(
-      { code: 'ENGINE_OPTION', option: 'engine' },
-      `the engine must be one of ${ENGINE_NAMES.join(', ')}`,
-    );
   const { manifest, index, secrets, pace = 1 } = options;
   const engineWork = { signatures: 0, verifications: 0 };
   return {

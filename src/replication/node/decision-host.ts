@@ -38,12 +38,11 @@ import {
 } from '../../host/host.js';
 import { realEnvironment } from '../../host/real-environment.js';
 import { type FileSystem, nodeFileSystem } from '../../host/storage/file-system.js';
-import { FileLock } from '../../host/storage/lock.js';
-import { fileOperation } from '../../host/storage/log-error.js';
+import type { FileLock } from '../../host/storage/lock.js';
 import { LogFile } from '../../host/storage/log-file.js';
 import type { Transport } from '../../host/transport/transport.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
-import { type StoreOptions, setAside } from '../../node/storage/store.js';
+import { exists, lockDirectory, type StoreOptions, setAside } from '../../node/storage/store.js';
 import { type Decision, proposeDecision } from '../core/decisions/decision.js';
 import { type DecisionDocument, decisionDocument } from '../core/decisions/document.js';
 import { MAX_FETCHED } from '../core/decisions/handover.js';
@@ -250,8 +249,7 @@ export class DecisionHost {
     const { manifest, index, directory, fileSystem: fs = nodeFileSystem } = options;
     const bank = manifest.banks[index]?.id ?? `#${index}`;
     ownIndex(manifest, bank, options.secrets, options.suite);
-    await fileOperation(directory, 'mkdir', () => fs.makeDirectory(directory));
-    const lock = await FileLock.acquire(fs, join(directory, 'lock'), options.processes);
+    const lock = await lockDirectory(fs, directory, options.processes);
     let file: LogFile | undefined;
     try {
       const log = await openLog(fs, { ...options, bank, manifest: options.predecessors?.[0] ?? manifest });
@@ -560,7 +558,7 @@ async function openLog(
   const identity = { kind: 'decisions', consortiumId: manifest.consortiumId, bank } as const;
   if (log === 'lost') await setAside(fs, directory);
   const records = log === 'lost' ? [encode(recordCodec, { type: 'lost' })] : [];
-  const isMissing = log === 'init' && !(await fileOperation(path, 'look', () => fs.exists(path)));
+  const isMissing = log === 'init' && !(await exists(fs, path));
   if (log === 'new' || log === 'lost' || isMissing)
     return { file: await LogFile.create(fs, path, identity, records), records };
   return { file: (await LogFile.open(fs, path, identity, (record) => records.push(record))).log, records };

@@ -33,7 +33,7 @@ export interface ReplicaHostOptions extends Omit<HostedReplicaOptions, 'random'>
    * Live counters of the signatures that the engine has made and verified. The metrics add them to the host's
    * own counts for batches of operations.
    */
-  readonly engineWork?: { readonly signatures: number; readonly verifications: number };
+  readonly engineWork?: ReplicaSetup['engineWork'];
   /** The source of timers; `nodeClock` by default. */
   readonly clock?: Clock;
   /** Receives the outputs of inputs that were handled together, once their effects are durable. */
@@ -71,7 +71,7 @@ export class ReplicaHost {
   /** The signature operations of this host, under all its manifests. */
   readonly #ownWork = { signatures: 0, verifications: 0 };
   /** The sources of signature counts, for all manifests since the host was opened. */
-  readonly #work: NonNullable<ReplicaHostOptions['engineWork']>[] = [this.#ownWork];
+  readonly #work = [this.#ownWork];
   /** The links under the manifest in force. */
   #transport: Transport;
   /** Each successor to which the replica may still move, by its id. */
@@ -153,7 +153,7 @@ export class ReplicaHost {
   }
 
   /** Read access to the state after the last executed entry, and to the audit log. */
-  get state(): Pick<Executor, 'get' | 'scan' | 'audit' | 'auditHead'> {
+  get state(): Pick<Executor, 'get' | 'scan' | 'auditHead'> {
     return this.#hosted.executor;
   }
 

@@ -44,3 +44,7 @@ export function entry(executor: Executor, ...batches: readonly SignedBatch[]): E
 /** Returns a short description of the outcome of each operation in a batch. */
 export const outcomesOf = ({ outcomes }: Pick<BatchResult, 'outcomes'>): readonly string[] | null =>
   outcomes?.map((outcome) => (outcome.type === 'done' ? 'done' : `${outcome.type}: ${outcome.code}`)) ?? null;
+
+/** Returns the audit records that executors have written to a store, oldest first. */
+export const storedAudit = (store: MemoryStore): Uint8Array[] =>
+  store.names('audit/', 'audit/~', 100).map((name) => store.get(name)!);

@@ -35,7 +35,6 @@ describe('the option log', () => {
   it('must fit the store', () => {
     const store = new MemoryStore();
     expect(codeOf(() => open(store, 'existing'))).toBe('REPLICA_LOG_UNEXPECTED');
-    expect(codeOf(() => open(store, 'init' as 'new'))).toBe('REPLICA_LOG_UNEXPECTED');
     open(store, 'new').step([{ type: 'start' }]);
     expect(codeOf(() => open(store, 'new'))).toBe('REPLICA_LOG_UNEXPECTED');
     expect(open(store, 'existing').status.abstains).toBe(false);

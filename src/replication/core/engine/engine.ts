@@ -367,3 +367,7 @@ export function valueOrCode<T extends object>(read: () => T): T | string {
     return error.code;
   }
 }
+
+/** Returns the indexes of all other replicas, in ascending order. */
+export const peersOf = ({ index, replicas }: Pick<EngineOptions, 'index' | 'replicas'>): number[] =>
+  [...Array(replicas).keys()].filter((peer) => peer !== index);

@@ -6,7 +6,7 @@
  */
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
-import { MAX_PAYLOAD } from '../engine/engine.js';
+import { MAX_PAYLOAD, peersOf } from '../engine/engine.js';
 
 /** The reason why a replica must not vote from its store. */
 export type ReplicaLogError =
@@ -33,7 +33,6 @@ export function expectLog(log: string | undefined, isEmpty: boolean, hasQuorumOf
       `log is ${JSON.stringify(log)}, but ${reason}`,
     );
   };
-  if (![undefined, 'new', 'existing', 'lost'].includes(log)) refuse('it must be new, existing or lost');
   if (log === 'new' && !isEmpty) refuse("the store has a log already: open it with log: 'existing'");
   if (log === 'existing' && isEmpty)
     refuse("the store is empty: check its location, or pass log: 'lost' if this replica has run before");
@@ -143,7 +142,6 @@ export class FirstStart {
   }
 
   #broadcast(kind: number): void {
-    const { index, replicas } = this.replica;
-    for (let to = 0; to < replicas; to++) if (to !== index) this.effects.send(to, Uint8Array.of(FRAME, kind));
+    for (const to of peersOf(this.replica)) this.effects.send(to, Uint8Array.of(FRAME, kind));
   }
 }

@@ -17,7 +17,7 @@ import {
   submissionError,
 } from '../client/submission.js';
 import type { Authenticator } from '../engine/authenticator.js';
-import type { Checkpoint } from '../engine/engine.js';
+import { type Checkpoint, peersOf } from '../engine/engine.js';
 import { frameLogMessage } from '../log/messages.js';
 import {
   Replica,
@@ -243,9 +243,8 @@ export class HostedReplica {
         this.#stepReplica({ type: 'submit', batch });
         if (!isOverdue) return;
         // One replica alone cannot replace a leader that censors it, so the others must wait for the batch too.
-        const { index, replicas } = this.options;
         const relay = frameLogMessage({ type: 'relay', batch });
-        for (let to = 0; to < replicas; to++) if (to !== index) this.#send(to, relay);
+        for (const to of peersOf(this.options)) this.#send(to, relay);
       },
       timer: (id, after) => this.#outbox.timer(id, after),
       resolve: (ticket, outcomes) => {

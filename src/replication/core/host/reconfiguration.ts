@@ -10,7 +10,7 @@ import { blockingSetSize } from '../../../consortium/manifest/quorum.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, encode, list, nullable, struct } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../../crypto/encoding/error.js';
-import type { EngineFactory } from '../engine/engine.js';
+import { type EngineFactory, peersOf } from '../engine/engine.js';
 import {
   areFinalCheckpoints,
   consentOperation,
@@ -150,6 +150,7 @@ export const RECONFIGURATION_TIMER = 'reconfiguration/exchange';
 /** A replica's index and manifest. */
 interface ReplicaIdentity {
   readonly index: number;
+  readonly replicas: number;
   readonly configuration?: LogConfiguration | undefined;
 }
 
@@ -327,6 +328,3 @@ export class Reconfigurer {
     this.#isTimerRunning = true;
   }
 }
-
-const peersOf = ({ index, configuration }: ReplicaIdentity): number[] =>
-  [...configuration!.banks.keys()].filter((peer) => peer !== index);

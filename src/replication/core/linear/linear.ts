@@ -16,7 +16,6 @@
  * and checkpoints.ts decides what may be pruned. docs/explanation/replication-security.md has the argument.
  */
 
-import { expectTolerance } from '../../../consortium/manifest/quorum.js';
 import { encode } from '../../../crypto/encoding/encoding.js';
 import { getOrInsert } from '../../../data/maps.js';
 import {
@@ -34,15 +33,7 @@ import {
   misused,
 } from '../engine/engine.js';
 import { PeerProgress } from '../engine/peer-progress.js';
-import {
-  type CertifiedBlock,
-  Chain,
-  isCertificateFor,
-  lastIndexOf,
-  MAX_BLOCK,
-  MAX_PAYLOADS,
-  sizeOf,
-} from './block.js';
+import { type CertifiedBlock, Chain, isCertificateFor, lastIndexOf, MAX_BLOCK, sizeOf } from './block.js';
 import { BlockSync } from './block-sync.js';
 import { LinearCheckpoints } from './checkpoints.js';
 import { LinearContext, type LinearKeys, type LinearSettings, votersOf } from './context.js';
@@ -71,7 +62,8 @@ export interface LinearOptions extends LinearKeys, Partial<LinearSettings> {
  * 5(n − 1) messages, and its certificate is one aggregate BLS signature. Safety holds under any network;
  * liveness needs partial synchrony. A consortium must run only one log with this engine, because votes from
  * two would look like equivocation.
- * @throws `EngineError` `ENGINE_OPTION` for an invalid setting, `QuorumError` unless n ≥ 3f + 1
+ * @throws `EngineError` `ENGINE_OPTION` unless the heartbeat is shorter than the timeout, and from `create` for a
+ * wrong key
  */
 export function linear(options: LinearOptions): EngineFactory {
   const {
@@ -85,23 +77,16 @@ export function linear(options: LinearOptions): EngineFactory {
     kept = 1 << 20,
   } = options;
   const settings = { timeout, heartbeat, votes, payloads, kept };
-  for (const name of ['timeout', 'heartbeat', 'payloads'] as const)
-    expectOption(name, Number.isSafeInteger(settings[name]) && settings[name] >= 1);
   expectOption('heartbeat', heartbeat < timeout);
-  expectOption('payloads', payloads <= MAX_PAYLOADS);
-  expectOption('votes', votes === 'leader' || votes === 'all');
-  expectOption('kept', kept >= 0);
-  expectOption('sign', typeof sign === 'function');
-  expectTolerance(manifest.keys.length, manifest.faults);
   const voters = votersOf(manifest);
   return {
     name: 'linear',
     create: (replica) => {
-      const key = voters.keys[replica.index];
-      expectOption('replicas', replica.replicas === voters.size);
-      expectOption('index', key !== undefined);
       // With the wrong key the replica would run, but none of its votes would count.
-      expectOption('sign', bls.verify(key!, voters.consortiumId, sign(voters.consortiumId)));
+      expectOption(
+        'sign',
+        bls.verify(voters.keys[replica.index]!, voters.consortiumId, sign(voters.consortiumId)),
+      );
       return new LinearEngine(
         new LinearContext(replica.index, voters, bls, sign, settings, replica.base),
         replica,
@@ -129,7 +114,6 @@ class LinearEngine implements Engine {
   readonly #accept: EngineOptions['accept'];
   #height: HeightConsensus;
   #committed: number;
-  #isStarted = false;
   /** The leader's payloads for the next block. */
   #queue: Uint8Array[] = [];
   /** The index of the checkpoint whose state is being fetched, or null. */
@@ -185,9 +169,6 @@ class LinearEngine implements Engine {
   }
 
   step(input: EngineInput): EngineEffects {
-    if (this.#isStarted === (input.type === 'start'))
-      misused(input, 'start must be the first input, and come only once');
-    this.#isStarted = true;
     this.#dispatch(input);
     const awaitsMore = input.type === 'propose' && input.more && this.status.accepts;
     if (!awaitsMore) while (this.#advance());

@@ -6,16 +6,20 @@
  */
 
 import { uint64 } from '../../../crypto/encoding/bytes.js';
-import type {
-  Checkpoint,
-  Engine,
-  EngineFactory,
-  EngineInput,
-  EngineOptions,
-  EngineOutput,
-  EngineStatus,
+import {
+  type Checkpoint,
+  type Engine,
+  type EngineFactory,
+  type EngineInput,
+  type EngineOptions,
+  type EngineOutput,
+  type EngineStatus,
+  type LoggedEffects,
+  LoggingOutbox,
+  misused,
+  peersOf,
+  valueOrCode,
 } from '../engine/engine.js';
-import { type LoggedEffects, LoggingOutbox, valueOrCode } from '../engine/engine.js';
 import { type AdmissionOptions, isAdmissible } from '../operations/admission.js';
 import { encodeEntry } from '../operations/entry.js';
 import type { Executor } from '../operations/executor.js';
@@ -43,15 +47,11 @@ export interface ReplicaOptions extends AdmissionOptions, Pick<EngineOptions, 'i
 /** An event that the host passes to a {@link Replica}. */
 export type ReplicaInput =
   /** Starts the replica, once and before any other input, or lets it rejoin. See `EngineInput`. */
-  | Extract<EngineInput, Record<'type', 'start' | 'nonce-ordered'>>
-  /** Untrusted bytes from replica `from`. */
-  | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
+  | Extract<EngineInput, Record<'type', 'start' | 'nonce-ordered' | 'message' | 'timer'>>
   /** A batch of this replica's own bank. Its result appears in an `executed` output. */
   | { readonly type: 'submit'; readonly batch: SignedBatch }
   /** Ends a group of inputs that were passed with `more`. */
   | { readonly type: 'drained' }
-  /** A timer has expired. */
-  | { readonly type: 'timer'; readonly id: string }
   /** The result of `Executor.perform` for the oldest unanswered `task` output. */
   | { readonly type: 'answer'; readonly answer: TaskAnswer };
 
@@ -180,6 +180,7 @@ export class Replica {
   #turn: number | null = null;
   /** The number of ticks since the last message from any peer. */
   #silentTicks = 0;
+  #isEngineStarted = false;
 
   /** @throws `EngineError` */
   constructor(private readonly options: ReplicaOptions) {
@@ -320,11 +321,9 @@ export class Replica {
 
   #tick(): void {
     this.#outbox.timer(TICK_TIMER, this.#tickMs);
-    const { index, replicas } = this.options;
     // An idle engine may send nothing here for a while, which must not look like isolation.
-    if (replicas > 1 && ++this.#silentTicks % PING_TICKS === 0)
-      for (let to = 0; to < replicas; to++)
-        if (to !== index) this.#effects.send(to, { type: 'ping', asks: true });
+    if (this.options.replicas > 1 && ++this.#silentTicks % PING_TICKS === 0)
+      for (const to of peersOf(this.options)) this.#effects.send(to, { type: 'ping', asks: true });
     const backlog = this.#committed - this.#applied;
     this.#fetchBase();
     const isCutOff = this.#silentTicks >= PING_TICKS;
@@ -420,6 +419,9 @@ export class Replica {
 
   /** Passes an input to the engine and merges its effects into the current step. */
   #stepEngine(input: EngineInput): void {
+    if (this.#isEngineStarted === (input.type === 'start'))
+      misused(input, 'start must be the first input, and come only once');
+    this.#isEngineStarted = true;
     const { persist, mustSync, send, timers, output } = this.#engine.step(input);
     for (const entry of persist) this.#outbox.persist(entry, mustSync);
     // A broadcast is framed once, not once per receiver.

@@ -1,5 +1,5 @@
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
-import type { EngineStatus } from '../engine/engine.js';
+import { type EngineStatus, peersOf } from '../engine/engine.js';
 import { type AdmissionOptions, isSameBatch, refusalOf } from '../operations/admission.js';
 import { BATCH_SIZE, type BatchIdentity, batchId, type SignedBatch } from '../operations/operation.js';
 import type { BatchResult, TaskAnswer } from '../operations/task.js';
@@ -73,11 +73,11 @@ export class RequestAdmission {
     this.pool.makeReady(pending);
     this.#forward([pending]);
     // The others can hold the leader only to batches that they know, and a client relays late.
-    const { index, replicas } = this.options;
+    const { index } = this.options;
     if (pending.signed.batch.bank !== index || !this.monitor.owes(index)) return;
     const { leader } = this.status();
-    for (let to = 0; to < replicas; to++)
-      if (to !== index && to !== leader) this.effects.send(to, { type: 'relay', batch: pending.signed });
+    for (const to of peersOf(this.options))
+      if (to !== leader) this.effects.send(to, { type: 'relay', batch: pending.signed });
   }
 
   /** Asks the store whether a batch was already executed. */

@@ -92,7 +92,7 @@ export interface AuditChecks {
   /** Verifies a checkpoint's proof. Null for an engine whose checkpoints are not signed. */
   readonly isProven: ((checkpoint: Checkpoint) => boolean) | null;
   /** The manifest and its predecessors. Without them, a log that was reconfigured is refused. */
-  readonly configuration?: Pick<LogConfiguration, 'id' | 'predecessors'>;
+  readonly configuration: Pick<LogConfiguration, 'id' | 'predecessors'>;
 }
 
 const ALL = Number.MAX_SAFE_INTEGER;
@@ -176,7 +176,7 @@ export function checkAudit(
     return malformed(`${v.getDotPath(parsed.issues[0]) ?? 'the document'}  is not valid in an audit log`);
   const { engine, bank, signature } = parsed.output;
   const checks = checksOf(engine) ?? malformed(`there is no engine "${engine}"`);
-  const { authenticator, isProven, configuration = { id: consortium, predecessors: [] } } = checks;
+  const { authenticator, isProven, configuration } = checks;
   const encoded = parsed.output.records.map((record) => fromHex(record));
   const signed = fromHex(parsed.output.anchor);
   const anchor = decode(anchorCodec, signed);

@@ -65,7 +65,7 @@ export const isConsent = ({ operations }: Pick<OperationBatch, 'operations'>): b
   operations.length === 1 && operations[0]!.kind === CONSENT_KIND && operations[0]!.payload.length === 64;
 
 /** Encodes a bank's latest consent for the state. */
-export const consentCodec = struct<{ readonly number: number; readonly manifests: Uint8Array }>({
+export const consentCodec = struct({
   number: u53,
   manifests: fixed(64, 'manifests'),
 });

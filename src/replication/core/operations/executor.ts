@@ -212,15 +212,6 @@ export class Executor implements StateReader {
       .map(({ key, value }) => ({ key: key.slice(APPLICATION.length), value }));
   }
 
-  /** Returns up to `limit` encoded audit records, in order, starting at entry `from`. */
-  audit(from: number, limit: number): readonly Uint8Array[] {
-    const stored = this.#store
-      .names(auditName(from), `audit/${END}`, limit)
-      .map((name) => this.#store.get(name)!);
-    const recent = [...this.#unwritten.audit].filter(([index]) => index >= from).map(([, record]) => record);
-    return [...stored, ...recent].slice(0, limit);
-  }
-
   /** The current head of the audit log's hash chain. */
   get auditHead(): Uint8Array {
     return this.#unwritten.auditHead;

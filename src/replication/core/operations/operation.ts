@@ -180,7 +180,7 @@ export const batchCodec = restricted(
   hasSoundKeys,
 );
 
-const wireCodec = struct<{ readonly body: Uint8Array; readonly signature: Uint8Array }>({
+const wireCodec = struct({
   body: bytes(MAX_BATCH, 'batch'),
   signature: fixed(SIGNATURE_LENGTH, 'signature'),
 });
@@ -191,7 +191,7 @@ function expectNumber({ number }: OperationBatch): void {
 
 /** Encodes a signed batch. Decoding also decodes the body, so a malformed batch is refused at once. */
 export const signedBatchCodec: Codec<SignedBatch> = {
-  write: (writer, { body, signature }) => wireCodec.write(writer, { body, signature }),
+  write: wireCodec.write,
   read: (reader) => {
     const { body, signature } = wireCodec.read(reader);
     const batch = decode(batchCodec, body);

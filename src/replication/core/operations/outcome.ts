@@ -30,7 +30,7 @@ export type OperationOutcome =
   | { readonly type: 'rolled-back'; readonly code: string };
 
 const NOTHING = new Uint8Array(0);
-const reasonCodec = struct<{ readonly code: string }>({ code: labelCodec });
+const reasonCodec = struct({ code: labelCodec });
 
 export const outcomesCodec = list(
   union({
@@ -106,7 +106,7 @@ function executeAtomically(
   });
   if (verdict.type === 'done') return done;
   // When verification fails for several operations together, no single one can be blamed.
-  return operations.length === 1 ? [verdict] : rolledBack((verdict as { readonly code: string }).code);
+  return operations.length === 1 ? [verdict] : rolledBack(verdict.code);
 }
 
 /**

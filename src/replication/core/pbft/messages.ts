@@ -20,7 +20,7 @@ import {
 } from './statements.js';
 
 /** The largest supported distance between the watermarks. */
-export const MAX_WINDOW = 4096;
+const MAX_WINDOW = 4096;
 
 /** The summary of its log that a replica gives in a view change, without the proofs. */
 export interface ViewChangeSummary {

@@ -33,10 +33,10 @@ import {
 import { PeerProgress } from '../engine/peer-progress.js';
 import { PbftCheckpoints } from './checkpoints.js';
 import { PBFT_DEFAULTS, PbftContext, type PbftSettings } from './context.js';
-import { MAX_WINDOW, maxNewViewBytes, messageCodec, type PbftMessage } from './messages.js';
+import { maxNewViewBytes, messageCodec, type PbftMessage } from './messages.js';
 import { type DigestedPayload, NormalCaseOrderer } from './ordering.js';
 import { Retransmission } from './retransmission.js';
-import { digestOf, MAX_REPLICAS, PbftCommittee, type PbftVote } from './statements.js';
+import { digestOf, PbftCommittee, type PbftVote } from './statements.js';
 import { PhaseTimers } from './timers.js';
 import { ViewChanger } from './view-change.js';
 
@@ -53,28 +53,14 @@ export interface PbftOptions extends Partial<PbftSettings> {
  * Creates a PBFT engine (Castro and Liskov, 1999) with signatures, which tolerates f Byzantine replicas out
  * of 3f + 1. An entry takes three message delays and 2n(n − 1) messages. Safety holds under any network;
  * liveness needs partial synchrony.
- * @throws `EngineError` `ENGINE_OPTION` for an invalid setting. `create` also throws it if `window` is
+ * @throws `EngineError` `ENGINE_OPTION` from `create`, if `window` is
  * shorter than the checkpoint interval, or so long that a new-view message might exceed the message limit.
  */
-export function pbft(options: PbftOptions): EngineFactory {
-  const { authenticator, ...given } = { ...options };
+export function pbft({ authenticator, ...given }: PbftOptions): EngineFactory {
   const settings = { ...PBFT_DEFAULTS, ...given };
-  expectOption(
-    'authenticator',
-    typeof authenticator?.sign === 'function' && typeof authenticator.verify === 'function',
-  );
-  for (const [name, value] of Object.entries(settings))
-    expectOption(
-      name,
-      Object.hasOwn(PBFT_DEFAULTS, name) && Number.isSafeInteger(value) && value >= (name === 'kept' ? 0 : 1),
-    );
-  expectOption('window', settings.window <= MAX_WINDOW);
   return {
     name: 'pbft',
     create({ index, replicas, log, applied, base, interval = 1, accept, random }) {
-      expectOption('replicas', Number.isInteger(replicas) && replicas >= 1 && replicas <= MAX_REPLICAS);
-      expectOption('index', Number.isInteger(index) && index >= 0 && index < replicas);
-      expectOption('applied', Number.isSafeInteger(applied) && applied >= 0);
       const committee = new PbftCommittee(index, replicas, authenticator, base);
       expectOption('window', settings.window >= interval);
       expectOption('window', maxNewViewBytes(committee.quorum, settings.window) <= MAX_MESSAGE);
@@ -100,7 +86,6 @@ class PbftEngine implements Engine {
   readonly #timers: PhaseTimers;
   readonly #peers: PeerProgress;
   readonly #retransmission: Retransmission;
-  #isStarted = false;
   /** The token of the last `waiting` input, or null if nothing is pending. */
   #oldestOperation: Uint8Array | null = null;
   #oldestChanges = 0;
@@ -143,8 +128,6 @@ class PbftEngine implements Engine {
   }
 
   step(input: EngineInput): EngineEffects {
-    if (this.#isStarted === (input.type === 'start'))
-      misused(input, 'start must be the first input, and come only once');
     this.#dispatch(input);
     this.#rejoin();
     this.#monitorPrimary();
@@ -154,7 +137,6 @@ class PbftEngine implements Engine {
   #dispatch(input: EngineInput): void {
     switch (input.type) {
       case 'start':
-        this.#isStarted = true;
         if (input.lost) this.context.wal.write({ type: 'abstains', before: null });
         this.#views.announce();
         this.#ordering.resume();

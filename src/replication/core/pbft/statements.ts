@@ -156,10 +156,6 @@ export interface PbftFault {
    * The kind of fault: `two-prepares` (for a primary, two pre-prepares), `two-commits` or `two-checkpoints`.
    */
   readonly fault: string;
-  /** The view of both statements; 0 for checkpoints. */
-  readonly view: number;
-  /** The index that both statements are for. */
-  readonly index: number;
 }
 
 export const proofCodec = struct({ first: voteCodec, second: voteCodec });
@@ -186,8 +182,8 @@ export function areConflicting(a: PbftVote, b: PbftVote): boolean {
 export function verifyPbftProof(proof: Uint8Array, keys: Pick<Authenticator, 'verify'>): PbftFault | null {
   const votes = unlessRefused(() => decode(proofCodec, proof));
   if (!votes || !areConflicting(votes.first, votes.second)) return null;
-  const { replica, kind, view, index } = votes.first;
+  const { replica, kind } = votes.first;
   for (const vote of [votes.first, votes.second])
     if (!keys.verify(replica, statementBytes(vote), vote.signature)) return null;
-  return { replica, fault: `two-${kind}s`, view, index };
+  return { replica, fault: `two-${kind}s` };
 }

@@ -1,5 +1,5 @@
 import { Allowances } from '../engine/allowances.js';
-import type { EngineOptions } from '../engine/engine.js';
+import { type EngineOptions, peersOf } from '../engine/engine.js';
 import type { EntryDelivery } from './delivery.js';
 import type { RaftEntry, RaftPosition } from './log.js';
 import { MAX_ENTRIES, type RaftMessage } from './messages.js';
@@ -31,9 +31,8 @@ export class RaftLeader {
     private readonly delivery: EntryDelivery,
     private readonly send: (to: number, message: RaftMessage) => void,
   ) {
-    const { index, replicas, inflight } = options;
-    for (let replica = 0; replica < replicas; replica++)
-      if (replica !== index) this.#followers.set(replica, new FollowerProgress(wal.log.last.index, inflight));
+    for (const replica of peersOf(options))
+      this.#followers.set(replica, new FollowerProgress(wal.log.last.index, options.inflight));
   }
 
   /** Returns the replication progress of a follower. */

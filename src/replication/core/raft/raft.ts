@@ -30,6 +30,7 @@ import {
   expectPayload,
   LoggingOutbox,
   misused,
+  peersOf,
 } from '../engine/engine.js';
 import { EntryDelivery } from './delivery.js';
 import { RaftLeader } from './leader.js';
@@ -66,16 +67,11 @@ const DEFAULTS = {
 
 /**
  * Creates a Raft engine, which tolerates f crashed replicas out of 2f + 1, but no Byzantine ones.
- * @throws `EngineError` `ENGINE_OPTION` for an invalid setting
+ * @throws `EngineError` `ENGINE_OPTION` unless the heartbeat is shorter than the election timeout
  */
 export function raft(settings: Partial<RaftSettings> = {}): EngineFactory {
   const all = { ...DEFAULTS, ...settings };
-  for (const name of ['election', 'heartbeat', 'inflight', 'message', 'uncommitted'] as const)
-    expectOption(name, Number.isSafeInteger(all[name]) && all[name] >= 1);
   expectOption('heartbeat', all.heartbeat < all.election);
-  // A message may exceed this by one entry, and must still fit the links' limit.
-  expectOption('message', all.message <= 1 << 21);
-  expectOption('kept', all.kept >= 0);
   return { name: 'raft', create: (options) => new RaftEngine(options, all) };
 }
 
@@ -111,7 +107,6 @@ export class RaftEngine implements Engine {
   #announced = '';
   /** The highest commit index that a leader has reported. */
   #reported = 0;
-  #started = false;
 
   constructor(
     private readonly options: EngineOptions,
@@ -161,8 +156,6 @@ export class RaftEngine implements Engine {
   }
 
   step(input: EngineInput): EngineEffects {
-    if (this.#started === (input.type === 'start'))
-      misused(input, 'start must be the first input, and come only once');
     this.#dispatch(input);
     this.#delivery.deliver();
     const view = this.#wal.term;
@@ -176,7 +169,6 @@ export class RaftEngine implements Engine {
     const { term, abstains } = this.#wal;
     switch (input.type) {
       case 'start':
-        this.#started = true;
         if (input.lost) this.#wal.setAbstains(true);
         this.#becomeFollower(term, null);
         return;
@@ -348,7 +340,7 @@ export class RaftEngine implements Engine {
       case 'state-offered':
         // The log holds every entry after such a checkpoint, so resuming from it drops nothing.
         if (this.#delivery.hasLostState && this.#wal.log.has(message.last))
-          this.#delivery.fetch({ last: message.last, root: message.root }, [from]);
+          this.#delivery.fetch(message, [from]);
     }
   }
 
@@ -430,7 +422,7 @@ export class RaftEngine implements Engine {
   }
 
   #sendAll(message: RaftMessage): void {
-    for (let to = 0; to < this.options.replicas; to++) if (to !== this.options.index) this.#send(to, message);
+    for (const to of peersOf(this.options)) this.#send(to, message);
   }
 
   #send(to: number, message: RaftMessage): void {
@@ -473,7 +465,7 @@ function handleLeaderMessage(
       // for a later checkpoint.
       if (delivery.hasLostState && message.last.index < log.start.index) return null;
       if (delivery.hasLostState || (message.last.index > delivery.committed && !log.has(message.last))) {
-        delivery.fetch({ last: message.last, root: message.root }, [from]);
+        delivery.fetch(message, [from]);
         return null;
       }
       delivery.commit(message.last.index);

@@ -20,22 +20,24 @@ export interface RaftCheckpoint {
   readonly root: Uint8Array;
 }
 
+const checkpointCodec = struct<RaftCheckpoint>({ last: positionCodec, root: fixed(32, 'root') });
+
 export const recordCodec = union({
   /**
    * The hard state: the current term, and the replica voted for in it, if any. Neither is ever taken back.
    */
   'hard-state': struct({ term: u53, vote: nullable(u16) }),
-  /** Replaces all entries after `previous` with these. */
+  /** Replaces all entries after `previous` with these, which are at most `MAX_ENTRIES`, as in one message. */
   entries: struct({ previous: u53, entries: entriesCodec }),
   /** Sets the position after which the log begins. */
   start: struct({ start: positionCodec }),
   /** The state after this entry is durable. */
-  checkpoint: struct<RaftCheckpoint>({ last: positionCodec, root: fixed(32, 'root') }),
+  checkpoint: checkpointCodec,
   /**
    * This checkpoint's state was requested. After a crash the store may hold that state although no
    * `checkpoint` record follows.
    */
-  fetching: struct<RaftCheckpoint>({ last: positionCodec, root: fixed(32, 'root') }),
+  fetching: checkpointCodec,
   /** The replica has lost its log and abstains, or has rejoined. */
   abstains: struct({ abstains: bool }),
   /**
@@ -100,8 +102,7 @@ export class RaftWal {
 
   /** Replaces all entries after `previous` with these. */
   append(previous: number, entries: readonly RaftEntry[]): void {
-    for (let i = 0; i < entries.length; i += MAX_ENTRIES)
-      this.#write({ type: 'entries', previous: previous + i, entries: entries.slice(i, i + MAX_ENTRIES) });
+    this.#write({ type: 'entries', previous, entries });
   }
 
   /** Records that a checkpoint's state is durable. If the log lacks its last entry, the log restarts there. */

@@ -73,7 +73,7 @@ function reconfigurerOf(manifest: number, entries: readonly Uint8Array[] = []) {
   const seen = { sent: [] as number[], consents: 0, confirmed: 0 };
   const reconfigurer = new Reconfigurer(
     entries,
-    { index: 0, configuration: configurationOf(manifest) },
+    { index: 0, replicas: 4, configuration: configurationOf(manifest) },
     {
       send: (to) => seen.sent.push(to),
       sendToSuccessor: () => {},

@@ -4,9 +4,16 @@ import type { ConcordatError } from '../../../../src/crypto/encoding/error.js';
 import type { Submission } from '../../../../src/replication/core/client/submission.js';
 import { decodeAudit } from '../../../../src/replication/core/operations/audit.js';
 import { BATCH_WINDOW, MAX_OPERATION } from '../../../../src/replication/core/operations/operation.js';
+import { MemoryStore } from '../../../../src/replication/core/state/store.js';
 import { PAYMENT_MACHINE, payment, tally } from '../../../../src/replication/sim/log/payments.js';
 import { type Call, Cluster, Disk } from '../../../replication/core/host/cluster.js';
-import { entry, executorOn, outcomesOf, signed } from '../../../replication/core/operations-fixture.js';
+import {
+  entry,
+  executorOn,
+  outcomesOf,
+  signed,
+  storedAudit,
+} from '../../../replication/core/operations-fixture.js';
 import { range } from './admission.js';
 
 const ENGINES = ['raft', 'pbft', 'linear'];
@@ -90,14 +97,15 @@ export const SUBMISSION_RULES: Record<string, () => void> = {
     equal(cluster.hosts[3]!.outcomeOf('k').status, 'unknown');
   },
   'a key that is ordered twice is executed once, and the rest of its batch is not affected'() {
-    const executor = executorOn();
+    const store = new MemoryStore();
+    const executor = executorOn({ store, interval: 1 });
     const keys = [{ key: 'k', from: 1, to: 2 }];
     const operations = [tally('other'), pay(60), tally('other')];
     const batches = [1, 2].map((number) => signed(operations, { number, keys, atomic: false }));
     const { results } = entry(executor, ...batches);
     deepEqual(outcomesOf(results[1]!), ['done', 'denied: idempotency-key-used', 'done']);
     deepEqual(executor.records.keyRecord(0, 'k')?.outcomes, [results[0]!.outcomes![1]]);
-    equal(decodeAudit(executor.audit(1, 1)[0]!).batches[1]!.operations[1]!.outcome, 'denied');
+    equal(decodeAudit(storedAudit(store)[0]!).batches[1]!.operations[1]!.outcome, 'denied');
   },
   'a replica that is behind answers a repeated key from its first execution'() {
     const { cluster, bank } = withBackup('raft', 0);

@@ -198,13 +198,7 @@ describe('what is refused', () => {
     );
   });
 
-  it.each([
-    { timeout: 0 },
-    { heartbeat: 5000 },
-    { payloads: 65 },
-    { kept: Number.NaN },
-    { sign: () => new Uint8Array(96) },
-  ])('the option %o', (option) => {
+  it.each([{ heartbeat: 5000 }, { sign: () => new Uint8Array(96) }])('the option %o', (option) => {
     expect(() => new Cluster(4, () => option)).toThrow(`"${Object.keys(option)[0]}"`);
   });
 

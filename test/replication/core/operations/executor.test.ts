@@ -21,7 +21,7 @@ import {
 import { MemoryStore } from '../../../../src/replication/core/state/store.js';
 import { PAYMENT_MACHINE, payment, tally } from '../../../../src/replication/sim/log/payments.js';
 import { codeOf } from '../../../code-of.js';
-import { CONSORTIUM, entry, executorOn, outcomesOf, signed } from '../operations-fixture.js';
+import { CONSORTIUM, entry, executorOn, outcomesOf, signed, storedAudit } from '../operations-fixture.js';
 
 const numberAt = (executor: Executor, key: string): number | null => {
   const value = executor.get(key);
@@ -110,14 +110,16 @@ describe('the executor', () => {
     const count = (number: number) => entry(executor, signed([tally('x')], { number }));
     count(1);
     count(2);
+    const head = executor.auditHead;
     const transact = store.transact.bind(store);
     store.transact = () => {
       throw new Error('disk full');
     };
     count(3);
-    expect([executor.applied, numberAt(executor, 'tally/x'), executor.audit(2, 9).length]).toEqual([3, 3, 2]);
+    expect([executor.applied, numberAt(executor, 'tally/x')]).toEqual([3, 3]);
+    expect(executor.auditHead).not.toEqual(head);
     expect(() => count(4)).toThrow('disk full');
-    expect([executor.applied, numberAt(executor, 'tally/x'), executor.audit(2, 9).length]).toEqual([2, 2, 1]);
+    expect([executor.applied, numberAt(executor, 'tally/x'), executor.auditHead]).toEqual([2, 2, head]);
     store.transact = transact;
     count(3);
     count(4);
@@ -127,7 +129,8 @@ describe('the executor', () => {
   it('reaches the same checkpoints by replay after a restart as without one', () => {
     const store = new MemoryStore();
     const batchOf = (number: number) => signed([tally(`${number % 3}`)], { number });
-    const steady = executorOn({ interval: 5 });
+    const steadyStore = new MemoryStore();
+    const steady = executorOn({ store: steadyStore, interval: 5 });
     const roots = Array.from({ length: 10 }, (_, i) => entry(steady, batchOf(i + 1)).root);
     for (const last of [3, 7, 9, 10]) {
       const executor = executorOn({ store, interval: 5 });
@@ -135,7 +138,7 @@ describe('the executor', () => {
       for (let index = executor.applied + 1; index <= last; index++)
         expect(entry(executor, batchOf(index)).root).toEqual(roots[index - 1]);
     }
-    expect(executorOn({ store }).audit(0, 20)).toEqual(steady.audit(0, 20));
+    expect(storedAudit(store)).toEqual(storedAudit(steadyStore));
   });
 
   it('stops at an entry that it cannot execute as the others do, and changes nothing', () => {
@@ -333,12 +336,13 @@ describe('roles', () => {
 
 describe('the audit log', () => {
   const logged = (): { readonly executor: Executor; readonly records: readonly Uint8Array[] } => {
-    const executor = executorOn({ interval: 2 });
+    const store = new MemoryStore();
+    const executor = executorOn({ store, interval: 1 });
     entry(executor, signed([pay('a', 'b', 101), tally('x')]));
     entry(executor);
     entry(executor, signed([tally('x')], { number: 2 }), signed([tally('x')], { number: 1 }));
     entry(executor, signed([tally('y')], { bank: 3 }));
-    return { executor, records: executor.audit(0, 10) };
+    return { executor, records: storedAudit(store) };
   };
   const verify = (records: readonly Uint8Array[], to: Uint8Array): string =>
     codeOf(() => verifyAudit(records, emptyAudit(CONSORTIUM), to));
@@ -361,7 +365,8 @@ describe('the audit log', () => {
   });
 
   it('records a batch of similar operations in few bytes, and keeps different ones apart', () => {
-    const executor = executorOn();
+    const store = new MemoryStore();
+    const executor = executorOn({ store, interval: 1 });
     const differences = [
       { classification: 'restricted' },
       { compliance: ['a'] },
@@ -374,7 +379,7 @@ describe('the audit log', () => {
     ];
     entry(executor, signed(Array.from({ length: 100 }, (_, i) => tally(`${i}`))));
     entry(executor, signed(mixed, { number: 2, atomic: false }));
-    const [similar, different] = executor.audit(0, 2);
+    const [similar, different] = storedAudit(store);
     expect(similar!.length).toBeLessThan(110);
     expect(decodeAudit(similar!).batches[0]!.operations).toHaveLength(100);
     expect(decodeAudit(different!).batches[0]!.operations).toMatchObject(

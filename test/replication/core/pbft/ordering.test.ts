@@ -179,7 +179,7 @@ describe('proofs of PBFT', () => {
     c.prePrepare(0, 2, 1, B);
     for (const i of [1, 2, 3])
       expect(c.outputsOf(i, 'proven').map(({ proof }) => verifyPbftProof(proof, c.members[3]!.keys))).toEqual(
-        [{ replica: 0, fault: 'two-prepares', view: 0, index: 1 }],
+        [{ replica: 0, fault: 'two-prepares' }],
       );
     expect(c.views).toEqual([0, 1, 1, 1]);
   });
@@ -207,12 +207,9 @@ describe('proofs of PBFT', () => {
 
 describe('settings of PBFT', () => {
   it.each([
-    ['request', { request: 0 }, {}],
-    ['kept', { kept: Number.NaN }, {}],
-    ['window', {}, { interval: 201 }],
-    ['window', {}, { replicas: 400 }],
-    ['index', {}, { index: 4 }],
-  ])('are refused for their %s: %o, %o', (option, settings, options) => {
+    ['window', { interval: 201 }],
+    ['window', { replicas: 400 }],
+  ])('are refused for their %s: %o', (option, options) => {
     const { keys: authenticator } = new Cluster().members[0]!;
     const all = {
       index: 0,
@@ -223,7 +220,7 @@ describe('settings of PBFT', () => {
       accept: () => true,
       ...options,
     };
-    expect(() => pbft({ authenticator, ...settings }).create(all)).toThrow(
+    expect(() => pbft({ authenticator }).create(all)).toThrow(
       expect.objectContaining({ detail: { code: 'ENGINE_OPTION', option } }),
     );
   });
