@@ -226,6 +226,7 @@ function applyRule(dispute: Dispute, group: Group): Resolution {
   return resolveField(rule, claims, {
     tolerance,
     faults: request.faults,
+    hasMajorityFallback: request.hasMajorityFallback,
     bankIds: request.banks,
     withheld,
     withholds,

@@ -5,12 +5,15 @@ import { majority } from './majority.js';
  * Builds a rule that picks a value from the sorted numbers, one from each claiming bank.
  *
  * If `majority` decides for null, that is the result. Otherwise nulls are ignored. Null is therefore decided
- * only if an honest bank claims it, and a number only if there are at least 2f + 1 numbers. Byzantine banks
+ * only if an honest bank claims it, and a number is picked only from at least 2f + 1. Byzantine banks
  * that claim null may leave the field unresolved, but 2f + 1 honest numbers always decide it.
  *
  * A withheld version contributes no number, and counts against null as in `majority`. The opened numbers are
  * still at least 2f + 1 with at most f Byzantine ones, which is all that the argument at {@link median}
  * needs. Withholding can narrow the honest range, but cannot move the result outside it.
+ *
+ * With fewer numbers, `majority` decides over all claims, so that one outlier cannot veto what f + 1 banks hold. That vote has
+ * no tolerance, under which a Byzantine 95 could beat an honest 100. The tolerance still says who supports the winner.
  *
  * Numbers with different tied fields, such as amounts in two currencies, cannot be compared. A majority of the
  * numbers' holders then decides the tied fields, and only the numbers of that majority count.
@@ -32,9 +35,12 @@ function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: numbe
     );
     // With fewer numbers, half of them could be Byzantine.
     const bound = 2 * context.faults + 1;
-    if (sorted.length < bound)
-      return unresolved(`${rule} needs ${bound} numbers, ${sorted.length} are claimed`);
-    return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context, tied);
+    if (sorted.length >= bound)
+      return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context, tied);
+    const exact = majority(claims, { ...context, tolerance: null });
+    if (context.hasMajorityFallback && exact.state === 'decided')
+      return decided(exact.rule, exact.value, exact.margin, claims, context, exact.tied);
+    return unresolved(`${rule} needs ${bound} numbers, ${sorted.length} are claimed`);
   };
 }
 

@@ -1,5 +1,6 @@
 import { type ChainState, genesisChain } from '../../consortium/manifest/chain.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import type { ReconfigurationSignature } from '../../consortium/reconfiguration/reconfiguration.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
@@ -124,6 +125,7 @@ export class SimulatedConsortium {
       profile: manifest.profile,
       provenRows: manifest.proofs?.maxRows,
       maxDifferences: differenceLimit(manifest),
+      hasMajorityFallback: protocolRules(manifest.protocol).hasMajorityFallback,
       functionTimeLimitMs: manifest.parameters.reconcileFunction?.timeLimitMs,
       privacy: privacyFacts(options, manifest),
       skipsRecomputation: options.skipsRecomputation,

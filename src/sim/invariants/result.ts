@@ -132,11 +132,11 @@ function isSupported(
 }
 
 /**
- * Describes each majority field on which the honest holders outvote all others, but the result does not
- * follow them.
+ * Describes each field on which the honest holders outvote all others, but the result does not
+ * follow them. Under a tolerance, a median or a mean, the field only has to be decided.
  */
 function overlookedMajorities(
-  { schema, faults, honest }: CheckerFacts,
+  { schema, faults, honest, hasMajorityFallback }: CheckerFacts,
   key: string,
   truth: TrueKey,
   inputs: readonly number[],
@@ -148,8 +148,9 @@ function overlookedMajorities(
   if (!values && hasOprfOutputs && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} undecided although its versions were opened`];
   return schema.fields.flatMap((field, f) => {
-    if (field.resolve !== 'majority' || schema.keyIndexes.includes(f) || isDate(schema.fields, field))
-      return [];
+    const fallsBack = hasMajorityFallback && (field.resolve === 'median' || field.resolve === 'trimmed-mean');
+    if (field.resolve !== 'majority' && !fallsBack) return [];
+    if (schema.keyIndexes.includes(f) || isDate(schema.fields, field)) return [];
     const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));
     const records = claims.flatMap((claim) => (claim.honest ? [claim.record!] : []));
     // Honest banks that differ in a tied field do not vote together.
@@ -160,7 +161,7 @@ function overlookedMajorities(
       if (isHonest) support.set(value as Value, (support.get(value as Value) ?? 0) + 1);
     const [certain] = [...support].find(([, count]) => 2 * count > claims.length && count > faults) ?? [];
     if (certain === undefined) return [];
-    const right = field.tolerance === null ? values[f] === certain : values[f] !== undefined;
+    const right = field.tolerance === null && !fallsBack ? values[f] === certain : values[f] !== undefined;
     return right ? [] : [`left field ${field.name} of ${nameKey(key)} to a minority`];
   });
 }

@@ -266,6 +266,54 @@ describe('trimmed mean', () => {
   });
 });
 
+describe.each(Object.entries({ median, trimmedMean }))('%s with fewer than 2f + 1 numbers', (_, rule) => {
+  it('follows an exact majority, unless the protocol lacks that rule', () => {
+    const claims = claim(100n, 100n, 100n, 99n);
+    expect(rule(claims, context(2))).toMatchObject({ rule: 'majority', value: 100n, dissenters: [3] });
+    expect(rule(claims, context(2, { tolerance: 1n }))).toMatchObject({ value: 100n, dissenters: [] });
+    expect(rule(claims, context(2, { hasMajorityFallback: false })).state).toBe('unresolved');
+  });
+
+  it('elects no number by tolerance', () => {
+    expect(rule(claim(95n, 100n), context(1, { tolerance: 5n })).state).toBe('unresolved');
+  });
+
+  it('counts nulls, withheld versions and other tied values against the majority', () => {
+    expect(rule(claim(1n, 1n, null, null), context(1)).state).toBe('unresolved');
+    expect(rule(claim(1n, 1n), context(1, { withheld: 2 })).state).toBe('unresolved');
+    const euros = { value: 1n, tied: 0, banks: [0, 1, 2] };
+    const dollars = { value: 1n, tied: 1, banks: [3, 4] };
+    expect(rule([euros, dollars], context(2))).toMatchObject({ value: 1n, tied: 0 });
+    expect(rule([euros, dollars, { value: 2n, tied: 0, banks: [5] }], context(2)).state).toBe('unresolved');
+  });
+
+  it('stays within the honest range of the decided tied values, and decides whenever an exact majority does', () => {
+    const candidate = (bound: bigint) =>
+      fc.record({ value: fc.option(fc.bigInt(-bound, bound)), tied: fc.constantFrom(0, 0, 0, 1) });
+    const cases = fc.record({
+      honest: fc.array(candidate(1n), { maxLength: 5 }),
+      byzantine: fc.array(candidate(4n), { maxLength: 2 }),
+      withheld: fc.constantFrom(0, 0, 1, 2),
+      tolerance: fc.option(fc.bigInt(0n, 5n)),
+    });
+    fc.assert(
+      fc.property(cases, ({ honest, byzantine, withheld, tolerance }) => {
+        const claims = canonicalClaims(
+          [...honest, ...byzantine].map((each, bank) => ({ ...each, banks: [bank] })),
+        );
+        const exact = context(byzantine.length, { withheld });
+        const result = rule(claims, { ...exact, tolerance });
+        if (result.state === 'unresolved') expect(majority(claims, exact).state).toBe('unresolved');
+        if (result.state === 'unresolved' || result.value === null) return;
+        const numbers = honest.flatMap(({ value, tied }) => (tied === result.tied ? (value ?? []) : []));
+        expect(result.value).toBeGreaterThanOrEqual(least(numbers));
+        expect(result.value).toBeLessThanOrEqual(greatest(numbers));
+      }),
+      { numRuns: 3000 },
+    );
+  });
+});
+
 it('median and trimmed mean stay between the smallest and largest honest number, whatever f Byzantine banks say', () => {
   const wild = fc.oneof(fc.bigInt(-20n, 20n), fc.bigInt(), fc.constant(null));
   fc.assert(
