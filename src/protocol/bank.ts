@@ -176,6 +176,8 @@ export class Bank {
   readonly #epochSync: EpochSync;
   /** The latest run whose records the host has withdrawn. */
   #withdrawn = { epoch: -1, run: 0 };
+  /** The latest epoch that f + 1 banks are known to have reached. */
+  #peersEpoch = 0;
   readonly #bases: BaseStore;
   readonly #baseFetcher: BaseFetcher;
   readonly #baseServer: BaseServer;
@@ -341,6 +343,9 @@ export class Bank {
       case 'prune-bases':
         this.#pruneBases(input.before);
         break;
+      case 'overtaken':
+        this.#peersEpoch = input.epoch;
+        break;
       case 'withdraw':
         this.#withdrawn = input;
         break;
@@ -463,6 +468,7 @@ export class Bank {
           return runs.active;
         },
         backoffLevel: () => this.#epoch?.backoffLevel ?? 0,
+        isOvertaken: () => this.#peersEpoch > setting.chain.epoch,
         isWithdrawn: () =>
           this.#withdrawn.epoch === setting.chain.epoch && runs.active.run <= this.#withdrawn.run,
         initialSymbols: this.options.initialSymbols ?? FIRST_SYMBOLS,

@@ -9,7 +9,7 @@ describe('the resolution among four executors, in every state', () => {
   it('certifies only an honest output, which f + 1 honest banks store, and never gives it up early', () => {
     expect(searchResolution(epoch, 1)).toEqual({
       states: 123,
-      bankStates: 1611,
+      bankStates: 2360,
       certified: [0],
       found: null,
     });

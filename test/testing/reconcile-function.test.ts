@@ -164,6 +164,18 @@ it('a bank that was down gets the certificate with the history, and a new bank g
   expect(await rowsAt([...BANKS, 'centre'], epoch)).toEqual(Array(5).fill([AGREED, RESOLVED]));
 });
 
+it('a bank that returns after an unresolved epoch does not complete a certificate alone', async () => {
+  let calls = 0;
+  const run: Run = () => [{ row: { id: 2, price: calls++ === 0 ? 8 : 9 } }];
+  const { consortium, rowsAt } = await create(run, {}, 300);
+  consortium.crash('west');
+  await consortium.runEpoch();
+  await consortium.restart('west');
+  await consortium.clock.advance(10_000);
+  expect(await rowsAt(BANKS, 0)).toEqual(BANKS.map(() => [AGREED]));
+  expect(calls).toBe(3);
+});
+
 it('warns the operator of a bank whose function never ends while the others certify theirs', async () => {
   const warnings: string[] = [];
   const ignore = (): void => {};

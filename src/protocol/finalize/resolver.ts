@@ -6,7 +6,9 @@
  * 2. An executor without an output says why. It fetches an output that f + 1 have signed, stores it, and votes for it.
  * 3. 2f + 1 equal votes are the certificate. An executor signs once, so a seal has at most one. Every bank fetches its output.
  *
- * A bank stops waiting once no certificate can form, and at the latest {@link GRACE_DELTAS} Δ after the time limit.
+ * Unless all executors fail, a bank waits for a certificate until {@link GRACE_DELTAS} Δ after the time limit, because a Byzantine
+ * executor may have sent another vote to another bank. A bank that the others have overtaken before its call only asks for their
+ * certificate, because its vote could complete one that they will never see.
  */
 
 import { statementDigest } from '../../consortium/signing/statement.js';
@@ -54,7 +56,7 @@ export class Resolver {
   /** The outputs that this bank holds, by digest in hex: its own, and the certified one. */
   readonly #outputs = new Map<string, Uint8Array>();
   #computed: Computed | null = null;
-  /** This bank's own call. `over` stands for an output, a failure, or a bank that is no executor. */
+  /** This bank's own call. `over` stands for an output, a failure, or a bank that is overtaken or no executor. */
   #call: 'due' | 'running' | 'over' = 'due';
   #failure: FunctionFailure | null = null;
   #signed: ResolutionClaim | null = null;
@@ -72,10 +74,11 @@ export class Resolver {
     const { manifest, outbox, self, wal, chain } = context;
     const { delta, reconcileFunction } = manifest.parameters;
     this.#executors = executorsOf(seal.header, manifest.executors);
-    outbox.timer(LIMIT_TIMER, reconcileFunction!.timeLimitMs);
-    outbox.timer(DEADLINE_TIMER, reconcileFunction!.timeLimitMs + GRACE_DELTAS * delta);
+    const limitMs = context.isOvertaken() ? 0 : reconcileFunction!.timeLimitMs;
+    outbox.timer(LIMIT_TIMER, limitMs);
+    outbox.timer(DEADLINE_TIMER, limitMs + GRACE_DELTAS * delta);
     const stored = logged.find((entry) => entry.type === 'resolution-stored');
-    if (!this.#executors.includes(self)) this.#call = 'over';
+    if (!this.#executors.includes(self) || (context.isOvertaken() && !stored)) this.#call = 'over';
     else if (wal.isMuted(chain.epoch)) this.fail('no-data');
     else if (stored) this.#vote(stored.claim, stored.output);
     else if (logged.some(({ type }) => type === 'function-called')) this.fail('restart');
@@ -90,7 +93,7 @@ export class Resolver {
 
   /** Whether there is nothing left to wait for. */
   get isOver(): boolean {
-    return this.#isExpired || (this.#certificate ? this.#wanted === null : !this.#mayBeCertified);
+    return this.#isExpired || (this.#certificate ? this.#wanted === null : this.#haveAllFailed);
   }
 
   /** The answer of each executor, as far as this bank has heard. */
@@ -116,7 +119,8 @@ export class Resolver {
     const { chain, manifest, wal, outbox } = this.context;
     this.#computed = computed;
     if (this.#call !== 'due') return;
-    this.#call = 'running';
+    this.#call = this.context.isOvertaken() ? 'over' : 'running';
+    if (this.#call === 'over') return;
     const call = { ...callOf(chain.epoch, computed), requiresNfc: manifest.requiresNfc };
     if (call.keys.length === 0) {
       this.onAnswer(resultOf(computed.request.schema, call, []).answer);
@@ -214,16 +218,9 @@ export class Resolver {
     else this.#storeAndVote(claim, output);
   }
 
-  /**
-   * Whether enough executors may yet sign one resolution. One that has not answered may sign any, and one that has failed
-   * signs any that f + 1 have.
-   */
-  get #mayBeCertified(): boolean {
-    const { faults, sealQuorum } = this.context.manifest;
-    const silent = this.#executors.length - this.#reports.size;
-    const failed = [...this.#reports.values()].filter(({ vote }) => !vote).length;
-    const most = Math.max(0, ...[...this.#tallies.values()].map(({ votes }) => votes.signers.length));
-    return most + silent > faults && most + silent + failed >= sealQuorum;
+  /** Whether every executor has reported a failure. No honest one then has an output, whatever the others have signed elsewhere. */
+  get #haveAllFailed(): boolean {
+    return this.#executors.every((bank) => this.#reports.get(bank)?.vote === null);
   }
 
   /** Logs an output before the vote for it, so that f + 1 honest banks can serve every certified one, even after a crash. */
@@ -249,11 +246,11 @@ export class Resolver {
     this.#poll();
   }
 
-  /** Asks f + 1 signers, of which one is honest, for the wanted output, or else asks all executors how far they are. */
+  /** Asks f + 1 signers, of which one is honest, for the wanted output, or else asks all banks for a vote or a certificate. */
   #poll(): void {
     const { chain, manifest, outbox, self, sender } = this.context;
     const wanted = this.#wanted;
-    const others = (wanted?.signers ?? this.#executors).filter((bank) => bank !== self);
+    const others = (wanted?.signers ?? [...manifest.banks.keys()]).filter((bank) => bank !== self);
     // An honest signer may be down, so each attempt begins with another one.
     if (wanted) this.#wanted = { ...wanted, signers: [...others.slice(1), ...others.slice(0, 1)] };
     for (const bank of wanted ? others.slice(0, manifest.faults + 1) : others)

@@ -134,7 +134,7 @@ export class EpochMachine {
     switch (input.type) {
       case 'message':
         if (input.channel === 'oprf') oprf?.receive(input.from, input.bytes);
-        else if (input.channel === 'start-barrier') this.#tellBarrier(input);
+        else if (input.channel === 'start-barrier') this.#onBarrierMessage(input);
         else this.#stepBank(input);
         return;
       case 'timer':
@@ -324,6 +324,15 @@ export class EpochMachine {
     }
     this.#outbox.output({ type: 'begun', epoch, run, claims, isLate });
     if (!this.#tryBank({ type: 'start', run, ...recordsOf(claims) })) state.run = { name: 'none' };
+  }
+
+  /** Passes a message to the barrier. A bank with a reconcile function must know at once if the others have overtaken it. */
+  #onBarrierMessage(input: Extract<BarrierInput, { type: 'message' }>): void {
+    const { barrier, manifest } = this.parts;
+    this.#tellBarrier(input);
+    if (!barrier || !manifest.parameters.reconcileFunction) return;
+    const { epoch } = barrier.core.board;
+    if (epoch > this.#state.epoch) this.#stepBank({ type: 'overtaken', epoch });
   }
 
   /** Passes an event to the barrier, which acts on it at its next decision. */

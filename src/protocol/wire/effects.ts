@@ -113,6 +113,8 @@ interface NodeInputs {
     readonly dataset?: undefined;
     readonly run?: number | undefined;
   };
+  /** @internal The start barrier has seen f + 1 banks in this epoch or a later one. */
+  readonly overtaken: { readonly type: 'overtaken'; readonly epoch: number };
   /** @internal The answer to a `prove` or `verify` output. */
   readonly proofAnswer: ProofAnswer;
   /** @internal The answer to a `call-function` output. */

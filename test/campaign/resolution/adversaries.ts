@@ -1,6 +1,7 @@
 /** Strategies against the resolution that only the tests have. */
 
 import { encode } from '../../../src/crypto/encoding/encoding.js';
+import { resolutionStatement } from '../../../src/protocol/seal/resolution.js';
 import type { Seal } from '../../../src/protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
@@ -60,7 +61,26 @@ const rushResolution = defineAdversary({
   },
 });
 
+const splitResolution = defineAdversary({
+  name: 'split-resolution',
+  description: 'sends its vote to one bank, a vote for another claim to all others, and no certificate',
+  attack(outgoing, context) {
+    const { input, memory } = context;
+    if (input.type === 'reconciled') memory.set('root', input.outcome.root);
+    const root = memory.get('root') as Uint8Array | undefined;
+    return rewriteMessages(outgoing, context, (message, to) => {
+      if (message.type === 'seal' && message.seal.resolution) return null;
+      if (message.type !== 'resolution-vote' || !message.vote || !root) return message;
+      if (to === honestBanks(context)[0]) return message;
+      const claim = { ...message.vote.claim, unresolved: message.vote.claim.unresolved + 1 };
+      const signature = context.sign(resolutionStatement(message.epoch, root, claim));
+      return { ...message, vote: { claim, signature } };
+    });
+  },
+});
+
 export const RESOLUTION_STRATEGIES = {
   'flood-resolution': floodResolution,
   'rush-resolution': rushResolution,
+  'split-resolution': splitResolution,
 };

@@ -51,7 +51,9 @@ class EpochFacts {
   /** The claims that any bank has voted for, with their honest signers. */
   readonly votes = new Map<string, { readonly claim: ResolutionClaim; readonly signers: Set<number> }>();
   /** A bank that restarts may report an epoch again. */
-  readonly sealed: { readonly bank: number; readonly output: SealedOutput }[] = [];
+  readonly sealed: { readonly bank: number; readonly output: SealedOutput; readonly at: number }[] = [];
+  /** The time of the first call. */
+  calledAt = Number.POSITIVE_INFINITY;
   /** The replies of each type that a bank has sent to another. */
   readonly replies = new Map<string, { readonly since: number; count: number }>();
   /** Whether a record makes the function loop at every bank. */
@@ -85,6 +87,7 @@ export class ResolutionChecker {
     if (isHonest && disputes.length === 0)
       this.#alarm('calls', epoch, `bank-${bank} calls without a dispute`);
     if (isHonest) facts.callers.add(bank);
+    if (isHonest) facts.calledAt = Math.min(facts.calledAt, this.simulation.now);
     const hasZero = ({ sorted }: (typeof disputes)[number]) =>
       sorted.amount!.some((each) => Number(each) === 0);
     const loops = this.scenario.reconcileFunction!.loopsOnZero === true && disputes.some(hasZero);
@@ -122,7 +125,8 @@ export class ResolutionChecker {
 
   /** Takes an output of an honest bank. */
   onOutput(bank: number, output: Output): void {
-    if (output.type === 'sealed') this.#factsOf(output.epoch).sealed.push({ bank, output });
+    if (output.type === 'sealed')
+      this.#factsOf(output.epoch).sealed.push({ bank, output, at: this.simulation.now });
     if (output.type !== 'function-failed') return;
     if (output.failure === 'restart') this.seen.add('a crash during the call');
     if (output.failure === 'time-limit') this.seen.add('an exceeded time limit');
@@ -149,6 +153,7 @@ export class ResolutionChecker {
         if (!output.seal.resolution || !returned.has(value))
           this.#alarm('validity', epoch, `bank-${bank} holds "${value}", uncertified or from no honest bank`);
     const hasReceipts = this.#checkReceipts(epoch);
+    this.#checkConvergence(record);
     const due = this.#banksOwedTheOutput(record, seal);
     if (due.length === 0) return;
     this.seen.add('an output that all banks must hold');
@@ -161,15 +166,34 @@ export class ResolutionChecker {
     if (!hasReceipts) this.#alarm('resolution', epoch, 'the output has no receipts');
   }
 
+  /** Returns the honest banks that take part in the whole epoch, or none if messages may be late. */
+  #timelyBanks({ epoch, oprf }: EpochRecord): readonly number[] {
+    const { crashes, runs, outages = [] } = this.scenario;
+    if (!isTimely(networkOf(this.scenario)) || crashes.length > 0 || runs) return [];
+    const down = outages.filter(({ from, until }) => from <= epoch && epoch <= until).map(({ bank }) => bank);
+    return this.#honest.filter((bank) => !down.includes(bank) && !oprf?.sittingOut.includes(bank));
+  }
+
+  /** Checks that a certificate which one honest bank has within the time limit reaches all, however many functions fail. */
+  #checkConvergence(record: EpochRecord): void {
+    const { sealed, calledAt } = this.#factsOf(record.epoch);
+    const timely = this.#timelyBanks(record);
+    const ends = sealed.filter(({ bank }) => timely.includes(bank));
+    const limit = calledAt + this.scenario.reconcileFunction!.timeLimitMs;
+    if (!ends.some(({ output, at }) => output.seal.resolution && at <= limit)) return;
+    for (const { bank, output } of ends)
+      if (!output.seal.resolution)
+        this.#alarm('convergence', record.epoch, `bank-${bank} lacks the certificate that another bank has`);
+  }
+
   /**
    * Returns the banks that must hold the function's output. On a timely network these are all honest banks that are up, if at
    * most f executors are faulty in any way, or if f + 1 have the output and no honest one has another.
    */
-  #banksOwedTheOutput({ epoch, oprf }: EpochRecord, { header }: Seal): readonly number[] {
-    const { faults, crashes, runs, outages = [] } = this.scenario;
-    if (!isTimely(networkOf(this.scenario)) || crashes.length > 0 || runs) return [];
-    const down = outages.filter(({ from, until }) => from <= epoch && epoch <= until).map(({ bank }) => bank);
-    const present = this.#honest.filter((bank) => !down.includes(bank) && !oprf?.sittingOut.includes(bank));
+  #banksOwedTheOutput(record: EpochRecord, { header }: Seal): readonly number[] {
+    const { epoch } = record;
+    const { faults } = this.scenario;
+    const present = this.#timelyBanks(record);
     const kinds = executorsOf(header, 3 * faults + 1)
       .filter((bank) => present.includes(bank))
       .map((bank) => this.#behaviourOf(bank, epoch).kind);

@@ -28,7 +28,7 @@ export interface History {
 
 export interface Move {
   readonly name: string;
-  readonly input: (resolver: Resolver) => void;
+  readonly input: (resolver: Resolver, bank: Executor) => void;
   /** The output that the function returns, or −1 if it fails. Such a move needs a running call. */
   readonly returns?: number;
   /** Returns whether the move is possible, given the histories of banks 0, 1 and 2. By default it always is. */
@@ -38,8 +38,14 @@ export interface Move {
 export interface BankState {
   readonly history: History;
   readonly log: readonly LogEntry[];
-  /** The log at the last restart, and the moves since then. */
-  readonly life: { readonly log: readonly LogEntry[]; readonly moves: readonly Move[] };
+  /** The log at the last restart, whether the bank was overtaken by then, and the moves since. */
+  readonly life: {
+    readonly log: readonly LogEntry[];
+    readonly moves: readonly Move[];
+    readonly isOvertaken: boolean;
+  };
+  /** Whether it has learned, in this life and before any call or vote, that f + 1 banks are past the epoch. */
+  readonly isLate: boolean;
   readonly isCalling: boolean;
   /** The output that it has a certificate for, and the one that it asks an honest bank for. */
   readonly certified: number;
@@ -53,6 +59,8 @@ export interface BankState {
 type Effects = ReturnType<Executor['step']>;
 
 const RESTART: Move = { name: 'restart', input() {} };
+const RETURN: Move = { name: 'restart after the others have left', input() {} };
+const COMPUTED_LATE = 'computed after the others have left';
 
 export class BankMachine {
   readonly moves: readonly Move[];
@@ -80,8 +88,11 @@ export class BankMachine {
   #apply(state: BankState, move: Move): BankState[] {
     const { life, log } = state;
     if (move === RESTART) return [this.#restart(state.history, log)];
+    if (move === RETURN) return [this.#restart(state.history, log, true)];
+    const isDue = log.length === 0 && !state.history.hasFailed;
+    if (move.name === COMPUTED_LATE && !isDue) return [state];
     if (move.returns !== undefined && !state.isCalling) return [state];
-    const bank = new Executor(this.epoch, 0, life.log);
+    const bank = new Executor(this.epoch, 0, life.log, life.isOvertaken);
     bank.step();
     for (const { input } of life.moves) bank.step(input);
     const effects = bank.step(move.input);
@@ -100,9 +111,14 @@ export class BankMachine {
     return [whole, ...torn];
   }
 
-  #restart(history: History, log: readonly LogEntry[]): BankState {
-    const bank = new Executor(this.epoch, 0, log);
-    return this.#observe(bank, bank.step(), { history, log, isCalling: false, life: { log, moves: [] } });
+  #restart(history: History, log: readonly LogEntry[], isOvertaken = false): BankState {
+    const bank = new Executor(this.epoch, 0, log, isOvertaken);
+    return this.#observe(bank, bank.step(), {
+      history,
+      log,
+      isCalling: false,
+      life: { log, moves: [], isOvertaken },
+    });
   }
 
   /** Returns the state after a step. Its queries use the bank up. */
@@ -133,7 +149,9 @@ export class BankMachine {
     const asked = bank.step(() => resolver.onTimer(POLL_TIMER)).sent.find(({ to }) => to !== 3)?.message;
     const wanted = bank.placeOf(asked?.type === 'resolution-request' ? asked.digest : null);
     resolver.onTimer(DEADLINE_TIMER);
+    const isLate = bank.isOvertaken && !before.log.some(({ type }) => type === 'resolution-stored');
     const violations = {
+      'convergence: a bank calls or signs after the others have left': isLate && logged.length > 0,
       'calls: the function is called twice': history.calls > 1,
       'equivocation: a bank signs two outputs': new Set(signed).size > 1,
       'agreement: a certificate has fewer than 2f + 1 signers': certificate && certificate.signers.length < 3,
@@ -147,7 +165,7 @@ export class BankMachine {
     const violation = Object.entries(violations).find(([, isBroken]) => isBroken)?.[0] ?? null;
     const isCalling = before.isCalling || calls > 0;
     const heard = resolver.reports.map(({ digest, failure }) => [digest?.slice(0, 8), failure !== null]);
-    const facts = { history, isCalling, certified, wanted, isOver, violation };
+    const facts = { history, isCalling, isLate, certified, wanted, isOver, violation };
     const key = JSON.stringify([facts, heard, served.map(Boolean), log.map(({ type }) => type)]);
     if (!this.#states.has(key)) this.#states.set(key, { ...facts, log, life: before.life, next: new Map() });
     return this.#states.get(key)!;
@@ -157,6 +175,14 @@ export class BankMachine {
 /** Yields all moves. A message that has been sent may arrive at any later time, any number of times, or never. */
 function* movesOf(epoch: SealedEpoch, honestOutputs: number): Iterable<Move> {
   yield RESTART;
+  yield RETURN;
+  yield {
+    name: COMPUTED_LATE,
+    input(resolver, bank) {
+      bank.isOvertaken = true;
+      resolver.onComputed(epoch.computed);
+    },
+  };
   yield { name: 'time limit', input: (resolver) => resolver.onTimer(LIMIT_TIMER) };
   yield { name: 'computed', input: (resolver) => resolver.onComputed(epoch.computed) };
   yield { name: 'throws', returns: -1, input: (resolver) => resolver.onAnswer('error') };

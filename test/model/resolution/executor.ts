@@ -106,6 +106,7 @@ export class Executor {
     private readonly epoch: SealedEpoch,
     readonly self: number,
     log: readonly LogEntry[] = [],
+    public isOvertaken = false,
   ) {
     const { manifest, suite, chain, secrets, seal } = epoch;
     const outbox = this.#outbox;
@@ -129,13 +130,14 @@ export class Executor {
       sender,
       rateLimiter: { take: () => true },
       observe() {},
+      isOvertaken: () => this.isOvertaken,
     };
     this.resolver = new Resolver(context as unknown as EpochContext, seal, log);
   }
 
   /** Gives the resolver an input and then its own messages. Returns the effects since the last step. */
-  step(input: (resolver: Resolver) => void = () => {}) {
-    input(this.resolver);
+  step(input: (resolver: Resolver, bank: Executor) => void = () => {}) {
+    input(this.resolver, this);
     for (let own = this.#loopback.shift(); own; own = this.#loopback.shift())
       this.resolver.onVote(this.self, own);
     const { persist, output } = this.#outbox.take();

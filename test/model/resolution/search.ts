@@ -46,13 +46,14 @@ export function searchResolution(epoch: SealedEpoch, honestOutputs: 1 | 2): Reso
           move.isPossible?.([state.history, ...peers]) === false ? [] : machine.after(state, move),
         );
 
+  const make = (from: BankState, name: string) =>
+    machine.after(from, machine.moves.find((move) => move.name === name)!)[0]!;
+
   /** Delivers the honest peers' votes and the output that the bank asks for, after its own call has ended. */
   function deliverAll(state: BankState, peers: readonly History[], due: number): BankState {
     const votes = [1, 2].flatMap((from) =>
       peers[from - 1]!.signed === due ? [`vote of ${from} for ${due}`] : [],
     );
-    const make = (from: BankState, name: string) =>
-      machine.after(from, machine.moves.find((move) => move.name === name)!)[0]!;
     const informed = ['time limit', ...votes].reduce(make, state);
     return informed.wanted === due ? make(informed, `output ${due}`) : informed;
   }
@@ -79,9 +80,14 @@ export function searchResolution(epoch: SealedEpoch, honestOutputs: 1 | 2): Reso
         if (state.violation) yield state.violation;
         if (state.certified >= 0 && !certifiable.includes(state.certified))
           yield 'agreement: a bank certifies an output that f + 1 honest banks have not signed';
-        if (due !== undefined) {
-          if (state.isOver && state.certified < 0)
-            yield 'termination: a bank gives up while a certificate is due';
+        if (state.isOver && state.certified < 0 && histories.some(({ hasFailed }) => !hasFailed))
+          yield 'convergence: a bank gives up although an honest function has not failed';
+        for (const output of certifiable) {
+          const end = [`certificate for ${output}`, `output ${output}`].reduce(make, state);
+          if (end.certified !== output || !end.isOver)
+            yield "convergence: a bank refuses a peer's certificate";
+        }
+        if (due !== undefined && !state.isLate) {
           const end = deliverAll(state, peers, due);
           const holds = end.certified === due && end.isOver;
           const isWaitingForThird = end.history.signed === due && signersOf(due).length < 3;

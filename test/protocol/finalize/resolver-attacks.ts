@@ -45,7 +45,11 @@ export const resolverAttacks = once(async (): Promise<Attacks> => {
   }
 
   /** Runs two epochs with one Byzantine bank, after which all honest banks must hold the output. */
-  function simulate(strategy: string, behaviours: FunctionBehaviour[]): readonly string[] {
+  function simulate(
+    strategy: string,
+    behaviours: FunctionBehaviour[],
+    situation = 'an output that all banks must hold',
+  ): readonly string[] {
     const { violations, coverage, acted } = campaign.run({
       ...calm,
       epochs: 2,
@@ -54,7 +58,7 @@ export const resolverAttacks = once(async (): Promise<Attacks> => {
       byzantine: [{ bank: 3, strategies: [strategy], trigger: { kind: 'always' } }],
       reconcileFunction: { timeLimitMs: 150 * DELTA, behaviours },
     });
-    const isTested = coverage['an output that all banks must hold'] && acted.has(strategy);
+    const isTested = coverage[situation] && acted.has(strategy);
     return isTested ? violations : [...violations, 'the attack did not take place'];
   }
   const slow = { kind: 'right', afterMs: 100 * DELTA } as const;
@@ -80,6 +84,12 @@ export const resolverAttacks = once(async (): Promise<Attacks> => {
     'a peer floods the executors with requests': () => simulate('flood-resolution', [quick]),
     'a peer withholds its vote while one function fails': () =>
       simulate('withhold-resolution', [failing, quick, quick, quick]),
+    'a peer completes a certificate at one bank while one function differs': () =>
+      simulate(
+        'split-resolution',
+        [quick, quick, { kind: 'differs', afterMs: 0 }, quick],
+        'a certified output',
+      ),
     'a peer forges an output while one function fails': () =>
       simulate('forge-resolution', [failing, slow, slow, quick]),
   };

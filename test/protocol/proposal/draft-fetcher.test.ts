@@ -64,6 +64,7 @@ function subject(held: Uint8Array[] = []) {
     observeCertificate: () => {},
     accuse: () => {},
     backoffLevel: () => 0,
+    isOvertaken: () => false,
     isWithdrawn: () => false,
     isProvenFaulty: () => false,
     sendEvidence: () => {},
