@@ -234,11 +234,7 @@ export const feignedLack = defineAdversary({
     'commits to none or half of its records, then requests every record in the conflict table from every bank',
   records: (dataset, { random }) => {
     const denied = random.pick(DENIED_SHARES);
-    const kept = dataset.entries.filter(() => !random.chance(denied));
-    return Dataset.fromRecords(
-      dataset.schema,
-      kept.map(({ values }) => values),
-    );
+    return dataset.subset(dataset.rows.filter(() => !random.chance(denied)));
   },
   attack: (outgoing, context) => {
     const { bank } = context;

@@ -82,14 +82,13 @@ export const lateInclusion = defineAdversary({
     'withholds its commitment to force a partial draft, then sends its inclusion request and acknowledgement late, to one bank',
   attack: (outgoing, context) => {
     const { manifest, random } = context;
-    const { delta } = manifest.parameters;
     const confidant = targetOf(context);
     return outgoing.flatMap((send) => {
       const { type } = context.decode(send.bytes);
       if (type === 'commitment') return [];
       if (type !== 'inclusion-request' && type !== 'acknowledgement') return [send];
       if (send.to !== confidant) return [];
-      return [{ ...send, after: random.int(MAX_LATENESS[type] * delta) }];
+      return [{ ...send, after: random.int(MAX_LATENESS[type] * manifest.delta) }];
     });
   },
 });
