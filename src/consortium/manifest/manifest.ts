@@ -445,8 +445,8 @@ function expectBody(body: ManifestBody): void {
   expectSignedTerms({ ...body, profile: profileOf(body) }, ids);
   const fault = proofTermsFault(body) ?? oprfTermsFault(body);
   if (fault !== null) refuse({ code: 'MANIFEST_MALFORMED', reason: fault });
-  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisShare'] as const)
-    expectDistinct(body.banks, what);
+  const duplicate = findDuplicate(body.banks, 'genesisShare');
+  if (duplicate) refuse({ code: 'MANIFEST_DUPLICATE', what: duplicate.what, bank: duplicate.bank });
   const cancelling = cancellingKeys(body.banks);
   if (cancelling !== null) refuse({ code: 'MANIFEST_KEYS_CANCEL', ...cancelling });
   for (const bank of body.banks) {
@@ -459,17 +459,31 @@ function expectBody(body: ManifestBody): void {
     refuse({ code: 'MANIFEST_MALFORMED', reason: 'a role names a bank that does not exist' });
 }
 
-function expectDistinct(
-  banks: readonly BankEntry[],
-  what: 'id' | 'bls' | 'identity' | 'vrf' | 'x25519' | 'genesisShare',
-): void {
-  const seen = new Set<string>();
+/** Returns the first bank whose value equals that of an earlier bank, `other`, or null if all values differ. */
+function findCollision<Bank extends { id: string }>(
+  banks: readonly Bank[],
+  valueFor: (bank: Bank) => string,
+) {
+  const owners = new Map<string, string>();
   for (const bank of banks) {
-    const value = bank[what];
-    const key = typeof value === 'string' ? value : toHex(value);
-    if (seen.has(key)) refuse({ code: 'MANIFEST_DUPLICATE', what, bank: bank.id });
-    seen.add(key);
+    const value = valueFor(bank);
+    const other = owners.get(value);
+    if (other !== undefined) return { bank: bank.id, other };
+    owners.set(value, bank.id);
   }
+  return null;
+}
+
+/** Finds two banks that have the same name, the same public key, or the same bytes in the member `extra`. */
+export function findDuplicate<Extra extends string>(
+  banks: readonly (BankPublicKeys & Record<Extra, Uint8Array> & { id: string })[],
+  extra: Extra,
+) {
+  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', extra] as const) {
+    const collision = findCollision(banks, (bank) => (what === 'id' ? bank.id : toHex(bank[what as Extra])));
+    if (collision) return { ...collision, what };
+  }
+  return null;
 }
 
 /** Returns the defect of one of a bank's keys on curve25519, or null if it is valid. */
@@ -493,14 +507,7 @@ function expectKey(bank: BankEntry, what: EdwardsKeyName): void {
 export function cancellingKeys(
   banks: readonly Pick<BankEntry, 'id' | 'bls'>[],
 ): { readonly bank: string; readonly other: string } | null {
-  const owners = new Map<string, string>();
-  for (const { id, bls } of banks) {
-    const abscissa = toHex(bls.map((byte, i) => (i === 0 ? byte & ~0x20 : byte)));
-    const other = owners.get(abscissa);
-    if (other !== undefined) return { bank: id, other };
-    owners.set(abscissa, id);
-  }
-  return null;
+  return findCollision(banks, ({ bls }) => toHex(bls.map((byte, i) => (i === 0 ? byte & ~0x20 : byte))));
 }
 
 /** Verifies the proofs of possession of the banks' BLS keys, and names the bank at fault in any error. */

@@ -7,7 +7,7 @@
  */
 
 import type { Bls } from '../../crypto/bls/bls.js';
-import { equalBytes, equalOrAbsent, toHex, utf8 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, equalOrAbsent, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, refusalOf } from '../../crypto/encoding/error.js';
 import { keyedHash } from '../../crypto/hashes/hash.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
@@ -18,6 +18,7 @@ import { dkgError } from '../dkg/messages.js';
 import type { DkgContribution } from '../dkg/offer.js';
 import {
   cancellingKeys,
+  findDuplicate,
   genesisCommitment,
   keyFault,
   Manifest,
@@ -126,19 +127,12 @@ export function setupKeys(bls: Bls, secrets: BankSecrets, id: string, genesisNon
  * @throws `SETUP_KEY_INVALID`, `SETUP_KEYS_CANCEL` or `SETUP_DUPLICATE`
  */
 export function expectBankKeys(banks: ManifestProposalOptions['banks'], bls: Bls): void {
-  for (const what of ['id', 'bls', 'identity', 'vrf', 'x25519', 'genesisCommitment'] as const) {
-    const owners = new Map<string, string>();
-    for (const bank of banks) {
-      const value = what === 'id' ? bank.id : toHex(bank[what]);
-      const other = owners.get(value);
-      if (other !== undefined)
-        setupError(
-          { code: 'SETUP_DUPLICATE', bank: bank.id, other, what },
-          `${bank.id} and ${other} have the same ${what}`,
-        );
-      owners.set(value, bank.id);
-    }
-  }
+  const duplicate = findDuplicate(banks, 'genesisCommitment');
+  if (duplicate)
+    setupError(
+      { code: 'SETUP_DUPLICATE', ...duplicate },
+      `${duplicate.bank} and ${duplicate.other} have the same ${duplicate.what}`,
+    );
   const cancelling = cancellingKeys(banks);
   if (cancelling !== null)
     setupError(
