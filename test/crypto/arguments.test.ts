@@ -18,7 +18,7 @@ import {
   openBankKeystoreWith,
 } from '../../src/crypto/keys/bank-keystore.js';
 import { identity } from '../../src/crypto/keys/identity.js';
-import { BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../src/crypto/keys/keys.js';
+import { BankSecrets, deriveSecrets, generateMnemonic } from '../../src/crypto/keys/keys.js';
 import { decryptKeystore, decryptKeystoreWith, encryptKeystore } from '../../src/crypto/keys/keystore.js';
 import * as merkle from '../../src/crypto/merkle/merkle.js';
 import { blindEvaluate, verifyEvaluation } from '../../src/crypto/oprf/dleq.js';
@@ -208,7 +208,6 @@ const ROWS: Readonly<Record<string, Row>> = {
 
   'keys.generateMnemonic': row(generateMnemonic, secret),
   'keys.deriveSecrets': slow(deriveSecrets, words, 'passphrase'),
-  'keys.publicKeys': slow(publicKeys.bind(null, backend), plain),
   'keys.BankSecrets': row((of: never) => new BankSecrets(of), plain),
   ...methods('keys.BankSecrets', new BankSecrets(plain), {
     use: ['bls', () => 1],

@@ -129,13 +129,17 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 /** Encodes an unsigned integer below 2^53 in 8 bytes, big-endian. */
 export function uint64(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
-  const high = Math.floor(value / 2 ** 32);
-  // A DataView would make V8 move the array off its heap, which takes longer than hashing it.
-  for (let i = 0; i < 4; i++) {
-    bytes[3 - i] = high >>> (8 * i);
-    bytes[7 - i] = value >>> (8 * i);
-  }
+  writeUint64(value, bytes, 0);
   return bytes;
+}
+
+/** Writes the eight bytes of {@link uint64} at an offset, without allocating. */
+export function writeUint64(value: number, bytes: Uint8Array, at: number): void {
+  const high = Math.floor(value / 2 ** 32);
+  for (let i = 0; i < 4; i++) {
+    bytes[at + 3 - i] = high >>> (8 * i);
+    bytes[at + 7 - i] = value >>> (8 * i);
+  }
 }
 
 const encoder = new TextEncoder();

@@ -1,6 +1,13 @@
 // Domain-separated SHA-256 and HMAC, the hashes that the protocol uses. This folder also holds the other
 // hash-like primitives: SipHash for sketches, and the VRF for leader election.
-import { type BytesError, eraseBytes, expectAnyBytes, joinBytes, utf8 } from '../encoding/bytes.js';
+import {
+  type BytesError,
+  eraseBytes,
+  expectAnyBytes,
+  joinBytes,
+  utf8,
+  writeUint64,
+} from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hmacSha256, sha256Each, sha256Written, type WriteMessage } from './sha256.js';
 
@@ -327,19 +334,11 @@ function writeFrame(
   memory.set(prefix, at);
   let offset = at + prefix.length;
   for (const part of parts) {
-    writeLength(part.length, memory, offset);
+    writeUint64(part.length, memory, offset);
     memory.set(part, offset + 8);
     offset += 8 + part.length;
   }
   return offset;
-}
-
-function writeLength(length: number, memory: Uint8Array, at: number): void {
-  const high = (length / 2 ** 32) | 0;
-  for (let i = 0; i < 4; i++) {
-    memory[at + 3 - i] = high >>> (8 * i);
-    memory[at + 7 - i] = length >>> (8 * i);
-  }
 }
 
 /**
@@ -381,7 +380,7 @@ function lastPart(shared: Uint8Array, write: WriteMessage): WriteMessage {
     memory.set(shared, at);
     const start = at + shared.length;
     const end = write(index, memory, start);
-    writeLength(end - start, memory, start - 8);
+    writeUint64(end - start, memory, start - 8);
     return end;
   };
 }

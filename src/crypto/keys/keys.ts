@@ -361,20 +361,9 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
 /**
  * Derives a bank's public keys from its secrets. Temporary copies of the secrets are erased, except those
  * inside the libraries.
- * @throws `BlsError` `BLS_SECRET_KEY_INVALID` if `secrets.bls` is not a valid scalar; `BytesError` if a
- * secret is not 32 bytes; {@link KeysError} `KEYS_ERASED`; `ArgumentError`.
+ * @throws `BlsError` `BLS_SECRET_KEY_INVALID` if `secrets.bls` is not a valid scalar; {@link KeysError} `KEYS_ERASED`.
  */
-export function publicKeys(bls: Bls, secrets: SecretBytes): BankPublicKeys {
-  if (secrets instanceof BankSecrets) return derivePublicKeys(bls, secrets);
-  const own = new BankSecrets(secrets);
-  try {
-    return derivePublicKeys(bls, own);
-  } finally {
-    own.erase();
-  }
-}
-
-function derivePublicKeys(bls: Bls, secrets: BankSecrets): BankPublicKeys {
+export function publicKeys(bls: Bls, secrets: BankSecrets): BankPublicKeys {
   const { bls: publicKey, ...others } = unprovenPublicKeys(bls, secrets);
   return { bls: publicKey, possession: secrets.use('bls', (key) => bls.provePossession(key)), ...others };
 }

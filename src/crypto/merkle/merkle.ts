@@ -19,16 +19,7 @@ export { root, verifyInclusion, verifyMultiproof } from './verify.js';
  * are broken.
  */
 function layersOver(hashes: Uint8Array[]): Uint8Array[][] {
-  // All nodes share one buffer. merkletreejs takes a view of each, which would make V8 move separate small
-  // arrays off its heap.
-  const nodes = new Uint8Array(hashes.length * HASH_LENGTH);
-  let end = 0;
-  const pairHash = ([left, right]: [Uint8Array, Uint8Array]): Uint8Array => {
-    const start = end;
-    end += HASH_LENGTH;
-    nodes.set(nodeHash(left, right), start);
-    return nodes.subarray(start, end);
-  };
+  const pairHash = ([left, right]: [Uint8Array, Uint8Array]) => nodeHash(left, right);
   return new Layers(hashes, pairHash, { concatenator: (pair) => pair }).getLayers();
 }
 
@@ -76,10 +67,11 @@ export class MerkleTree {
   constructor(leafHashes: readonly Uint8Array[] | Uint8Array | LeafSource) {
     this.#source = sourceOf(leafHashes);
     this.size = this.#source.size;
-    const roots = new Uint8Array(HASH_LENGTH * Math.ceil(this.size / BUCKET));
-    for (let bucket = 0; bucket * BUCKET < this.size; bucket++)
-      roots.set(this.#open(bucket)[BUCKET_HEIGHT]!, HASH_LENGTH * bucket);
-    this.#top = layersOver(split(roots));
+    const roots = Array.from(
+      { length: Math.ceil(this.size / BUCKET) },
+      (_, bucket) => this.#open(bucket)[BUCKET_HEIGHT]!,
+    );
+    this.#top = layersOver(roots);
   }
 
   /** The root, 32 bytes. The root of an empty tree is SHA-256 of the empty string. */
@@ -93,14 +85,9 @@ export class MerkleTree {
    */
   proof(index: number): Uint8Array[] {
     expectIndex(index, this.size);
-    const path: Uint8Array[] = [];
-    for (let height = 0; 2 ** height < this.size; height++) {
-      const node = Math.floor(index / 2 ** height);
-      const sibling = node % 2 === 1 ? node - 1 : node + 1;
-      // A promoted node has no sibling.
-      if (sibling * 2 ** height < this.size) path.push(this.#node({ height, node: sibling }));
-    }
-    return path;
+    // An audit path has the nodes of the leaf's multiproof, ordered from the bottom up.
+    const siblings = multiproofNodes([index], this.size).sort((a, b) => a.height - b.height);
+    return siblings.map((position) => this.#node(position));
   }
 
   /**
@@ -166,9 +153,3 @@ function expectLeaves(leaves: Uint8Array): Uint8Array {
     });
   return leaves;
 }
-
-/** Splits concatenated hashes into views. */
-const split = (nodes: Uint8Array): Uint8Array[] =>
-  Array.from({ length: nodes.length / HASH_LENGTH }, (_, index) =>
-    nodes.subarray(index * HASH_LENGTH, (index + 1) * HASH_LENGTH),
-  );

@@ -2,13 +2,16 @@ import { x25519 } from '@noble/curves/ed25519.js';
 import { expect, test } from 'vitest';
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { publicKeys } from '../../../src/crypto/keys/keys.js';
+import { BankSecrets, publicKeys } from '../../../src/crypto/keys/keys.js';
 import { RFC_7748 } from '../../vectors/known-answers.js';
 
 const { alice, bob, sharedSecret } = RFC_7748;
 const other = new Uint8Array(32).fill(1);
 const publicKeyOf = (x25519: Uint8Array): string =>
-  toHex(publicKeys(nobleBls, { bls: other, identity: other, vrf: other, vault: other, x25519 }).x25519);
+  toHex(
+    publicKeys(nobleBls, new BankSecrets({ bls: other, identity: other, vrf: other, vault: other, x25519 }))
+      .x25519,
+  );
 
 test.each([
   ['Alice', alice],

@@ -138,16 +138,16 @@ describe('what is overwritten', () => {
     const { BankSecrets, publicKeys, expectErased } = await watched();
     const plain = { bls: marked(32).with(0, 1), identity: marked(32), vrf: marked(32) } as const;
     const all = { ...plain, x25519: marked(32), vault: marked(32) };
-    publicKeys(nobleBls, all);
-    // Five of the secrets, and one lent for each public value.
-    expectErased({ copied: 10 });
-    expect(all.vault).toEqual(marked(32));
-    expect(() => publicKeys(nobleBls, { ...all, bls: new Uint8Array(32).fill(255) })).toThrow();
-    expectErased({ copied: 16 });
     const secrets = new BankSecrets(all);
     publicKeys(nobleBls, secrets);
     secrets.erase();
-    expectErased({ copied: 26 });
+    // Five of the secrets, and one lent for each public value.
+    expectErased({ copied: 10 });
+    expect(all.vault).toEqual(marked(32));
+    const invalid = new BankSecrets({ ...all, bls: new Uint8Array(32).fill(255) });
+    expect(() => publicKeys(nobleBls, invalid)).toThrow();
+    invalid.erase();
+    expectErased({ copied: 16 });
   });
 
   it('the seed and every key derived from it, once a bank’s secrets are made', async () => {

@@ -13,7 +13,7 @@ import { scalar } from '../../../src/crypto/groups/scalars.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
 import { createBankKeystore, openBankKeystore } from '../../../src/crypto/keys/bank-keystore.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
-import { BankSecrets, deriveSecrets, generateMnemonic, publicKeys } from '../../../src/crypto/keys/keys.js';
+import { BankSecrets, deriveSecrets, generateMnemonic } from '../../../src/crypto/keys/keys.js';
 import { decryptKeystore, encryptKeystore } from '../../../src/crypto/keys/keystore.js';
 import * as pedersen from '../../../src/crypto/sharing/pedersen.js';
 import { split } from '../../../src/crypto/sharing/shamir.js';
@@ -72,10 +72,6 @@ const refusals: Readonly<Record<string, () => unknown>> = {
       [`bls.sign of no message, ${bls.name}`, () => bls.sign(marked(32).with(0, 1), 'text' as never)],
       [`bls.provePossession, ${bls.name}`, () => bls.provePossession(marked(48))],
       [`bls.sign with text, ${bls.name}`, () => bls.sign(toHex(marked(32)) as never, random(8))],
-      [
-        `publicKeys, ${bls.name}`,
-        () => publicKeys(bls, { ...deriveSecrets(words), bls: marked(31) } as never),
-      ],
     ]),
   ),
   'identity.publicKey': () => identity.publicKey(marked(33)),
