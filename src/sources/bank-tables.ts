@@ -65,7 +65,7 @@ export const dialectBeside = (file: string): string => `${stemOf(file)}.dialect.
 
 /**
  * Finds the dialect of each bank's file. It is the dialect file next to it, else the bank's entry under
- * `dialects` in the schema file, else the plain dialect.
+ * `dialects` in the schema file, else the entry `*`, else the plain dialect.
  * @throws `INPUT_UNREADABLE` if a dialect is invalid; `USAGE_INVALID` if `dialects` names an unknown bank
  */
 export function tableFiles(
@@ -74,7 +74,7 @@ export function tableFiles(
   { file: schemaFile, schema, dialects }: SchemaFile,
 ): TableFile[] {
   for (const bank of Object.keys(dialects))
-    if (!banks.includes(bank))
+    if (bank !== '*' && !banks.includes(bank))
       usageError(`${schemaFile}: "dialects" has an entry for "${bank}", but no file has that name`);
   return files.map((file, i) => {
     const bank = banks[i]!;
@@ -86,8 +86,9 @@ export function tableFiles(
       const dialect = parseDialect(schema, dialectFile, '', readJson(dialectFile));
       return { bank, file, dialect, declaredIn: dialectFile };
     }
-    if (!Object.hasOwn(dialects, bank)) return { bank, file, dialect: PLAIN_DIALECT, declaredIn: null };
-    const dialect = parseDialect(schema, schemaFile, `dialects.${bank}: `, dialects[bank]);
+    const entry = [bank, '*'].find((name) => Object.hasOwn(dialects, name));
+    if (!entry) return { bank, file, dialect: PLAIN_DIALECT, declaredIn: null };
+    const dialect = parseDialect(schema, schemaFile, `dialects.${entry}: `, dialects[entry]);
     return { bank, file, dialect, declaredIn: schemaFile };
   });
 }

@@ -27,7 +27,7 @@ it.each([
   const { questions, dialects: _, ...proposed } = inferSchema('x', [await readSample('bank', file, 10)]);
   const tied = parseSchema(proposed).fields.filter(tiedTo);
   expect(tied.map((field) => `${field.name} with ${tiedTo(field)}`)).toEqual(ties);
-  expect(questions.filter(({ question }) => question.includes('the currency of'))).toHaveLength(ties.length);
+  expect(JSON.stringify(questions).match(/the currency of/g) ?? []).toHaveLength(ties.length);
 });
 
 it.each(BANK_STATEMENT_SCHEMAS)(

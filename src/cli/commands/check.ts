@@ -38,7 +38,8 @@ Types are integer, decimal, string, date, timestamp, boolean, enum. "columns"
 lists the header names under which a field may appear.
 
 If a file is not plain CSV in UTF-8, declare its dialect in bank-a.dialect.json
-next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } }:
+next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } },
+where the name * stands for all other banks:
   "delimiter": ";"          between cells (default ","); also "\\t" and "|"
   "quote": "'"              around cells (default "\\""); null for no quoting
   "escape": "\\\\"            escapes a quote in a cell (default: it is doubled)

@@ -59,7 +59,10 @@ async function infer(files: readonly string[], flags: InferFlags): Promise<void>
     samples.push(await readSample(bank, files[i]!, flags.rows));
   const proposed = inferSchema(flags.name, samples);
   output(proposed, flags, [
-    ...proposed.questions.map(({ about, question }, i) => `${i + 1}. ${about}: ${question}`),
+    ...proposed.questions.map(
+      ({ about, question, also }, i) =>
+        `${i + 1}. ${about}${also ? ` and ${also.length} more` : ''}: ${question}`,
+    ),
     '',
     `${flags.out} has these ${counted(proposed.questions.length, 'question')}, and is refused until you have answered and deleted each one.`,
   ]);

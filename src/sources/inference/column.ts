@@ -28,7 +28,7 @@ interface Cell {
 
 /** The inferred type of one column of one file, with the questions that it raises. */
 export interface ColumnGuess {
-  /** The type, or null if all cells are empty. */
+  /** The type, or null if all cells are empty or null words. */
   readonly type: 'string' | 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | null;
   readonly scale?: number;
   readonly format?: string;
@@ -42,6 +42,9 @@ const BOOLEAN = /^(true|false|yes|no)$/i;
 const PADDED = /^(\+\d{7}|-?0\d)/;
 /** More digits than a spreadsheet keeps. */
 const LONG = /^-?\d{16,}$/;
+/** Returns whether a trimmed cell stands for an empty one, provided that its column does not hold texts. */
+export const isMissingValue = (text: string): boolean =>
+  NULL_WORD.test(text) || /^(na|n\.a\.|none|[-.])$/i.test(text);
 const SEPARATORS = [
   ['.', null],
   [',', null],
@@ -76,7 +79,7 @@ export function guessColumns(sample: SampledRows): {
         isTyped: row.typed?.[c] ?? false,
         text: writtenOut(cellAt(given, sample, row, c).trim()),
       }))
-      .filter(({ text }) => text !== ''),
+      .filter(({ text }) => text !== '' && !isMissingValue(text)),
   );
   const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped));
   // A file uses one notation throughout, so prefer the one that parses the most columns.
@@ -175,12 +178,19 @@ export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect:
     mostDecimals = decimals;
     return true;
   };
+  const nullWords = new Set<string>();
   return [
     isEmpty,
+    (text) => isMissingValue(text) && nullWords.size < nullWords.add(text).size,
     once((text) => PADDED.test(text)),
     once((text) => LONG.test(text)),
     once((text) => /^(yes|no)$/i.test(text)),
-    once((text, isTyped) => text !== '' && (text.length > MAX_PARSED_LENGTH || read(text, isTyped) === null)),
+    once(
+      (text, isTyped) =>
+        text !== '' &&
+        !isMissingValue(text) &&
+        (text.length > MAX_PARSED_LENGTH || read(text, isTyped) === null),
+    ),
     hasMoreDecimals,
   ];
 }
@@ -264,11 +274,6 @@ function asText(cells: readonly Cell[], marks: readonly Dialect[]): ColumnGuess 
   const questions = [
     ...ask(
       cells,
-      NULL_WORD,
-      'has a word that often stands for an empty cell. Is it a text, as proposed? If not, declare it in "nulls".',
-    ),
-    ...ask(
-      cells,
       /^-?\d([.,]\d+)?e[-+]\d+$/i,
       'has a number with an exponent, which may have lost digits. Can the column be exported in full?',
     ),
@@ -292,7 +297,7 @@ function asText(cells: readonly Cell[], marks: readonly Dialect[]): ColumnGuess 
     if (2 * others.length > cells.length) continue;
     const but = others[0] ? `not that in line ${others[0].line}` : 'no one way of writing reads them all';
     questions.push(
-      `${cells.length - others.length} of ${cells.length} cells look like ${kind}, but ${but}. Is it a text, as proposed?`,
+      `${cells.length - others.length} of ${cells.length} cells fit another type, but ${but}. Is it a text, as proposed, although they look like ${kind}?`,
     );
   }
   return { type: 'string', questions };

@@ -7,18 +7,23 @@
 import { utf8 } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { parseSchema } from '../../data/definition/schema-json.js';
+import { getOrInsert } from '../../data/maps.js';
 import { DEFAULT_STRING_BYTES, MAX_STRING_BYTES } from '../../data/schema/field.js';
 import { columnKey } from '../../data/schema/normalise.js';
-import { defineDialect } from '../dialects/dialect.js';
+import { isNullWord } from '../../data/schema/plain-forms.js';
+import { type Dialect, defineDialect, nullWords } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
-import { type ColumnGuess, cellAt, guessColumns } from './column.js';
+import { type ColumnGuess, cellAt, guessColumns, isMissingValue } from './column.js';
 import type { TableSample } from './read-sample.js';
 
 /** A question that a person must answer about a proposed schema. */
 export interface Question {
-  /** The member of the schema file that the answer goes into, such as `fields.amount`. */
+  /** The member of the schema file that the answer goes into, such as `fields.amount`, or the first of several. */
   readonly about: string;
+  /** The observation, if there is one, followed by the question itself. */
   readonly question: string;
+  /** The other members that raise the same question, each with its observation. */
+  also?: string[];
 }
 
 /**
@@ -46,11 +51,8 @@ interface Column {
   readonly texts: readonly string[];
 }
 
-/**
- * The limit on the search for a two-field key: only pairs among this many of the first candidate fields are
- * tried.
- */
-const MAX_PAIR_FIELDS = 8;
+const MAX_KEY_FIELDS = 4;
+const MAX_OFFERED_KEYS = 4;
 
 /**
  * Proposes one schema for all samples. Columns of different files become one field only if their headers
@@ -63,7 +65,7 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   const byHeader = new Map<string, Column[]>();
   for (const sample of samples) {
     const { columns, dialect } = columnsOf(sample, askAbout(`dialects.${sample.bank}`));
-    if (Object.keys(dialect).length > 0) dialects.set(sample.bank, dialect);
+    dialects.set(sample.bank, dialect);
     for (const [key, column] of columns) byHeader.set(key, [...(byHeader.get(key) ?? []), column]);
   }
   const fields: ProposedSchema['fields'] = {};
@@ -73,6 +75,17 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
     const fieldKey = fieldName(header, fields);
     const field = fieldOf(columns, samples, askAbout(`fields.${fieldKey}`));
     fields[fieldKey] = field;
+    const words =
+      field.type === 'string'
+        ? []
+        : columns.flatMap(({ texts }) => texts.map((text) => text.trim()).filter(isMissingValue));
+    if (words.length > 0) {
+      field.optional = true;
+      for (const [bank, dialect] of dialects) dialects.set(bank, withNulls(dialect, fieldKey, words));
+      askAbout(`fields.${fieldKey}`)(
+        `Some cells have "${words[0]}". Does that stand for no value, as proposed in "nulls"?`,
+      );
+    }
     if (field.type === 'string' && isCurrency(fieldKey, columns)) currencies.push(fieldKey);
     if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
       mayIdentify.set(fieldKey, columns);
@@ -80,8 +93,8 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   const [key = [], ...others] = candidateKeys(mayIdentify);
   askAbout('key')(
     key.length === 0
-      ? 'No field or pair was found that tells all rows apart. Which fields identify a record?'
-      : `No two rows of a sample have the same ${key.join(' and ')}${others.map((each) => `, nor the same ${each.join(' and ')}`).join('')}. Is a record known at every bank by ${key.join(' and ')}, as proposed?`,
+      ? 'No key was found that tells all rows apart. Which fields identify a record?'
+      : `No two rows of a sample have the same ${key.join(' and ')}. Is that the key at every bank, as proposed${others.map((each) => `, or ${each.join(' and ')}`).join('')}? Records that differ in their key are never compared.`,
   );
   for (const fieldKey of key.filter((each) => fields[each]!.type === 'integer'))
     askAbout('key')(
@@ -90,7 +103,7 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   for (const [currency, amount] of amountsOf(currencies, fields, key)) {
     fields[currency]!.resolve = { with: amount };
     askAbout(`fields.${currency}`)(
-      `Is this the currency of ${amount}, as proposed? Both are then decided as one value. Give other amounts in this currency the same "resolve".`,
+      `This may be the currency of ${amount}. Is it, as proposed? Both are then decided as one value. Give other amounts in this currency the same "resolve".`,
     );
   }
   askAbout('absence')(
@@ -101,13 +114,53 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
   );
   const schema = { name, version: 1, absence: 'abstain', key, fields } as const;
   for (const sample of key.length > 0 ? samples : []) {
-    const fault = trialRead(schema, dialects.get(sample.bank) ?? {}, sample);
+    const fault = trialRead(schema, dialects.get(sample.bank)!, sample);
     if (fault !== null)
       askAbout(`dialects.${sample.bank}`)(
         `What is proposed does not read the sample (${fault}). What does \`concordat check\` say, once the rest is settled?`,
       );
   }
-  return { questions, ...schema, dialects: Object.fromEntries(dialects) };
+  const isShared = dialects.size > 1 && distinct([...dialects.values()]).length === 1;
+  const entries = [...dialects]
+    .filter(([, dialect]) => Object.keys(dialect).length > 0)
+    .map(([bank, dialect]) => [isShared ? '*' : bank, dialect]);
+  const asked =
+    isShared && entries.length > 0
+      ? questions.map((each) => ({
+          ...each,
+          about: each.about.replace(/^dialects\.(.*)/, 'dialects.* ($1)'),
+        }))
+      : questions;
+  return { questions: mergeQuestions(asked), ...schema, dialects: Object.fromEntries(entries) };
+}
+
+/** Returns the values whose JSON differs, in order. */
+const distinct = <T>(values: readonly T[]): T[] => [
+  ...new Map(values.map((each) => [JSON.stringify(each), each])).values(),
+];
+
+/** Merges the questions that differ only in their observation, which ends before the first sentence with a question mark. */
+function mergeQuestions(questions: readonly Question[]): Question[] {
+  const byKind = new Map<string, Question>();
+  for (const each of questions) {
+    const { about, question } = each;
+    const start = question.lastIndexOf('. ', question.indexOf('?')) + 1;
+    const first = getOrInsert(byKind, question.slice(start), () => each);
+    if (first === each) continue;
+    first.also ??= [];
+    first.also.push(question === first.question ? about : `${about}: ${question.slice(0, start)}`);
+  }
+  return [...byKind.values()];
+}
+
+/** Adds null words to a dialect. They apply to one field, because the same word may be a real text in another. */
+function withNulls(dialect: Partial<Dialect>, field: string, words: readonly string[]): object {
+  const { nulls = {} } = dialect;
+  const byField = Array.isArray(nulls) ? { '*': nulls } : nulls;
+  return {
+    ...dialect,
+    nulls: { ...byField, [field]: [...new Set([...nullWords({ nulls }, field), ...words])] },
+  };
 }
 
 /** Returns whether a field is named like a currency, or has only codes of ISO 4217. */
@@ -230,6 +283,10 @@ function fieldOf(
     );
   if (hasEmpty || lacking.length > 0) field.optional = true;
   if (field.type !== 'string') return field;
+  if (some((text) => isNullWord(text.trim())))
+    ask(
+      'Some cells have a word that often stands for an empty cell. Is it a text, as proposed? If not, declare it in "nulls".',
+    );
   if (some((text) => text !== text.trim()))
     ask('Some texts have space around them. Does it count, as proposed? If not, set "normalise": ["trim"].');
   if (some((text) => 3 * text.length > DEFAULT_STRING_BYTES && utf8(text).length > DEFAULT_STRING_BYTES))
@@ -253,14 +310,14 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
   if (type !== 'decimal') return { type };
   const scale = Math.max(...columns.map(({ guess }) => guess.scale ?? 0));
   ask(
-    `Is a "scale" of ${scale}, the most that was seen, always enough? A number with more digits will be refused.`,
+    `The samples need a "scale" of ${scale}. Is that always enough? A number with more digits will be refused.`,
   );
   return { type, scale };
 }
 
 /**
- * Returns the possible keys: the single fields whose values are unique within every sample or, if there are
- * none, the pairs of fields that are.
+ * Returns the possible keys, whose values are unique within every sample. The one furthest to the left comes first, even if it has
+ * more fields: tables usually begin with their key, and an amount is often unique by chance.
  */
 function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
   const isUnique = (key: string[]): boolean =>
@@ -270,9 +327,19 @@ function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[]
         (_, row) => seen.add(JSON.stringify(key.map((name) => fields.get(name)![s]!.texts[row]))).size > row,
       );
     });
+  const leftmost = (names: string[]): string[] => {
+    let key = names.slice(0, names.findIndex((_, i) => isUnique(names.slice(0, i + 1))) + 1);
+    for (const name of key.slice(0, -1).reverse()) {
+      const rest = key.filter((each) => each !== name);
+      if (isUnique(rest)) key = rest;
+    }
+    return key;
+  };
   const names = [...fields.keys()];
+  const first = leftmost(names);
   const single = names.map((name) => [name]).filter(isUnique);
-  return single.length > 0
-    ? single
-    : names.flatMap((a, i) => names.slice(i + 1, MAX_PAIR_FIELDS).map((b) => [a, b])).filter(isUnique);
+  const others = first.map((omitted) => leftmost(names.filter((name) => name !== omitted)));
+  return distinct([first, ...single, ...others])
+    .filter(({ length }) => length > 0 && length <= MAX_KEY_FIELDS)
+    .slice(0, MAX_OFFERED_KEYS);
 }

@@ -28,7 +28,7 @@ describe('a proposed schema', () => {
     [['1.234,56'], 'decimal', /"scale" of 2/],
     [['1.2E+19'], 'string', /exponent/],
     [['771', '(772)'], 'string', /negative/],
-    [['771', 'NULL'], 'string', /nulls/],
+    [['Meier', 'NULL'], 'string', /nulls/],
     [['771', '772', '77O'], 'string', /not that in line 4/],
     [['2025-01-01 10:00:00'], 'string', /zone/],
     [['2025-01-01T10:00:00Z'], 'timestamp', /^$/],
