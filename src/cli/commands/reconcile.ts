@@ -351,10 +351,10 @@ function terminalLines(
   { out, verbose }: ReconcileFlags,
   paint: Paint,
 ): string[] {
-  const notices = noticeLines(tables);
+  const notices = noticeLines(tables, !verbose);
   if (outcome.composed)
     notices.unshift(
-      `no bank holds ${counted(outcome.composed, 'agreed row')}: see "composed" in explain.jsonl`,
+      `${counted(outcome.composed, 'composed row')}: no bank holds such a row, or so few that all may be Byzantine; see "composed" in explain.jsonl`,
     );
   const purposes = FILE_PURPOSES.filter(([name]) => name !== 'rejects.csv' || tables.badRows.length > 0);
   const files = verbose

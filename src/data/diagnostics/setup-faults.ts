@@ -1,7 +1,9 @@
 /** Finds faults of a consortium's setup that no single break shows. The findings are never sealed. */
 
+import { toHex } from '../../crypto/encoding/bytes.js';
 import { getOrInsert } from '../maps.js';
 import type { Break } from '../outcome/breaks.js';
+import type { Outcome } from '../outcome/outcome.js';
 import type { Schema } from '../schema/schema.js';
 
 /** Two banks count as compared if they share at least this part of the keys of the smaller one. */
@@ -68,4 +70,33 @@ export function unfilledFields(schema: Schema, breaks: readonly Break[]): Unfill
   }
   if (count < 2 || 2 * count <= breaks.length) return null;
   return { fields: [...fields].sort(), banks: [...banks].sort(), breaks: count };
+}
+
+/** A field that alone causes most disputes. */
+export interface DisputeCause {
+  readonly field: string;
+  /** The number of disputed keys whose known records differ in no other field. */
+  readonly keys: number;
+}
+
+/** The fewest disputes that suggest a common cause. */
+const MIN_DISPUTES = 5;
+
+/** Returns the field that alone causes most of the opened disputes, unless it is the only one outside the key. */
+export function disputeCause(
+  { fields, key }: Schema,
+  { breaks, explanations }: Pick<Outcome, 'breaks' | 'explanations'>,
+): DisputeCause | null {
+  if (fields.length === key.length + 1) return null;
+  const disputed = explanations.filter((each) => each.field === key[0] && each.class === 'disputed');
+  const uncounted = new Set(disputed.map(({ keyDigest }) => toHex(keyDigest)));
+  const counts = fields.map(({ name }) => ({ field: name, keys: 0 }));
+  for (const { entry, sides } of breaks) {
+    if (!entry || !uncounted.delete(toHex(entry.keyDigest))) continue;
+    const differing = counts.filter((_, f) =>
+      sides.some((side) => side.entry && side.entry.values[f] !== entry.values[f]),
+    );
+    if (differing.length === 1) differing[0]!.keys++;
+  }
+  return counts.find(({ keys }) => keys >= MIN_DISPUTES && 2 * keys > disputed.length) ?? null;
 }

@@ -137,6 +137,9 @@ function sidesOf(
   return sides;
 }
 
+/** The end of the reason for a key that the disclosure rate limit has kept closed. */
+export const CLOSED_BY_LIMIT = 'it stays closed in this epoch: its holders reached the disclosure rate limit';
+
 /** Returns the break for a row of which nothing was decided. */
 function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   const { classification } = row;
@@ -158,7 +161,7 @@ function openBreak(request: ReconcileRequest, row: ConflictRow): Break {
   if (closed === 'rate-limit')
     return {
       ...whole,
-      reason: `${votes}; it stays closed in this epoch: its holders reached the disclosure rate limit`,
+      reason: `${votes}; ${CLOSED_BY_LIMIT}`,
     };
   if (classification.class === 'unvouched')
     return {
@@ -237,7 +240,7 @@ class RowComparison {
   #add({ field, about, state, reason: cause, agreed, dissenters, sides }: OwnMembers): void {
     const { id, entry, holders, support } = this.#common;
     const isComposed = this.result.type === 'decided' && this.result.decision.isComposed;
-    const reason = isComposed && state === 'divergent' ? `${cause}; no bank holds the agreed row` : cause;
+    const reason = isComposed && state === 'divergent' ? `${cause}; the agreed row is composed` : cause;
     this.breaks.push({ id, entry, field, about, state, reason, agreed, holders, dissenters, sides, support });
   }
 

@@ -39,7 +39,7 @@ export interface KeyDecision {
   readonly oprfElement?: Uint8Array;
   /** The values in schema order, with `undefined` for an unresolved field. */
   readonly values: readonly (Value | undefined)[];
-  /** Whether the row is composed: no opened version has all of its decided values. */
+  /** Whether the row is composed: at most f banks, which may all be Byzantine, are known to hold all of its decided values. */
   readonly isComposed: boolean;
   /** The decision on each decided field. */
   readonly fields: readonly FieldDecision[];
@@ -116,14 +116,14 @@ export function decideFields(
       openFields.push({ field: field.name, reason: resolution.reason + suffix });
     }
   });
-  const isComposed = !open.some((entry) =>
-    entry?.values.every((own, f) => values[f] === undefined || own === values[f]),
+  const holders = row.column.filter((version) =>
+    open[version - 1]?.values.every((own, f) => values[f] === undefined || own === values[f]),
   );
   return {
     keyDigest: first.keyDigest,
     ...keyElementOf(first),
     values,
-    isComposed,
+    isComposed: holders.length <= request.faults,
     fields,
     unresolved: openFields,
   };

@@ -40,7 +40,7 @@ export interface ExplainedDecision extends FieldDecision {
    * is unknown.
    */
   readonly hidden?: readonly string[];
-  /** Set if the key's row is composed: no opened version has all of its decided values. */
+  /** Set if the key's row is composed: at most f banks are known to hold all of its decided values. */
   readonly isComposed?: true;
 }
 

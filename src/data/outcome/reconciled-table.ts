@@ -121,8 +121,8 @@ export interface ReconciledTable<S extends Schema = Schema> {
   /** The rows that were agreed to exist, but lack some fields. Each missing field is an `unresolved` break. */
   readonly partialRows: PartialRow<S>[];
   /**
-   * The keys of the composed rows, whole or partial. Such a row equals no version that a bank disclosed, because its
-   * fields come from several banks or were computed. The seal does not cover this list.
+   * The keys of the composed rows, whole or partial. At most f banks are known to hold such a row, so possibly no
+   * honest bank does. The seal does not cover this list.
    */
   readonly composedKeys: RowKey<S>[];
   /** The differences between the banks. Those whose key is unknown come last. */

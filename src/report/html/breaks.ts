@@ -209,7 +209,7 @@ export function decisionsTable(decided: readonly ContestedField[], banks: number
 
 function* decisionRows(decided: readonly ContestedField[], banks: number): Generator<Html> {
   for (const { key, field, value, rule, supporters, dissenters, margin, isComposed } of decided) {
-    const mark = isComposed ? html` <b>composed: no bank holds this row</b>` : '';
+    const mark = isComposed ? html` <b>composed: possibly no honest bank holds this row</b>` : '';
     yield html`<tr><td><code>${clipped(key)}</code>${mark}</td><td class="word">${field}</td><td>${clipped(value)}</td><td class="word">${rule}</td><td>${namesInShort(supporters, dissenters, banks, 'some')}</td><td>${namesInShort(dissenters, supporters, banks, 'some')}</td>${numberCell(margin)}</tr>`;
   }
 }

@@ -1,6 +1,7 @@
-import type { UnfilledFields } from '../../data/diagnostics/setup-faults.js';
+import type { DisputeCause, UnfilledFields } from '../../data/diagnostics/setup-faults.js';
 import type { SimilarKeys } from '../../data/diagnostics/similar-keys.js';
 import { getOrInsert } from '../../data/maps.js';
+import { CLOSED_BY_LIMIT } from '../../data/outcome/breaks.js';
 import { compareKeyText, shownKey } from './break-order.js';
 import type { Distance, NamedBreak, NamedOutcome, OutcomeDetails } from './outcome-details.js';
 
@@ -55,7 +56,7 @@ export interface Differences {
   readonly rows: number;
   /** The number of rows in which every field is decided. */
   readonly rowsAgreed: number;
-  /** The number of composed rows, which equal no opened version. */
+  /** The number of composed rows, which at most f banks are known to hold. */
   readonly composed: number;
   /** The number of values that differ from the agreed ones within tolerance. */
   readonly tolerated: number;
@@ -76,6 +77,10 @@ export interface Differences {
   readonly notCompared: readonly (readonly string[])[];
   /** The fields that some banks leave empty, if most breaks say only that. */
   readonly unfilled: UnfilledFields | null;
+  /** The field that alone causes most disputes, if there is one. */
+  readonly disputeCause: DisputeCause | null;
+  /** The number of unresolved keys that the disclosure rate limit has kept closed. */
+  readonly closedByLimit: number;
 }
 
 /** The labels that are shown instead of a field's name when a bank differs in a whole record. */
@@ -116,6 +121,8 @@ export function differencesOf(outcome: Omit<NamedOutcome, 'schema' | 'explanatio
     similarKeys: outcome.similarKeys ?? [],
     notCompared: outcome.notCompared ?? [],
     unfilled: outcome.unfilled ?? null,
+    disputeCause: outcome.disputeCause ?? null,
+    closedByLimit: breaks.filter(({ reason }) => reason.endsWith(CLOSED_BY_LIMIT)).length,
   };
 }
 

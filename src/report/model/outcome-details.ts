@@ -2,6 +2,8 @@ import type { ProtocolParameters } from '../../consortium/manifest/parameters.js
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type BreakPattern, breakPatterns } from '../../data/diagnostics/patterns.js';
 import {
+  type DisputeCause,
+  disputeCause,
   type UnfilledFields,
   uncomparedGroups,
   unfilledFields,
@@ -47,7 +49,7 @@ export interface OutcomeDetails {
   readonly schema: Schema;
   /** The number of reconciled rows, and of those in which every field is decided; 0 without agreement. */
   readonly rowCounts: { readonly all: number; readonly complete: number };
-  /** The number of composed rows, which equal no opened version. */
+  /** The number of composed rows, which at most f banks are known to hold. */
   readonly composed?: number;
   /** The differences between the inputs and the result; empty without agreement. */
   readonly breaks: readonly NamedBreak[];
@@ -64,6 +66,8 @@ export interface OutcomeDetails {
   readonly notCompared?: readonly (readonly string[])[];
   /** @internal The empty fields behind most breaks. */
   readonly unfilled?: UnfilledFields | null;
+  /** @internal The field that alone causes most disputes. */
+  readonly disputeCause?: DisputeCause | null;
   /**
    * The numbers that differ from the agreed one within their field's tolerance, by row and field. They are
    * not breaks.
@@ -126,6 +130,7 @@ export function nameOutcome(
       [...held, ...unknown].map(({ holders }) => holders),
     ),
     unfilled: unfilledFields(schema, visible.breaks),
+    disputeCause: disputeCause(schema, visible),
     tolerated: visible.tolerated ?? [],
     unopened,
     explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({

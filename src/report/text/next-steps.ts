@@ -22,6 +22,11 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   if (!isSound(report)) return ['Do not use this result: the violations show what went wrong'];
   const { differences, skippedRows, parseWarnings = [], reportOf = null } = findings;
   const steps = [
+    ...(differences?.closedByLimit
+      ? [
+          `Raise --disclosure-rate-limit, or partition the table: that limit kept ${counted(differences.closedByLimit, 'key')} closed`,
+        ]
+      : []),
     ...(report.keys.total === 0 ? ['Check whether these are the right files: none has a row'] : []),
     ...(skippedRows > 0
       ? [`Correct ${counted(skippedRows, 'row')} that could not be read, listed in rejects.csv`]
@@ -47,8 +52,8 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   return ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
 
-/** Returns the steps for banks that share few keys, and for columns that some banks lack. */
-function stepsOfSetup({ notCompared, unfilled }: Differences): string[] {
+/** Returns the steps for banks that share few keys, for columns that some banks lack, and for a field that causes most disputes. */
+function stepsOfSetup({ notCompared, unfilled, disputeCause }: Differences): string[] {
   const steps: string[] = [];
   if (notCompared.length > 0) {
     const groups = notCompared.slice(0, MAX_NAMED_BANKS).map(fewNames);
@@ -60,6 +65,10 @@ function stepsOfSetup({ notCompared, unfilled }: Differences): string[] {
   if (unfilled)
     steps.push(
       `Consider "empty": "abstain" for ${fewNames(unfilled.fields)} in the schema: ${counted(unfilled.breaks, 'break')} only say that there is no value at ${fewNames(unfilled.banks)}`,
+    );
+  if (disputeCause && !unfilled?.fields.includes(disputeCause.field))
+    steps.push(
+      `Check the field ${disputeCause.field}: ${counted(disputeCause.keys, 'disputed key')} differ only in ${disputeCause.field}, so their records were disclosed. If each bank writes its own value, such as a load time, export a common one or remove the field from the schema`,
     );
   return steps;
 }
@@ -78,14 +87,15 @@ function stepsOfOpenKeys(
 ): string[] {
   const { keys } = report;
   const attackers = knownAttackers(report);
+  const unresolved = keys.unresolved - (differences?.closedByLimit ?? 0);
   const steps: string[] = [];
   if (report.resolution?.isCertified === false)
     steps.push(
-      `Find out why no output of the reconcile function was certified, which left ${counted(keys.unresolved, 'key')} unresolved`,
+      `Find out why no output of the reconcile function was certified, which left ${counted(unresolved, 'key')} unresolved`,
     );
-  else if (keys.unresolved > 0)
+  else if (unresolved > 0)
     steps.push(
-      `Settle ${counted(keys.unresolved, 'unresolved key')} with the holders, first in ${breaksLocation}; correct the records, and run it again`,
+      `Settle ${counted(unresolved, 'unresolved key')} with the holders, first in ${breaksLocation}; correct the records, and run it again`,
     );
   const holders = differences?.unvouchedOf ?? [];
   const own = holders.find(({ name }) => name === reportOf)?.keys ?? 0;

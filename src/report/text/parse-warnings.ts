@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../data/maps.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankColumns, BankTables } from '../../sources/bank-tables.js';
 import { formatPosition } from '../../system/errors.js';
@@ -60,11 +61,20 @@ const MAX_SKIPPED = 10;
 /**
  * Returns lines on how the files were read: each distinct notice with its banks, then the rows that were
  * skipped.
+ * @param isBrief whether three or more notices of one kind are folded into the first
  */
-export function noticeLines({ notices, badRows }: BankTables): string[] {
+export function noticeLines({ notices, badRows }: BankTables, isBrief = false): string[] {
   const banksOf = new Map<string, string[]>();
   for (const { bank, text } of notices) banksOf.set(text, [...(banksOf.get(text) ?? []), bank]);
-  const lines = [...banksOf].map(([text, banks]) => `${listedNames(banks)}: ${text}`);
+  const byKind = new Map<string, string[]>();
+  for (const [text, banks] of banksOf) {
+    // Notices about columns are of one kind if they end in the same advice.
+    const advice = isBrief && /^column .*; (.*)/.exec(text)?.[1];
+    getOrInsert(byKind, advice || text, () => []).push(`${listedNames(banks)}: ${text}`);
+  }
+  const lines = [...byKind.values()].flatMap((alike) =>
+    alike.length > 2 ? `${alike[0]} (--verbose has ${grouped(alike.length - 1)} similar notices)` : alike,
+  );
   if (badRows.length > 0) lines.push(`skipped ${counted(badRows.length, 'bad row')}`);
   for (const { file, line, column, reason } of badRows.slice(0, MAX_SKIPPED))
     lines.push(`${formatPosition(file, line, column?.trim() ?? null)}: ${reason}`);

@@ -216,11 +216,27 @@ describe('a row is marked as composed', () => {
     const schema = schemaOf({ amount: { ...INTEGER, ...LATEST }, unit: TEXT, updated: INTEGER });
     const result = run(schema, [...times(3, 511n, 'EUR', 32n), ...times(4, 1000n, 'BGN', 1n)]);
     expect(result).toMatchObject({ values: [511n, 'BGN', 32n], composedKeys: KEY });
-    expect(result.breaks.map(({ reason }) => reason.endsWith('no bank holds the agreed row'))).toEqual([
+    expect(result.breaks.map(({ reason }) => reason.endsWith('the agreed row is composed'))).toEqual([
       true,
       true,
       true,
     ]);
+  });
+
+  it.each([
+    [1, 5, 2, KEY],
+    [2, 8, 3, KEY],
+    [3, 7, 2, []],
+  ])('only if at most f banks hold it: %i of %i', (holders, _, others, composedKeys) => {
+    const held = [
+      ...times(others, 1000n, 'BGN'),
+      ...times(others, 511n, 'EUR'),
+      ...times(holders, 1000n, 'EUR'),
+    ];
+    expect(run(schemaOf({ amount: INTEGER, unit: TEXT }), held)).toMatchObject({
+      values: [1000n, 'EUR'],
+      composedKeys,
+    });
   });
 
   it('if it has a mean that nobody claims, even without a break', () => {
@@ -240,7 +256,7 @@ describe('a row is marked as composed', () => {
       values: ['x', 'y', undefined],
       composedKeys: KEY,
     });
-    expect(run(schema, [['x', 'y', 1n], ...others])).toMatchObject({
+    expect(run(schema, [['x', 'y', 1n], ['x', 'y', 2n], ...others.slice(1)])).toMatchObject({
       values: ['x', 'y', undefined],
       composedKeys: [],
     });

@@ -29,6 +29,8 @@ export const differences = (changes: Partial<Differences> = {}): Differences => 
   similarKeys: [],
   notCompared: [],
   unfilled: null,
+  disputeCause: null,
+  closedByLimit: 0,
   ...changes,
 });
 export const found = (changes: Partial<Findings> = {}): Findings => ({
