@@ -36,7 +36,7 @@ export interface ReconcileOptions<S extends Schema = Schema> {
   readonly statistics?: 'on' | 'none';
   /**
    * The most records that one bank can be made to disclose in an epoch. Disputed keys beyond the limit stay
-   * unresolved. The default is that of a real bank.
+   * unresolved. The default follows the lengths of the records, as in `node init`.
    */
   readonly disclosureRateLimit?: number;
   /**

@@ -162,6 +162,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/package/public-api.test.ts',
   'test/package/reference.test.ts',
   'test/cli/commands/schema.test.ts',
+  'test/cli/commands/first-use.test.ts',
   'test/package/docstring-examples.test.ts',
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',

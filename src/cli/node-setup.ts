@@ -10,6 +10,8 @@ import { integerIn } from '../consortium/manifest/document-shapes.js';
 import { manifestDocument } from '../consortium/manifest/documents.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
+import { plannedRecordLength } from '../consortium/manifest/payload-size.js';
+import { protocolRules } from '../consortium/manifest/protocol-version.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { defaultSuite } from '../consortium/signing/suite.js';
 import { loadBls } from '../crypto/bls/load.js';
@@ -17,6 +19,7 @@ import { equalBytes, toHex } from '../crypto/encoding/bytes.js';
 import { isConcordatError } from '../crypto/encoding/error.js';
 import { type BankSecrets, publicKeys } from '../crypto/keys/keys.js';
 import { DEFAULT_KEYSTORE_COST, MAX_KEYSTORE_COST, MIN_KEYSTORE_COST } from '../crypto/keys/keystore.js';
+import type { Dataset } from '../data/records/dataset.js';
 import { partition } from '../data/schema/partition.js';
 import type { Schema } from '../data/schema/schema.js';
 import { inspectNode } from '../node/jobs/inspect.js';
@@ -282,13 +285,17 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
     usageError(`${file} needs a "schema", unless it has "replication" and no "epochs"`);
   const folder = new NewNodeFolder(flags, exchange, count);
 
-  const allowance = agreed.oprf && (await ownAllowance(flags, schema));
+  const records = await ownRecords(flags, schema);
+  const allowance = agreed.oprf && ownAllowance(flags, records);
+  // The records of the first partition say nothing about those of the others.
+  const statesLength = records?.size && !count && protocolRules(agreed.protocol).statesRecordLength;
+  const recordLength = statesLength ? plannedRecordLength(records) : undefined;
   // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids.map((id) => ({ id })) });
   const suite = defaultSuite(await loadBls());
   const secrets = await folder.openKeys(suite);
   const manifests = await withComplaintFile(exchange, async () => {
-    const among = { ...folder.exchange, ids, allowance };
+    const among = { ...folder.exchange, ids, allowance, recordLength };
     const manifest = await runSetupExchange({ agreed, settings }, among, secrets, suite);
     return count ? exchangePartitions(manifest, among, secrets) : [manifest];
   }).finally(() => secrets.erase());
@@ -303,16 +310,24 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   else await folder.finish(genesisConfiguration(manifests[0]!), config);
 }
 
-/** Returns the OPRF allowance that this bank proposes, from `--rows` or else from its export. */
-async function ownAllowance({ bank, data, rows, dailyChanges }: InitFlags, schema: Schema): Promise<number> {
-  if (rows !== undefined) return proposedAllowance(rows, dailyChanges);
-  const source = data?.replaceAll('{partition}', '0');
-  const settings = { bank, data: source ? { source, skipBadRows: true } : undefined };
-  const read = await readRecords(settings, { schema, proofs: null }, 0).catch((error) => {
+/** Reads this bank's table, from which it proposes limits. Returns null if it has none yet. */
+async function ownRecords({ bank, data }: InitFlags, schema: Schema): Promise<Dataset | null> {
+  if (!data || schema.matching) return null;
+  const settings = { bank, data: { source: data.replaceAll('{partition}', '0'), skipBadRows: true } };
+  try {
+    return (await readRecords(settings, { schema, proofs: null }, 0)).dataset;
+  } catch (error) {
     if (!isConcordatError(error)) throw error;
+    warn(`the proposed limits do not follow --data: ${error.message}`);
+    return null;
+  }
+}
+
+/** Returns the OPRF allowance that this bank proposes, from `--rows` or else from its records. */
+function ownAllowance({ rows, dailyChanges }: InitFlags, records: Dataset | null): number {
+  if (rows === undefined && !records)
     warn('no export can be read yet: if this bank has more than 1,000 rows, stop and state them with --rows');
-  });
-  return proposedAllowance(read?.dataset.size ?? 0, dailyChanges);
+  return proposedAllowance(rows ?? records?.size ?? 0, dailyChanges);
 }
 
 /** Returns the schema of partition 0 under the member `partitions` of consortium.json. */
@@ -369,7 +384,10 @@ async function joinConsortium(flags: JoinFlags): Promise<void> {
     const { oprf } = inForce.manifest;
     // Members refuse an outsized allowance, and a change of members cannot name one. A later manifest can raise it.
     const allowance = oprf
-      ? Math.min(await ownAllowance(flags, terms.agreed.schema), usualLimit(oprf.allowances))
+      ? Math.min(
+          ownAllowance(flags, await ownRecords(flags, terms.agreed.schema)),
+          usualLimit(oprf.allowances),
+        )
       : undefined;
     const among = recoverFrom
       ? folder.recoveryExchange(recoverFrom)

@@ -191,7 +191,7 @@ export const addAllowanceOptions = (command: Command, defaultRows: string): Comm
 export const rateLimitOption = (): Option =>
   new Option(
     '--quota, --disclosure-rate-limit <n>',
-    'most disputed records that a bank can be made to open in one epoch; this limits work and is not a privacy bound (default: as many as always fit into 16 MiB)',
+    'most disputed records that a bank can be made to open in one epoch; this limits work and is not a privacy bound (default: as many as fit into 16 MiB, by the banks’ records if they are known)',
   ).argParser(wholeNumber(0, 2 ** 32 - 1));
 
 /** The value of an option after commander has parsed it. */

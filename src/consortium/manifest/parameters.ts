@@ -62,9 +62,9 @@ export interface ProtocolParameters {
   /**
    * The most records that one bank can be made to disclose in an epoch, for keys that are disputed or were
    * settled with fewer than 2f + 1 holders. It bounds the work that Byzantine banks can cause. It is renewed
-   * in every epoch, so it is not a privacy bound. Null, the default, stands for as many records of the schema
+   * in every epoch, so it is not a privacy bound. Null stands for as many records of the schema
    * as always fit into one payload of 16 MiB. With a higher limit, a bank whose records do not fit opens none
-   * of them.
+   * of them. By default, `node init` takes the limit from the lengths of the banks' records.
    */
   readonly disclosureRateLimit: number | null;
   /** The consortium's own function for disputed keys. Without one, the schema's rules decide them inside the seal. */

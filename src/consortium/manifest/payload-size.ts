@@ -1,5 +1,6 @@
 import { HASH_LENGTH } from '../../crypto/merkle/layers.js';
 import { OPRF_ELEMENT_LENGTH } from '../../data/oprf/wire-record.js';
+import type { Dataset } from '../../data/records/dataset.js';
 import { statisticsFields } from '../../data/records/statistics.js';
 import { longestRecord } from '../../data/schema/record.js';
 import type { Schema } from '../../data/schema/schema.js';
@@ -25,8 +26,8 @@ export const PAYLOAD_OVERHEAD = 32;
 const RECORD_OVERHEAD = 9 + 32 + 9;
 
 /** The most bytes that one record adds to a payload, with its Merkle proof but without OPRF elements. */
-export const longestOpening = (schema: Schema): number =>
-  RECORD_OVERHEAD + longestRecord(schema) + HASH_LENGTH * MAX_DEPTH;
+export const longestOpening = (schema: Schema, recordLength = Infinity): number =>
+  RECORD_OVERHEAD + Math.min(recordLength, longestRecord(schema)) + HASH_LENGTH * MAX_DEPTH;
 
 /** The number of scalars in the statistics of a schema: a count, a sum and a sum of squares for each numeric column. */
 export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(schema).length;
@@ -35,8 +36,16 @@ export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(
  * Returns the default disclosure rate limit: the number of records of this schema that always fit into one
  * payload, under either profile. It is about 240 for the longest records and 9,000
  * for short ones.
+ * @param recordLength the most bytes in a record, if that is known. A manifest without a limit assumes the schema's maximum.
  */
-export function defaultDisclosureRateLimit(schema: Schema): number {
+export function defaultDisclosureRateLimit(schema: Schema, recordLength?: number): number {
   const room = MAX_PAYLOAD - PAYLOAD_OVERHEAD;
-  return Math.floor(room / (longestOpening(schema) + 2 * OPRF_ELEMENT_LENGTH));
+  return Math.floor(room / (longestOpening(schema, recordLength) + 2 * OPRF_ELEMENT_LENGTH));
 }
+
+/**
+ * Returns the record length in bytes that a bank plans for: twice that of its longest record, so that records can grow. The
+ * other banks learn it, so it is rounded up to a multiple of 512.
+ */
+export const plannedRecordLength = (dataset: Dataset): number =>
+  512 * Math.ceil((2 * dataset.longestRecord()) / 512);

@@ -31,6 +31,8 @@ export interface ProtocolRules {
   readonly provesOprfBatches: boolean;
   /** Whether a bank that a partial draft omits first gets a notice, and the draft itself only on request. */
   readonly notifiesOmitted: boolean;
+  /** Whether a bank states its record length during setup. Releases without this rule refuse such a file. */
+  readonly statesRecordLength: boolean;
   /** The time, in units of Δ, for which a leader waits for refusals of its first draft. */
   readonly objectionDelays: number;
   /** The growth of an epoch's view timeouts. Under `linear`, a timeout also states its sender's backoff level. */
@@ -47,6 +49,7 @@ const PROTOCOL_8: ProtocolRules = {
   hasRecovery: false,
   provesOprfBatches: true,
   notifiesOmitted: false,
+  statesRecordLength: false,
   objectionDelays: 4,
   dealersReveal: false,
   viewBackoff: 'exponential',
@@ -60,6 +63,7 @@ const PROTOCOL_9: ProtocolRules = {
   hasRecovery: true,
   provesOprfBatches: false,
   notifiesOmitted: true,
+  statesRecordLength: true,
   objectionDelays: 6,
   dealersReveal: true,
   viewBackoff: 'linear',

@@ -17,6 +17,8 @@ export interface ProposedBank extends Omit<BankEntry, 'genesisShare'> {
   readonly keyOffer?: Uint8Array | undefined;
   /** The daily OPRF allowance that the bank proposes for itself. A proposal states it under `oprf` instead. */
   readonly allowance?: number | undefined;
+  /** @internal The record length in bytes that the bank plans for, from which the default disclosure rate limit follows. */
+  readonly recordLength?: number | undefined;
 }
 
 /** The OPRF terms of a proposal, before the key is generated. */

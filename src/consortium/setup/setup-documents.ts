@@ -60,6 +60,7 @@ const shapes = {
     ...bank,
     genesisNonce: hex(32),
     allowance: v.optional(integerIn(1, MAX_ALLOWANCE)),
+    recordLength: v.optional(integerIn(1, 2 ** 32 - 1)),
   }),
   proposal: v.strictObject({
     ...header(SETUP_FORMATS.proposal),

@@ -27,6 +27,7 @@ import {
 } from '../manifest/manifest.js';
 import { allowancesOf, usualLimit } from '../manifest/oprf-terms.js';
 import { DEFAULT_PARAMETERS, defaultStatistics } from '../manifest/parameters.js';
+import { defaultDisclosureRateLimit } from '../manifest/payload-size.js';
 import { defaultProfile, profileError } from '../manifest/profile.js';
 import { proofTermsFault } from '../manifest/proof-terms.js';
 import { chooseProtocol, expectTerms } from '../manifest/terms.js';
@@ -203,6 +204,10 @@ export function withProfileDefaults({
     profile,
     parameters: { ...DEFAULT_PARAMETERS, statistics, ...options.parameters },
   };
+  // The longest counts, so a Byzantine bank cannot raise the limit beyond what an honest bank can deal.
+  const recordLength = Math.max(...options.banks.map((bank) => bank.recordLength ?? Infinity));
+  if (Number.isFinite(recordLength))
+    proposal.parameters.disclosureRateLimit ??= defaultDisclosureRateLimit(schema, recordLength);
   if (profile === 'shared' && oprf)
     profileError({ code: 'PROFILE_INVALID', profile }, 'the shared profile has no OPRF limits');
   if (profile === 'shared') return proposal;

@@ -7,7 +7,14 @@
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { expectKnownOptions, expectSchema, optionError, signalOption } from '../option-error.js';
-import { decodeRecord, formatKey, keyDigest, recordDigest, writeRecord } from '../schema/record.js';
+import {
+  decodeRecord,
+  formatKey,
+  keyDigest,
+  MAX_RECORD_BYTES,
+  recordDigest,
+  writeRecord,
+} from '../schema/record.js';
 import { redactKey } from '../schema/redaction.js';
 import { type IgnoredProperties, type OnlyFields, type Row, type RowInput, toRows } from '../schema/row.js';
 import { expectNoMatching, type Schema } from '../schema/schema.js';
@@ -129,6 +136,12 @@ export class Dataset<S extends Schema = any> {
   /** The number of records. */
   get size(): number {
     return this.rows.length;
+  }
+
+  /** @internal Returns the length in bytes of the longest record, in canonical form. */
+  longestRecord(): number {
+    const buffer = new Uint8Array(MAX_RECORD_BYTES);
+    return this.rows.reduce((longest, row) => Math.max(longest, this.store.write(row, buffer, 0)), 0);
   }
 
   /**

@@ -59,6 +59,8 @@ export interface Exchange {
   readonly lostShare?: boolean | undefined;
   /** The daily OPRF allowance that a new member proposes for itself. */
   readonly allowance?: number | undefined;
+  /** The record length in bytes that the bank plans for, if it has read its records. */
+  readonly recordLength?: number | undefined;
   /** The path of the exchange folder. */
   readonly exchange: string;
   /** Receives a line whenever the files to send or to wait for change. */
@@ -97,6 +99,7 @@ export async function runSetupExchange(
   const keys = setupKeys(bls, secrets, bank, earlier?.genesisNonce ?? new Uint8Array(randomBytes(32)));
   const own = {
     ...keys,
+    recordLength: (earlier ?? among).recordLength,
     ...(oprf && {
       keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare),
       allowance: earlier?.allowance ?? among.allowance,

@@ -20,7 +20,6 @@ import type { Base } from '../../data/base/base.js';
 import type { Claims } from '../../data/base/claims.js';
 import { encodeWireRecord } from '../../data/oprf/wire-record.js';
 import { statisticsToScalars } from '../../data/records/statistics.js';
-import { MAX_RECORD_BYTES } from '../../data/schema/record.js';
 import {
   claimCount,
   claimsRoot,
@@ -162,12 +161,7 @@ export class OwnData implements Erasable {
 
   /** Returns the length in bytes of the longest record, in canonical form, of the base and the claims. */
   longestRecord(): number {
-    const { store, rows } = this.claims.records;
-    const buffer = new Uint8Array(MAX_RECORD_BYTES);
-    this.#longestRecord ??= rows.reduce(
-      (longest, row) => Math.max(longest, store.write(row, buffer, 0)),
-      this.base.longestRecord,
-    );
+    this.#longestRecord ??= Math.max(this.base.longestRecord, this.claims.records.longestRecord());
     return this.#longestRecord;
   }
 

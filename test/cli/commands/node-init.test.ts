@@ -1,11 +1,11 @@
-import { expect, it, vi } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { run } from '../../../src/cli/program.js';
 import { Folder } from '../folder.js';
-import { password, schema } from './setup-fixture.js';
+import { password } from './setup-fixture.js';
 
-it('node init names every file to be sent, also to the bank that is last in a round', async ({
-  onTestFinished,
-}) => {
+/** Runs `node init` for two banks, each with these rows. */
+async function initBanks(rows: Record<string, string>, settings = {}) {
   const folder = new Folder();
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   const before = signals.flatMap((signal) => process.listeners(signal));
@@ -17,17 +17,50 @@ it('node init names every file to be sent, also to the bank that is last in a ro
     folder.remove();
   });
   const banks = { a: '127.0.0.1:1', b: '127.0.0.1:2' };
-  const data = folder.write('schema.json', schema);
-  const terms = folder.write('consortium.json', { schema: 'schema.json', profile: 'shared', banks });
+  const fields = { id: { type: 'string' }, note: { type: 'string', maxLength: 16_384 } };
+  folder.write('schema.json', { name: 'notes', version: 1, absence: 'vote', key: ['id'], fields });
+  const terms = folder.write('consortium.json', {
+    schema: 'schema.json',
+    profile: 'shared',
+    banks,
+    ...settings,
+  });
   vi.stubEnv('CONCORDAT_PASSWORD', password);
   const said: string[] = [];
   for (const stream of [process.stdout, process.stderr])
     vi.spyOn(stream, 'write').mockImplementation((text) => said.push(String(text)) > 0);
 
-  const common = ['node', 'init', terms, '--data', data, '--exchange', folder.path, '--kdf-cost', '10'];
-  const init = (bank: string) => run([...common, '--bank', bank, '--out', folder.at(bank)]);
+  const common = ['node', 'init', terms, '--exchange', folder.path, '--kdf-cost', '10'];
+  const init = (bank: string) =>
+    run([
+      ...common,
+      '--bank',
+      bank,
+      '--out',
+      folder.at(bank),
+      '--data',
+      folder.write(`${bank}.csv`, `id,note\n${rows[bank]}\n`),
+    ]);
   expect(await Promise.all(Object.keys(banks).map(init))).toEqual([0, 0]);
-  for (const bank of Object.keys(banks))
+  return { folder, said };
+}
+
+it('node init names every file to be sent, also to the bank that is last in a round', async () => {
+  const { folder, said } = await initBanks({ a: 'k,x', b: 'k,x' });
+  for (const bank of ['a', 'b'])
     for (const kind of ['pub', 'reveal', 'signature'])
       expect(said.join('')).toContain(`send ${folder.at(`${bank}.${kind}.json`)} to all`);
+});
+
+it.each([
+  ['short records', 'k,x', {}, 7225],
+  ['the longest record of any bank', `k,${'x'.repeat(2000)}`, {}, 2840],
+  ['the schema if a bank has no records', '', {}, 872],
+  ['the schema under protocol 8', 'k,x', { protocol: 8 }, 872],
+  ['the agreed setting', 'k,x', { disclosureRateLimit: 5 }, 5],
+])('node init takes the disclosure rate limit from %s', async (_, b, settings, limit) => {
+  const { folder, said } = await initBanks({ a: 'k,x', b }, settings);
+  const manifestOf = (bank: string) => readFileSync(folder.at(`${bank}/manifest.json`), 'utf8');
+  expect(manifestOf('a')).toBe(manifestOf('b'));
+  expect(said.join('').match(/disclosureRateLimit\s+(\d+)/)?.[1]).toBe(String(limit));
 });
