@@ -34,9 +34,8 @@ export interface ExportedBook extends TableFindings {
  * Reads a source for bilateral matching, and always closes it. Headers, cells, dialects and errors are those of
  * `readSource`. A row whose `id` an earlier row has is a bad row.
  *
- * @param options `counterparty` is the other party of all rows if the source has no column for it,
- * `cancelledWhere` has the conditions that a row must all meet to count as cancelled, and `isStateless` says that the
- * book takes no other export, so that it may take entries which the bank may never book
+ * @param options `counterparty` is the other party of all rows if the source has no column for it, and
+ * `cancelledWhere` has the conditions that a row must all meet to count as cancelled
  * @throws `SCHEMA_INVALID` if the schema has no matching rules, and the errors of `readSource`
  */
 export async function readBook(
@@ -45,7 +44,6 @@ export async function readBook(
   options: {
     readonly skipBadRows?: boolean | undefined;
     readonly counterparty?: string | undefined;
-    readonly isStateless?: boolean | undefined;
     readonly cancelledWhere?: readonly string[] | undefined;
   } = {},
 ): Promise<ExportedBook> {
@@ -64,18 +62,10 @@ export async function readBook(
       if (book.rows.length > MAX_ROWS)
         sourceError('SOURCE_TOO_LARGE', source.name, `more than ${MAX_ROWS} rows cannot be matched at once`);
     }
-    const { notices, ...findings } = table.endBook(book);
+    const findings = table.endBook(book);
     const accounts = filterOf(dialect.where.filter((text) => /^\s*(account|currency)\b/i.test(text)));
     const statements = convertHeads(rules, source, book.rows, table, accounts);
-    const rows = statements ? bookedRows(book.rows, statements, options.isStateless) : book.rows;
-    const skipped = `${source.name}: entries of notifications or reports without booked balances are skipped (${book.rows.length - rows.length}), because the bank may never book them: read the statement`;
-    return {
-      ...findings,
-      notices: rows.length < book.rows.length ? [...notices, skipped] : notices,
-      rows,
-      digest: digestOf.bind(null, rows, statements),
-      statements,
-    };
+    return { ...findings, rows: book.rows, digest: digestOf.bind(null, book.rows, statements), statements };
   } finally {
     await source.close();
   }
@@ -147,7 +137,3 @@ function convertHeads(
   const converted = new Map([...new Set(statements)].map((head) => [head, head && convert(head)]));
   return statements.map((head) => converted.get(head)!);
 }
-
-/** Leaves out the entries without booked balances, unless the book will not last and the source has no others. */
-const bookedRows = (rows: ExportedRow[], statements: Heads, isStateless = false): ExportedRow[] =>
-  isStateless && !statements.some(Boolean) ? rows : rows.filter(({ page }) => statements[page!]);

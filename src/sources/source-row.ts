@@ -19,6 +19,8 @@ export interface SourceRow {
   readonly member?: string | undefined;
   /** @internal For an entry of a bank statement, its index in the table's `statements`. */
   readonly page?: number;
+  /** @internal For an entry of a bank statement, whether the bank marks it as a reversal. */
+  readonly isReversal?: boolean;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */

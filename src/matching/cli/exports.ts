@@ -47,7 +47,7 @@ export function addExportOptions(command: Command): void {
 }
 
 /** The options for one party's file. */
-export interface Declaration extends Pick<BookExport, 'kind' | 'isStateless'> {
+export interface Declaration extends Pick<BookExport, 'kind'> {
   readonly cancelledWhere: readonly string[];
   readonly closing: string | undefined;
 }
@@ -82,7 +82,6 @@ export function declarationsOf(names: readonly string[], flags: ExportFlags): De
       );
     return {
       kind: (kinds.at(-1) ?? 'full') as BookExport['kind'],
-      isStateless: flags.state === undefined,
       cancelledWhere,
       closing: textsFor(name, '=', flags.closingBalance).at(-1),
     };
@@ -115,18 +114,14 @@ function closingBalances(book: Book, { name, closing, exported }: PartyFile): Cl
  * Moves a file's rows into a book, so that they are not in memory twice.
  * @throws `INPUT_UNREADABLE` if the book refuses the file
  */
-export function importFile(
-  book: Book,
-  party: PartyFile,
-  day: number,
-  { confirm }: ExportFlags,
-): ImportSummary {
-  const { kind, isStateless, exported, file } = party;
+export function importFile(book: Book, party: PartyFile, day: number, flags: ExportFlags): ImportSummary {
+  const { kind, exported, file } = party;
+  const isStateless = !flags.state;
   const { statements } = exported;
   const balances = closingBalances(book, party);
   // Nothing in the only table of a book needs confirmation, so hashing its rows would be wasted.
   const digest = isStateless && !statements ? '' : exported.digest();
-  const isConfirmed = confirm?.includes(digest);
+  const isConfirmed = flags.confirm?.includes(digest);
   try {
     const rows = exported.rows.splice(0);
     return book.import({ kind, rows, balances, statements, digest, day, isConfirmed, isStateless });

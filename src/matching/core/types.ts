@@ -17,6 +17,8 @@ export interface BookRow {
   readonly values: readonly Value[];
   /** The line of the export in which the row was last read, if it came from a file. */
   readonly line?: number | undefined;
+  /** Whether the bank marks the entry as a reversal. The rows of a table have no such mark. */
+  readonly isReversal?: boolean | undefined;
 }
 
 /** A row as the other party sees it: the values in the order of the schema, with null in each field that is not shared. */

@@ -31,6 +31,7 @@ export function reasonText(rules: MatchingRules, reason: VerdictReason): string 
     unconfirmed: `no result of ${party} with ${counterparty} covers the latest rows`,
     outside: `${party} has ${counted(count, 'row')} whose counterparty is not one of the other parties`,
     skipped: `${counted(count, 'row')} of ${party} could not be read`,
+    notified: `entries of ${party} came without booked balances and are skipped: read the statement that has them`,
     unchecked: `nothing shows that ${name} has all its rows: that takes a full export, or a closing balance after the first`,
     empty: `${party} has no rows`,
   };

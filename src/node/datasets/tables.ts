@@ -58,20 +58,16 @@ export function readTableFiles(
  */
 export function readBookFiles(
   schema: Schema,
-  files: readonly (TableFile & {
-    readonly cancelledWhere?: readonly string[];
-    readonly isStateless?: boolean | undefined;
-  })[],
+  files: readonly (TableFile & { readonly cancelledWhere?: readonly string[] })[],
   onProgress: (text: string) => void,
 ): Promise<TableReadResult<ExportedBook>[]> {
   return readEach(files, onProgress, async ({ bank, file, dialect }) => {
     const counterparty = files.length === 2 ? files.find((other) => other.bank !== bank)?.bank : undefined;
-    const { cancelledWhere, isStateless = true } = files.find((each) => each.file === file)!;
+    const { cancelledWhere } = files.find((each) => each.file === file)!;
     return readBook(schema, await openSource(file, { dialect, schema }), {
       skipBadRows: true,
       counterparty,
       cancelledWhere,
-      isStateless,
     });
   });
 }

@@ -11,6 +11,7 @@ export interface ExportedRow {
   readonly values: readonly Value[];
   readonly line: number;
   readonly page: number | undefined;
+  readonly isReversal?: boolean | undefined;
   readonly isCancelled: boolean;
 }
 
@@ -32,7 +33,7 @@ export class BookBuilder {
   /** Adds a row, or returns the reason why it cannot be added. */
   add(row: SourceRow, values: Value[]): string | null {
     const { rules } = this;
-    const { line, page } = row;
+    const { line, page, isReversal } = row;
     const id = this.#idOf(values);
     if (id !== null) {
       const earlier = this.#lineOfId.get(id);
@@ -44,7 +45,7 @@ export class BookBuilder {
     }
     const counterparty =
       rules.counterparty === null ? this.counterparty : (values[rules.counterparty] as string);
-    this.rows.push({ id, counterparty, values, line, page, isCancelled: this.isCancelled(row) });
+    this.rows.push({ id, counterparty, values, line, page, isReversal, isCancelled: this.isCancelled(row) });
     return null;
   }
 

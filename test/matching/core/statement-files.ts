@@ -102,8 +102,6 @@ export const WRITERS = {
 export class FedBook {
   readonly #store = new MemoryBookStore();
   readonly book: Book;
-  /** The notices from the last file. */
-  notices: readonly string[] = [];
 
   constructor(
     bank = 'a',
@@ -117,13 +115,19 @@ export class FedBook {
     const folder = new Folder();
     const path = folder.write({ '0': 'a.bai', '<': 'a.xml', ':': 'a.sta' }[text[0]!] ?? 'a.csv', text);
     const read = await openSource(path, { dialect: defineDialect(dialect) })
-      .then((file) => readBook(schema, file, { counterparty: this.counterparty, isStateless }))
+      .then((file) => readBook(schema, file, { counterparty: this.counterparty }))
       .finally(() => {
         unlinkSync(path);
         rmdirSync(folder.path);
       });
-    this.notices = read.notices;
-    const exported = { kind: 'additions', ...read, digest: read.digest(), day: 0, ...source } as const;
+    const exported = {
+      kind: 'additions',
+      ...read,
+      digest: read.digest(),
+      day: 0,
+      isStateless,
+      ...source,
+    } as const;
     return (isConfirmed = false) => refusalOf(() => this.book.import({ ...exported, isConfirmed }));
   }
 

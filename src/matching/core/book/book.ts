@@ -10,7 +10,7 @@ import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { findMentions } from '../matcher/mentions.js';
 import { sideOf } from '../rows.js';
 import { accountOf, type BalanceCheck, checkBalances, recordStated, statedOf } from './checks.js';
-import { acceptExport, expectConfirmed, isSameRow } from './import.js';
+import { acceptExport, expectConfirmed, isSameRow, notifiedOf } from './import.js';
 import { type ClosedRow, PairBook } from './pair-book.js';
 import { chainsOf, gapsOf } from './statements.js';
 import { type BookStore, MemoryBookStore, type Table } from './store.js';
@@ -168,7 +168,7 @@ export class Book {
   /** Returns the confirmed gaps in the chains of statements. Each is a break. */
   gaps(): StatementGap[] {
     const gaps = this.isOutdated ? [] : [...chainsOf(this.store).values()].flatMap(gapsOf);
-    return gaps.map((gap) => ({ ...gap, ...accountOf(this.rules, gap) }));
+    return gaps.map((gap) => ({ day: gap.day, amount: gap.amount, ...accountOf(this.rules, gap) }));
   }
 
   /** Returns the rows that the last export has amended or cancelled. */
@@ -195,16 +195,16 @@ export class Book {
     let arrived = before;
     for (const [id, row] of rows) {
       if (!row) continue;
-      const { counterparty, values, line } = row;
+      const { counterparty, values, line, isReversal } = row;
       const known = get(id);
       if (known && isSameRow(rules, known, row) && (open.has(id) || this.#takeText(known, row))) {
         // People look an open row up by its local fields and its line.
-        if (open.has(id)) changed.push({ ...known, values, line });
+        if (open.has(id)) changed.push({ ...known, values, line, isReversal });
         continue;
       }
-      if (known) changes.push({ before: known, after: { id, counterparty, values, line } });
+      if (known) changes.push({ before: known, after: { ...row, id } });
       const { since = source.day, order = arrived++ } = known ?? {};
-      changed.push({ id, counterparty, values, line, since, order });
+      changed.push({ id, counterparty, values, line, isReversal, since, order });
     }
     for (const { before: item } of changes) this.pairWith(item.counterparty).remove(item.id);
     for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
@@ -243,8 +243,7 @@ export class Book {
       'the fields have changed, so it replaces the whole book, and every pair needs a restart',
     ]);
     for (const name of [...this.#parties.values()]) this.pairWith(name).reset();
-    const { store } = this;
-    for (const table of [this.#closed, this.#imported, this.#heads, statedOf(store), chainsOf(store)])
-      table.clear();
+    for (const table of [this.#closed, this.#imported, this.#heads]) table.clear();
+    for (const tableOf of [statedOf, chainsOf, notifiedOf]) tableOf(this.store).clear();
   }
 }

@@ -4,10 +4,11 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { addReconciled, totalOf } from '../balance-proof.js';
-import { rowText, sharedRow } from '../rows.js';
+import { append, rowText, sharedRow } from '../rows.js';
+import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
 import { ChainChanges, type Entry, SpareIds } from './statements.js';
-import type { BookStore } from './store.js';
+import type { BookStore, Table } from './store.js';
 import {
   type BookError,
   type BookExport,
@@ -49,6 +50,12 @@ interface KnownRows {
   all(): Iterable<Item>;
 }
 
+/**
+ * Returns the table of the entries that came without booked balances, and that no statement has had so far. The bank may
+ * never book them, so they are not matched. Each has the id that it would get from a statement.
+ */
+export const notifiedOf = (store: BookStore): Table<BookRow> => store.table('notified');
+
 const placeOf = (line: number | undefined): string =>
   line === undefined ? 'a row' : `the row in line ${line}`;
 
@@ -72,24 +79,28 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
   for (const head of source.statements ?? []) if (head) statements.set(head, []);
   const rows = new Map<string, UnnamedRow | null>();
   const unnamed: Entry[] = [];
+  const notified = new Map<string, UnnamedRow[]>();
   for (const row of source.rows) {
     const { id: given, counterparty, values, line, page, isCancelled } = row;
     const head = source.statements?.[page!];
-    if (isCancelled && (isFull || head)) continue;
+    if (isCancelled && (isFull || source.statements)) continue;
     if (isCancelled && given === null)
       bookError(`${placeOf(line)} is cancelled, but has no id to say which row it was`);
     // The null character keeps these ids apart from the export's own.
     const id = given ?? (source.isStateless ? `\0${rows.size}` : null);
-    if (head || id === null) {
+    // Notifications alone are matched like a table if the book will not last. No balance then checks it.
+    const isNotified = head === null && (statements.size > 0 || !source.isStateless);
+    if (head || isNotified || id === null) {
       const content = rowText([counterparty, ...sharedRow(rules, values, 'first')]);
-      (head ? statements.get(head)! : unnamed).push({ counterparty, values, line, content });
+      if (isNotified) append(notified, content, row);
+      else (statements.get(head!) ?? unnamed).push({ ...row, content });
     } else if (rows.has(id)) bookError(`${placeOf(line)} has the id of an earlier one`);
     else rows.set(id, isCancelled ? null : row);
   }
   for (const [at, id] of identify(unnamed).entries()) rows.set(id, unnamed[at]!);
   const chains = new ChainChanges(known.store, source, rows, known.get, identify);
   chains.add(statements);
-  return { rows, chains };
+  return { rows, chains, notified };
 }
 
 const kindOf = ({ id }: ExportRow) => (id === null ? 'rows without ids' : 'rows with ids');
@@ -124,6 +135,15 @@ function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows
   return sources;
 }
 
+/** Returns whether an export must have a notified entry: it has the account's statement of that day or later, or is a table. */
+const isDue = ({ account, date }: MatchingRules, { statements }: BookExport, { values }: BookRow): boolean =>
+  statements?.some(
+    (head) =>
+      head?.isReport === false &&
+      (account === null || head.account === values[account]) &&
+      (date === null || head.day >= (values[date] as bigint)),
+  ) ?? true;
+
 /**
  * Accepts an export, and stores the chains of its statements.
  * @param doubts the caller's reasons why a person must confirm the export
@@ -131,12 +151,13 @@ function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows
  * @throws `BookError`, before anything is stored
  */
 export function acceptExport(rules: MatchingRules, source: BookExport, known: KnownRows, doubts: string[]) {
-  const { rows, chains } = identifyRows(rules, source, known);
+  const { rows, chains, notified } = identifyRows(rules, source, known);
   const sources = checkSources(rules, source, known);
   const cancelled: Item[] = [];
   if (source.kind === 'full') {
     for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
-    if (rows.size === 0 && cancelled.length > 0) doubts.push('it is empty');
+    if (cancelled.length > 0 && ![...rows.keys()].some(known.get))
+      doubts.push(rows.size === 0 ? 'it is empty' : 'it has none of the known rows, and would cancel them');
   } else
     for (const [id, row] of rows) {
       const item = known.get(id);
@@ -146,8 +167,18 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
           `${placeOf(row.line)} has the id of a known row with another amount or sign and would replace it, so give it an id of its own if it is another payment`,
         );
     }
+  const waiting = notifiedOf(known.store);
+  const settled = [...waiting.values()].filter((row) => rows.get(row.id) || isDue(rules, source, row));
+  if (settled.some(({ id }) => !rows.get(id)))
+    doubts.push('it lacks entries that the bank has notified, which would count as never booked');
   expectConfirmed(source, [...doubts, ...chains.doubts, ...largeLosses(rules, cancelled, known)]);
   chains.commit();
+  for (const { id } of settled) waiting.delete(id);
+  for (const [content, copies] of notified) {
+    // A book that has the last of several equal entries has them all.
+    const id = `${content}#${copies.length}`;
+    if (!rows.get(id) && !known.get(id)) waiting.set(id, { ...copies[0]!, id });
+  }
   return { rows, cancelled, sources };
 }
 

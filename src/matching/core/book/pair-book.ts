@@ -170,7 +170,9 @@ export class PairBook {
 
   #offsetsAmong(rows: readonly Item[]): Item[][] {
     const items = rows.filter(({ mayNotOffset }) => !mayNotOffset).sort(byOrder);
-    return findOffsets(this.rules, valuesOf(items)).map((indexes) => pick(items, indexes));
+    const pairs = findOffsets(this.rules, valuesOf(items)).map((indexes) => pick(items, indexes));
+    // Anybody can put a reference on a payment, so in a statement only the bank's mark shows a reversal.
+    return pairs.filter(([a, b]) => a!.isReversal || b!.isReversal !== false);
   }
 
   approve(approval: Approval, day: number): void {

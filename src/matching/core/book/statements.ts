@@ -1,7 +1,7 @@
 /**
- * The chain of bank statements of each account. Each statement must open with the balance at which the one before closed
- * and, where the bank numbers them, have the next number. A statement is identified by its account, period and number,
- * because balances alone do not tell the days of a swept account apart.
+ * The chain of bank statements of each account. Each statement must open with the balance at which the one before closed.
+ * Where the bank numbers them, it must have the next number or the next day, unless a person confirms it. A statement is
+ * identified by its account, period and number, because balances alone do not tell the days of a swept account apart.
  *
  * A new statement is inserted, or takes the place of known ones. If it has all their entries, it repeats or extends them.
  * Otherwise it replaces them, which a person must confirm, as they must confirm a new gap. A statement that overlaps others in
@@ -13,7 +13,7 @@ import { formatDay } from '../../../data/schema/date.js';
 import { append, rowText } from '../rows.js';
 import type { BookRow } from '../types.js';
 import type { BookStore, Table } from './store.js';
-import { type BookExport, bookError, type StatementGap, type UnnamedRow } from './types.js';
+import { type BookExport, bookError, type UnnamedRow } from './types.js';
 
 /** A statement in a chain. */
 export interface Link extends BankStatementHead {
@@ -61,6 +61,9 @@ export class SpareIds {
 /** The limit on the statements of one account in one export. The time to place them grows with its square. */
 const MAX_STATEMENTS = 10_000;
 
+const AFTER_GAP =
+  'does not open at the last closing balance, so read any missing statement first, or the gap becomes a break';
+
 const nameOf = ({ number, day, isReport }: BankStatementHead): string =>
   `${isReport ? 'the report' : number > 0 ? `statement ${number}` : 'the statement'} of ${formatDay(day)}`;
 
@@ -70,31 +73,35 @@ const isNamesake = (link: Link, { day, number, format }: BankStatementHead): boo
   !link.isReport &&
   (!number || !link.number || link.format !== format || link.numbers.includes(number));
 
-/** Returns whether no number is missing between two statements. Numbers may restart at 1, or always be the same. */
-const isConsecutive = (before: Link, after: Link): boolean =>
-  after.numbers.some((next) => next === 1 || before.numbers.some((last) => [0, 1].includes(next - last)));
+/** The remainder of a Monday's day number, divided by seven. */
+const MONDAY = 4n;
 
-/** Returns the places where the balances or the numbers of a chain do not join. */
-function discontinuities(links: readonly Link[]) {
+/**
+ * Returns whether no number, or no weekday, is missing between two statements. Numbers may restart at 1, always be the
+ * same, or be derived from the date.
+ */
+const isConsecutive = (before: Link, { numbers, day }: Link): boolean =>
+  numbers.some((next) => next === 1 || before.numbers.some((last) => [0, 1].includes(next - last))) ||
+  (day > before.day && day - before.day <= (day % 7n === MONDAY ? 3n : 1n));
+
+/** Returns the statements whose numbers jump although the balances join. Only a person knows whether one is missing. */
+function jumpsOf(links: readonly Link[]): Link[] {
   let numbered: Link | undefined;
-  return links.flatMap((after, at) => {
-    const amount = after.opening - (links[at - 1]?.closing ?? after.opening);
+  return links.filter((link, at) => {
     const last = numbered;
     // A report does not stand in for the numbered statement of its day.
-    if (!after.isReport || after.numbers.length > 0) numbered = after;
-    const skips = !!last?.numbers.length && after.numbers.length > 0 && !isConsecutive(last, after);
-    if (amount === 0n && !skips) return [];
-    // Numbers that jump with the format need a confirmation, but no statement could ever close that gap.
-    const isGap = amount !== 0n || last!.format === after.format;
-    return { before: amount === 0n ? last! : links[at - 1]!, after, amount, isGap };
+    if (!link.isReport || link.numbers[0]) numbered = link;
+    const isJoined = links[at - 1]?.closing === link.opening;
+    return isJoined && last?.numbers[0] && link.numbers[0] && !isConsecutive(last, link);
   });
 }
 
-/** Returns the gaps of a chain, oldest first. */
-export const gapsOf = (links: readonly Link[]): StatementGap[] =>
-  discontinuities(links).flatMap(({ after: { account, currency, day }, amount, isGap }) =>
-    isGap ? { account, currency, day, amount } : [],
-  );
+/** Returns the statements that do not open at the balance of the one before, each with the missing amount. */
+export const gapsOf = (links: readonly Link[]) =>
+  links.slice(1).flatMap((link, at) => {
+    const amount = link.opening - links[at]!.closing;
+    return amount === 0n ? [] : { ...link, amount };
+  });
 
 /** Returns the table of the chains, by account and currency. */
 export const chainsOf = (store: BookStore): Table<readonly Link[]> => store.table('statements');
@@ -138,8 +145,20 @@ export class ChainChanges {
       for (const head of heads.sort((a, b) => Number(a.day - b.day) || a.number - b.number))
         this.#place(links, head, statements.get(head)!);
       this.#chains.set(key, links);
-      this.#doubtNew(stored, links);
+      const doubtNew = (find: typeof jumpsOf, problem: string): void => {
+        const found = find(links).reverse();
+        // A late statement may narrow a gap or a jump freely.
+        if (found.length > find(stored).length)
+          for (const link of found) this.doubts.push(`${nameOf(link)} ${problem}`);
+      };
+      doubtNew(jumpsOf, 'does not follow the number of the one before, so check that none is missing');
+      // A gap is a break either way, so the first file of an account needs no confirmation for it.
+      if (stored.length > 0) doubtNew(gapsOf, AFTER_GAP);
     }
+    // A bank takes no entry back by leaving it out: the next month's opening balance still includes it.
+    for (const link of this.source.kind === 'full' ? [...chainsOf(this.store).values()].flat() : [])
+      if (link.key && this.#storedEntries.get(link.key)!.some((id) => !this.rows.get(id)))
+        this.doubts.push(`as a full export, it would cancel booked entries of ${nameOf(link)}`);
   }
 
   commit(): void {
@@ -147,21 +166,6 @@ export class ChainChanges {
       for (const table of [chainsOf(this.store), this.#storedEntries]) table.clear();
     for (const [key, links] of this.#chains) chainsOf(this.store).set(key, links);
     for (const [key, ids] of this.#entries) this.#storedEntries.set(key, ids);
-  }
-
-  /** Asks about the discontinuities of each kind if they have become more. A late statement may narrow one freely. */
-  #doubtNew(stored: readonly Link[], links: readonly Link[]): void {
-    const known = discontinuities(stored);
-    const found = discontinuities(links).reverse();
-    // A gap is a break either way, so the first file of an account needs no confirmation for it.
-    for (const isGap of stored.length > 0 ? [false, true] : [false]) {
-      const ofKind = found.filter((each) => each.isGap === isGap);
-      if (ofKind.length <= known.filter((each) => each.isGap === isGap).length) continue;
-      for (const { before, after, amount } of ofKind)
-        this.doubts.push(
-          `the ${amount === 0n ? 'number' : 'opening balance'} of ${nameOf(after)} does not follow ${nameOf(before)}, so read any missing statement first${isGap ? ', or the gap becomes a break' : ''}`,
-        );
-    }
   }
 
   #idsOf(links: readonly Link[]): string[] {

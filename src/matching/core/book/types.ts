@@ -41,7 +41,7 @@ export interface BookExport {
   readonly balances?: readonly ClosingBalance[];
   /**
    * The statement of each page, if the source has bank statements. The pages of one share an object. A page without booked
-   * balances has null, and its rows count as those of a table.
+   * balances has null, and its rows wait outside the book until a statement has them.
    */
   readonly statements?: readonly (BankStatementHead | null)[] | undefined;
   /** The day of the reading. */
@@ -68,7 +68,7 @@ export interface RowChange {
 export interface StatementGap extends Pick<BookBalance, 'account' | 'currency'> {
   /** The closing day of the statement after the gap. */
   readonly day: bigint;
-  /** The total of the missing entries. It is 0 if only the numbers of the statements show the gap. */
+  /** The total of the missing entries. */
   readonly amount: bigint;
 }
 

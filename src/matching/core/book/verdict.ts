@@ -8,6 +8,7 @@ import { addReconciled, counterpartySign } from '../balance-proof.js';
 import { append, rowText } from '../rows.js';
 import type { Book } from './book.js';
 import type { Account, BalanceCheck } from './checks.js';
+import { notifiedOf } from './import.js';
 import type { Item } from './types.js';
 
 /**
@@ -45,6 +46,8 @@ export const VERDICT_OF = {
   outside: 'not-checked',
   /** `count` rows of the export could not be read. */
   skipped: 'not-checked',
+  /** A file without booked balances had entries that no statement has had so far. */
+  notified: 'not-checked',
   /** Neither a full export nor a balance shows that an account has all its rows. */
   unchecked: 'not-checked',
   /** The book has never had a row or a balance. */
@@ -144,6 +147,8 @@ export function judgeBook(book: Book, scope: VerdictScope) {
     const isChecked = unexplained !== null || (closing !== null && compared.has(each));
     if (!isChecked) reasons.push({ kind: 'unchecked', ...name });
   }
+  for (const { bank, store } of new Set([book, ...facing.map((each) => each.book)]))
+    if ([...notifiedOf(store).values()].length > 0) reasons.push({ kind: 'notified', party: bank });
   return { ...weighReasons(reasons), breaks, checks, closings };
 }
 

@@ -32,6 +32,12 @@ const MAX_TEXTS = 8;
 const normalised = (text: string): string =>
   text.replace(/[a-z]+/g, (letters) => letters.toUpperCase()).replace(/(?<=[A-Z])[-/._: ](?=\d)/g, '');
 
+/**
+ * Matches the markers at which field 86 of MT940 cuts the remittance text, even within a number. The text is in subfields
+ * 20 to 29, and goes on in 60 to 63 after those about the payer. Some banks write another character for the `?`.
+ */
+const CONTINUATION = /[?<>~^](2[1-9]|6[1-3])|([?<>~^]3\d[^?<>~^]*){0,9}[?<>~^]60/g;
+
 /** Returns the shape of a text, in which all digits are alike. */
 const shapeOf = (text: string): string => text.replace(/\d/g, '0');
 
@@ -60,7 +66,7 @@ function searchFor(references: readonly (string | null)[]): (text: string) => nu
   const beginnings = new Set([...shapes].map((shape) => shape.slice(0, MIN_LENGTH)));
   const lengths = [...new Set([...shapes].map(({ length }) => length))].sort((a, b) => b - a);
   return (given) => {
-    const text = normalised(given);
+    const text = normalised(given.replace(CONTINUATION, ''));
     const shape = shapeOf(text);
     let named: number[] | undefined;
     for (let at = 0; at < text.length; at++) {

@@ -9,13 +9,16 @@ import type { SharedRow } from '../types.js';
 /** The most dates of the open rows under one payment's reference. With more, it is a label, such as RENT. */
 const MAX_DATES = 4;
 
+/** Matches the words that SWIFT, ISO 20022 and SEPA statements have in place of a reference. */
+const PLACEHOLDER = /^(NON?REF|NOT ?PROVIDED|[EKMP]REF\+?|MARF)$/i;
+
 /** Returns the indexes of the rows whose reference is filled and occurs in another row too. Only they can offset. */
 export function repeatedReferences({ reference }: MatchingRules, rows: readonly SharedRow[]): number[] {
   if (reference === null) return [];
   const seen = new Set<Value>();
   const repeated = new Set<Value>();
   for (const row of rows) if (seen.size === seen.add(row[reference]!).size) repeated.add(row[reference]!);
-  repeated.delete(null);
+  for (const each of repeated) if (each === null || PLACEHOLDER.test(each as string)) repeated.delete(each);
   if (repeated.size === 0) return [];
   return [...rows.keys()].filter((index) => repeated.has(rows[index]![reference]!));
 }

@@ -169,20 +169,20 @@ export function entryRow(
   entry: Booking,
   texts: readonly string[],
 ): SourceRow {
-  const { line, valueDate, ownerReference } = entry;
+  const { line, valueDate, ownerReference, isReversal } = entry;
   const cells = [
     formatDecimal(entry.amount, AMOUNT_SCALE),
     account,
     opening.currency,
     formatDay(entry.booked),
     valueDate === null ? '' : formatDay(valueDate),
-    String(entry.isReversal),
+    String(isReversal),
     entry.bankReference || ownerReference || 'NONREF',
     ownerReference,
     entry.code,
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
-  return { line, cells, typed: TYPED, member, page };
+  return { line, cells, typed: TYPED, member, page, isReversal };
 }
 
 /** Returns the head of each page's statement, or null if it has no date or no closing balance. The pages have been checked. */
