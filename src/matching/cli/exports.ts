@@ -13,6 +13,7 @@ import { inputError, usageError } from '../../system/errors.js';
 import { addReconciled } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
 import type { BookExport, ImportSummary } from '../core/book/types.js';
+import { valuesOf } from '../core/rows.js';
 
 export interface ExportFlags {
   readonly state?: string;
@@ -104,7 +105,7 @@ function closingBalances(book: Book, { name, closing, exported }: PartyFile): Cl
     parseDecimal(closing, scale) ??
     usageError(`--closing-balance: "${closing}" is not a number with at most ${scale} decimals`);
   const known = book.checks().map((each) => ({ ...each, ours: 0n, theirs: 0n }));
-  const accounts = addReconciled(rules, known, { ours: exported.rows.map(({ values }) => values) });
+  const accounts = addReconciled(rules, known, { ours: valuesOf(exported.rows) });
   if (accounts.length !== 1)
     usageError(`--closing-balance needs one account in one currency, and ${name} has ${accounts.length}`);
   return [{ account: accounts[0]!.account ?? '', currency: accounts[0]!.currency ?? '', amount }];

@@ -112,7 +112,8 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
   const source = readSchemaFile(flags.schema);
   const { schema } = source;
   const parties = await readParties(source, names, files, flags, progress);
-  const day = Math.max(0, Number(parseDay(flags.asOf ?? '') ?? Math.floor(wallTime() / 86_400_000)));
+  const today = parseDay(flags.asOf ?? '') ?? undefined;
+  const day = Math.max(0, Number(today ?? Math.floor(wallTime() / 86_400_000)));
   const state = flags.state
     ? await (await import('./state-folder.js')).StateFolder.open(flags.state, schema, names)
     : null;
@@ -122,7 +123,7 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
     const books = state?.books ?? names.map((name) => new Book(matchingRules(schema), name));
     const outcomes = books.map((): PairOutcome[] => []);
     let imports: ImportSummary[] | undefined;
-    let finished!: FinishedMatch;
+    let print!: () => void;
     // The files are written before the books are committed, so that no failure loses the report of a match.
     const runPeriod = (): void => {
       imports ??= parties.map((party, i) => importFile(books[i]!, party, day, flags));
@@ -130,14 +131,13 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
       for (const [i, each] of runLocalPeriod(books, day).entries()) outcomes[i]!.push(...each);
       progress.show('writing the result');
       const accounts = books.flatMap((book) => checkedAccounts(book, names));
-      const today = parseDay(flags.asOf ?? '') ?? undefined;
       const common = { schema, members: names, confirmed: names, accounts, period: null, today };
       const findings = books.map((book, i) =>
         partyFindings({ ...common, book, outcomes: outcomes[i]!, notices: parties[i]!.exported.notices }),
       );
       const output = outputFiles(findings, flags);
       writeDirectory(flags.out, output);
-      finished = { parties, imports, findings, written: [...output.keys()] };
+      print = () => printSummary(parties, imports!, findings, output, flags);
       progress.clear();
     };
     await (state ? state.update(day, runPeriod) : runPeriod());
@@ -145,21 +145,19 @@ async function run(files: readonly string[], flags: MatchFlags, progress: Progre
       await (await import('./review.js')).review(state);
       await state.update(day, runPeriod);
     }
-    printSummary(finished, flags);
+    print();
   } finally {
     await state?.close();
   }
 }
 
-/** A finished run. */
-interface FinishedMatch {
-  readonly parties: readonly PartyFile[];
-  readonly imports: readonly ImportSummary[];
-  readonly findings: readonly PartyFindings[];
-  readonly written: readonly string[];
-}
-
-function printSummary({ parties, imports, findings, written }: FinishedMatch, flags: MatchFlags): void {
+function printSummary(
+  parties: PartyFile[],
+  imports: ImportSummary[],
+  findings: PartyFindings[],
+  output: OutputFiles,
+  flags: MatchFlags,
+): void {
   const summary = matchingSummary(findings);
   const read = imports.map((each, i) => ({ name: parties[i]!.name, ...each }));
   const document = {
@@ -167,16 +165,15 @@ function printSummary({ parties, imports, findings, written }: FinishedMatch, fl
     ...summary,
     parties: parties.length,
     read,
-    files: written.map((name) => join(flags.out, name)),
+    files: [...output.keys()].map((name) => join(flags.out, name)),
     notices: parties.flatMap(({ name, file, exported }) =>
       exported.notices.map((notice) => ({ bank: name, file, text: notice.slice(file.length + 2) })),
     ),
   };
-  const files = `${join(flags.out, 'PARTY')}: ${Object.keys(PARTY_FILES).join(', ')}`;
   const lists = {
     read: flags.state ? read.map(importText) : [],
     notices: parties.flatMap(({ exported }) => exported.notices),
-    written: files,
+    written: `${join(flags.out, 'PARTY')}: ${Object.keys(PARTY_FILES).join(', ')}`,
     verbose: flags.verbose ?? false,
   };
   printPage(flags, document, (paint) => summaryLines(findings[0]!, summary, lists, paint));

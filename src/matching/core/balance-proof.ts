@@ -6,6 +6,7 @@
  * account's opening balance to compare it with a statement.
  */
 
+import { getOrInsert } from '../../data/maps.js';
 import { type MatchingRules, signedAmount } from '../../data/matching-rules/rules.js';
 import { compareValues } from '../../data/resolve/field-claims.js';
 import type { Value } from '../../data/schema/value.js';
@@ -75,11 +76,13 @@ export function addReconciled(
     for (const row of rows[party] ?? []) {
       const account = textOf(row, rules.account);
       const currency = textOf(row, rules.currency);
-      if (total?.account !== account || total.currency !== currency) {
-        const key = keyOf(account, currency);
-        if (!totals.has(key)) totals.set(key, { account, currency, ours: 0n, theirs: 0n });
-        total = totals.get(key)!;
-      }
+      if (total?.account !== account || total.currency !== currency)
+        total = getOrInsert(totals, keyOf(account, currency), () => ({
+          account,
+          currency,
+          ours: 0n,
+          theirs: 0n,
+        }));
       const amount = sign < 0n ? -amountOf(rules, row) : amountOf(rules, row);
       if (party !== 'theirs') total.ours += amount;
       if (party !== 'ours') total.theirs += amount;

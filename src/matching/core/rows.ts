@@ -143,4 +143,5 @@ export class RowLocator {
 }
 
 /** Returns the values of each row. */
-export const valuesOf = (rows: readonly BookRow[]): SharedRow[] => rows.map(({ values }) => values);
+export const valuesOf = (rows: readonly Pick<BookRow, 'values'>[]): SharedRow[] =>
+  rows.map(({ values }) => values);

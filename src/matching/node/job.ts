@@ -98,14 +98,13 @@ export class MatchingJob implements MainJob {
       chain,
       log: options.bankLog,
     });
-    const store = openBookStore(directory);
-    session.store = store;
+    session.store = openBookStore(directory);
     const change = new ManifestChange(setup, options);
     session.change = change;
     const periods = new NodePeriods({
       ...options,
       setup,
-      store,
+      store: session.store,
       results: this.#results,
       schedule: this.schedule,
     });

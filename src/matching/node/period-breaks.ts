@@ -6,8 +6,8 @@
 import * as v from 'valibot';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { encode } from '../../crypto/encoding/encoding.js';
+import { groupBy } from '../../data/maps.js';
 import type { MatchingRules } from '../../data/matching-rules/rules.js';
-import { redactValue } from '../../data/schema/redaction.js';
 import { withChecksum } from '../../node/ledger/files.js';
 import type { LedgerTerms } from '../../node/ledger/journal.js';
 import {
@@ -21,10 +21,11 @@ import type { Effect } from '../../node/ledger/statements.js';
 import type { Book } from '../core/book/book.js';
 import type { Approval, ItemBreak, RowsOfPair } from '../core/book/types.js';
 import { type CoSignedResult, coSignedResultCodec } from '../core/pair/result.js';
-import { actionRows, rowText, sharedRow, sideOf } from '../core/rows.js';
+import { actionRows, rowText, sharedRow, sideOf, valuesOf } from '../core/rows.js';
 import type { SharedRow } from '../core/types.js';
+import { Tally } from '../report/counts.js';
 import { matchGroup, obstacleToMatch } from '../report/decisions.js';
-import { maskedCell } from '../report/party-period.js';
+import { maskedCell, maskedRole } from '../report/party-period.js';
 
 /** The one file from which the ledger reads a period's breaks. */
 export const PERIOD_BREAKS_FILE = 'open-items.json';
@@ -73,7 +74,7 @@ export function observe(
   { kind, counterparty, ours, theirs, differences, since, match }: Listed,
   identity: string,
 ): BreakObservation {
-  const other = redactValue(rules.fields[rules.counterparty ?? -1], counterparty);
+  const other = maskedRole(rules, rules.counterparty, counterparty);
   const row = ours[0]?.values ?? theirs[0];
   const summary = [rules.date, rules.amount, rules.currency, ...(ours[0] ? rules.id : [])].flatMap((field) =>
     field === null || !row || row[field] === null ? [] : maskedCell(rules, row, field),
@@ -97,7 +98,7 @@ export function observe(
     field:
       differences.map((field) => rules.fields[field]!.name).join(', ') || (row ? holders : '(all matches)'),
     class: kind,
-    sides: [...ours.map(({ values }) => values).map(sideWith(bank)), ...theirs.map(sideWith(other))],
+    sides: [...valuesOf(ours).map(sideWith(bank)), ...theirs.map(sideWith(other))],
   };
 }
 
@@ -134,17 +135,16 @@ export function periodLedgerFiles(
   for (const each of book.proposals())
     if (members.includes(each.counterparty))
       all.push({ ...each, kind: 'proposal', since: days.get(each.ours[0]!.id)! });
-  const groups = new Map(members.map((member): [string, Listed[]] => [member, []]));
-  // This bank's own name collects the rows that face a non-member.
-  for (const each of all) (groups.get(each.counterparty) ?? groups.get(book.bank)!).push(each);
-  const counts = new Map<string, number>();
+  // The rows that face a non-member form one group.
+  const groups = groupBy(all, ({ counterparty }) => members.indexOf(counterparty));
+  const counts = new Tally<string>();
   const texts: string[] = [];
   let left = maxBytes;
   for (const [index, group] of [...groups.values()].sort((a, b) => a.length - b.length).entries()) {
     const leftForOthers = left - left / (groups.size - index);
     for (const each of group.sort(byPriority)) {
       const name = nameOf(each);
-      counts.set(name, (counts.get(name) ?? 0) + 1);
+      counts.add(name, 1);
       const text = JSON.stringify(observe(book, each, sha256Hex(`${name}${counts.get(name)}`)));
       if (left - Buffer.byteLength(text) < leftForOthers) break;
       left -= Buffer.byteLength(text);

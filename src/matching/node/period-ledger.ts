@@ -339,7 +339,6 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
   }
 
   expectPossible(proposal: Extract<JournalAction, { type: 'propose' }>): void {
-    const { rules } = this;
     const effect = proposal.effect ?? ledgerError('only a manual match has further breaks');
     const all = breaksOf(proposal);
     if (new Set(all.map((each) => each.break)).size < all.length) ledgerError('a break is named twice');
@@ -351,7 +350,7 @@ export class PeriodLedger extends Ledger implements ResolutionEffects {
         ledgerError(`${seen.break} is part of the resolution of ${together[0]}: reopen that first`);
     }
     const obstacle = obstacleTo(
-      rules,
+      this.rules,
       effect,
       all.map((each) => this.observationOf(each.break)),
     );

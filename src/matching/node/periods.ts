@@ -21,7 +21,6 @@ import { ledgerOptionsOf, type ResultWriter } from '../../node/reconciliation/re
 import { dayAt, describeReadFailure } from '../../node/service/data-source.js';
 import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { errorFields } from '../../node/service/logger.js';
-import { configurationsUpTo } from '../../node/service/reconfiguration.js';
 import { nextAttemptAt } from '../../node/service/schedule.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { asOutput, inputError } from '../../system/errors.js';
@@ -39,6 +38,7 @@ import { DEFAULT_PAIR_LIMITS } from '../core/pair/session.js';
 import { type ReadRows, readExport, readProgramRows } from './book-reader.js';
 import {
   configurationOf,
+  manifestsOf,
   newestSummary,
   type PeriodSummary,
   readingFiles,
@@ -107,7 +107,7 @@ export class NodePeriods {
     this.#checkAgainstResults();
     this.#bank = new MatchingBank({
       manifest,
-      earlierManifests: configurationsUpTo(consortium).map((each) => each.manifest),
+      earlierManifests: manifestsOf(consortium),
       suite: setup.suite,
       secrets,
       book: this.#book,
@@ -234,12 +234,10 @@ export class NodePeriods {
     endConfirmation(config.directory);
     const written = { ...reading, isWritten: true };
     store.transaction(() => {
-      const isInFolder = (counterparty: string, number: number): boolean =>
-        summary.results.some((each) => each.counterparty === counterparty && each.period === number);
-      markReported(
-        book,
-        signed.filter(({ outcome }) => isInFolder(outcome.counterparty, outcome.period)),
+      const inFolder = signed.filter(({ outcome: { counterparty, period } }) =>
+        summary.results.some((each) => each.counterparty === counterparty && each.period === period),
       );
+      markReported(book, inFolder);
       this.#readings.set('latest', written);
     });
     this.#reading = written;

@@ -24,6 +24,7 @@ import {
   type PartyFindings,
   withdrawnRows,
 } from '../report/party-period.js';
+import { linesOf } from '../report/proofs-file.js';
 import type { PeriodResult } from './period-types.js';
 
 /** The name of the file. It holds sensitive values, and is never served over HTTP. */
@@ -95,13 +96,9 @@ export function readRows(schema: Schema, folder: string): Pick<PeriodResult, Lis
       return toRow(schema, values);
     });
   const lists = Object.fromEntries(LISTS.map((list) => [list, [] as object[]])) as Record<List, object[]>;
-  const decoder = new TextDecoder();
   const bytes = readInput(file, Number.POSITIVE_INFINITY);
-  for (let start = 0; start < bytes.length; ) {
-    const end = bytes.indexOf(0x0a, start);
-    if (end < 0) inputError(file, 'it is truncated');
-    const text = decoder.decode(bytes.subarray(start, end));
-    start = end + 1;
+  if (bytes.lastIndexOf(0x0a) < bytes.length - 1) inputError(file, 'it is truncated');
+  for (const text of linesOf(bytes)) {
     const { list, entry, ours, theirs } = readChecksummed(lineShape, file, text);
     const rows = ours && theirs && { ours: typed(ours, list === 'withdrawals'), theirs: typed(theirs, true) };
     lists[list].push({ ...entry, ...rows });

@@ -124,13 +124,16 @@ function amendedCsv({ rules, book }: PartyFindings): Content {
   return sideBySide(rules, ['entry', 'change']).all(entries);
 }
 
-const CLEARINGS = { offset: 'offset', writtenOff: 'written-off' };
-
 function clearedCsv({ rules, book }: PartyFindings): Content {
   const entries = book.pairs
     .flatMap(({ clearings }) => [...clearings.values()])
     .sort((a, b) => a.ours[0]!.order - b.ours[0]!.order)
-    .map(({ kind, ...rows }): Entry => [{ ...rows, theirs: [], differences: [] }, [CLEARINGS[kind]]]);
+    .map(
+      ({ kind, ...rows }): Entry => [
+        { ...rows, theirs: [], differences: [] },
+        [kind === 'offset' ? kind : 'written-off'],
+      ],
+    );
   return sideBySide(rules, ['clearing', 'kind']).all(entries);
 }
 

@@ -1,5 +1,6 @@
 /** The page of one party's period. Its size is bounded, whatever a counterparty sends. */
 
+import { groupBy } from '../../data/maps.js';
 import { formatDay } from '../../data/schema/date.js';
 import type { Value } from '../../data/schema/value.js';
 import { type Figure, figureMarkup } from '../../report/html/figures.js';
@@ -11,7 +12,6 @@ import { counted, grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import { toleratedSums } from '../core/balance-proof.js';
 import type { Proposal } from '../core/book/types.js';
-import { append } from '../core/rows.js';
 import type { BookRow } from '../core/types.js';
 import { balanceSection } from './balance-section.js';
 import { ALONE, FACING, rateText, sumOf } from './counts.js';
@@ -19,12 +19,12 @@ import {
   breakStatus,
   differenceText,
   hasAges,
+  MEANINGS,
   maskedAmount,
   maskedCell,
   maskedRole,
   type PairedRows,
   type PartyFindings,
-  type ShownBreak,
 } from './party-period.js';
 import { agesFigure, counterpartiesFigure, passesFigure } from './rates.js';
 import { MARKS, reasonText, VERDICT_WORDS } from './verdict-words.js';
@@ -39,17 +39,6 @@ const MAX_LISTED = 10;
 const MAX_TEXT = 80;
 
 const UNSIGNED_NOTE = 'One process read the files of all parties, so nobody has signed this result.';
-
-const MEANINGS: Readonly<Record<ShownBreak['kind'], string>> = {
-  'missing-statement': 'statements before this day are missing, and their entries add up to this amount',
-  withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
-  'withdrawal-requested': 'the counterparty wants to withdraw this old match, which needs our consent',
-  'with-differences': 'both parties have the key, but the marked fields are not within tolerance',
-  ambiguous: 'several unequal rows fit equally well, so none was chosen',
-  unpaired: 'only one party has the row',
-  unconfirmed: 'the row has not been in a result that both parties confirmed',
-  outside: 'the counterparty is not one of the other members',
-};
 
 /** The reason for each kind of proposal, in words. */
 const REASONS: Readonly<Record<Proposal['reason'], string>> = {
@@ -164,15 +153,14 @@ function breaksSection(findings: PartyFindings): Html {
   const { rules, breaks } = findings;
   if (breaks.length === 0) return html`<p>None.</p>`;
   const paired = pairedColumns(findings, breaks);
-  const groups = new Map<string, typeof breaks>();
-  for (const each of breaks) append(groups, each.kind, each);
+  const groups = groupBy(breaks, ({ kind }) => kind);
   const rowOf = (each: (typeof breaks)[number]): Html =>
     html`<tr data-state="${each.kind}"><td class="word">${each.kind}</td>${rules.statuses ? html`<td>${breakStatus(rules, each.kind)}</td>` : []}${paired.cellsOf(each)}${each.age === null ? [] : numberCell(each.age)}</tr>`;
   const rows = [...groups.values()].flatMap((all) => rowsWithin(MAX_MARKUP, rendered(all, rowOf)));
   const heads: ColumnHead[] = ['Kind', ...(rules.statuses ? ['Status'] : []), ...paired.heads];
   if (hasAges(rules)) heads.push(['Days']);
   const cut = html`<p class="soft">These are the ${grouped(rows.length)} ${hasAges(rules) ? 'oldest' : 'largest'} of their kinds. breaks.csv has all ${grouped(breaks.length)}.</p>`;
-  return html`<ul class="soft plain">${[...groups].map(([kind, all]) => html`<li><b>${grouped(all.length)} ${kind}</b>: ${MEANINGS[all[0]!.kind]}</li>`)}</ul>
+  return html`<ul class="soft plain">${[...groups].map(([kind, all]) => html`<li><b>${grouped(all.length)} ${kind}</b>: ${MEANINGS[kind]}</li>`)}</ul>
 <form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
 <label>Kind <select><option value="">all</option>${[...groups.keys()].map((kind) => html`<option>${kind}</option>`)}</select></label>

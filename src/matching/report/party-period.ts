@@ -9,7 +9,7 @@ import type { Schema } from '../../data/schema/schema.js';
 import type { Value } from '../../data/schema/value.js';
 import { differenceOf } from '../core/balance-proof.js';
 import type { Book } from '../core/book/book.js';
-import { BREAK_KINDS, type ItemBreak, type StatementGap } from '../core/book/types.js';
+import type { ItemBreak, StatementGap } from '../core/book/types.js';
 import { judgeBook, type VerdictScope } from '../core/book/verdict.js';
 import { otherSide, sharedRow, valuesOf } from '../core/rows.js';
 import type { MatchName, PairOutcome, SharedRow } from '../core/types.js';
@@ -58,8 +58,19 @@ export function partyFindings(period: PartyPeriod) {
   };
 }
 
-/** The kinds of breaks that the files show, most urgent first. */
-const SHOWN_KINDS = ['missing-statement', ...BREAK_KINDS] as const;
+/** The meaning of each kind of break that the files show, most urgent first. */
+export const MEANINGS: Readonly<Record<ShownBreak['kind'], string>> = {
+  'missing-statement': 'statements before this day are missing, and their entries add up to this amount',
+  withdrawing: 'we have changed or undone this match, and no co-signed result has withdrawn it yet',
+  'withdrawal-requested': 'the counterparty wants to withdraw this old match, which needs our consent',
+  'with-differences': 'both parties have the key, but the marked fields are not within tolerance',
+  ambiguous: 'several unequal rows fit equally well, so none was chosen',
+  unpaired: 'only one party has the row',
+  unconfirmed: 'the row has not been in a result that both parties confirmed',
+  outside: 'the counterparty is not one of the other members',
+};
+
+const SHOWN_KINDS = Object.keys(MEANINGS);
 
 /** A break of rows, or a gap between statements. */
 export type ShownBreak =
@@ -69,9 +80,8 @@ export type ShownBreak =
 /** Shows a gap as one row, with its account, the day of the statement after it and the missing amount. */
 function gapBreak({ rules, bank }: Book, gap: StatementGap): ShownBreak {
   const values: Value[] = rules.fields.map(() => null);
-  const roles = { account: gap.account, currency: gap.currency, date: gap.day, amount: gap.amount };
-  for (const role of Object.keys(roles) as (keyof typeof roles)[])
-    if (rules[role] !== null) values[rules[role]] = roles[role];
+  for (const role of ['account', 'currency', 'date', 'amount'] as const)
+    if (rules[role] !== null) values[rules[role]] = role === 'date' ? gap.day : gap[role];
   const ours = [{ id: '', counterparty: bank, values }];
   return { kind: 'missing-statement', counterparty: bank, ours, theirs: [], differences: [] };
 }

@@ -46,7 +46,8 @@ function damaged(reason: string): never {
   throw new ConcordatError({ code: 'PROOFS_FILE_INVALID', reason }, reason);
 }
 
-function* linesOf(bytes: Uint8Array): Generator<string, undefined> {
+/** Yields the lines that have a line end. The whole file may be too long for one string. */
+export function* linesOf(bytes: Uint8Array): Generator<string, undefined> {
   const decoder = new TextDecoder();
   for (let start = 0, end = bytes.indexOf(10); end >= 0; start = end + 1, end = bytes.indexOf(10, start))
     yield decoder.decode(bytes.subarray(start, end)).trimEnd();

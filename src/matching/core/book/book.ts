@@ -168,7 +168,7 @@ export class Book {
   /** Returns the confirmed gaps in the chains of statements. Each is a break. */
   gaps(): StatementGap[] {
     const gaps = this.isOutdated ? [] : [...chainsOf(this.store).values()].flatMap(gapsOf);
-    return gaps.map((gap) => ({ day: gap.day, amount: gap.amount, ...accountOf(this.rules, gap) }));
+    return gaps.map((gap) => ({ ...gap, ...accountOf(this.rules, gap) }));
   }
 
   /** Returns the rows that the last export has amended or cancelled. */

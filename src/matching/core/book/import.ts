@@ -1,10 +1,11 @@
 /** Compares an export with the rows that a book knows, and refuses one whose meaning is in doubt. The book applies the changes. */
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { countOccurrences } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { addReconciled, totalOf } from '../balance-proof.js';
-import { append, rowText, sharedRow } from '../rows.js';
+import { append, rowText, sharedRow, valuesOf } from '../rows.js';
 import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
 import { ChainChanges, type Entry, SpareIds } from './statements.js';
@@ -112,7 +113,7 @@ function checkSources(rules: MatchingRules, source: BookExport, known: KnownRows
     if (head) sources.set(accountKey(rules, head), { kind: 'bank statements', total: null });
   for (const kind of source.statements ? [] : (['rows with ids', 'rows without ids'] as const)) {
     const rows = source.rows.filter((row) => !row.isCancelled && kindOf(row) === kind);
-    for (const each of addReconciled(rules, [], { ours: rows.map(({ values }) => values) })) {
+    for (const each of addReconciled(rules, [], { ours: valuesOf(rows) })) {
       const key = accountKey(rules, each);
       sources.set(key, { kind, total: each.ours + (sources.get(key)?.total ?? 0n) });
     }
@@ -185,18 +186,13 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
 /** Describes the counterparties and accounts of which an export cancels so many rows that it may be cut short. */
 function largeLosses(rules: MatchingRules, cancelled: readonly Item[], known: KnownRows): string[] {
   if (cancelled.length <= FREE_CANCELLATIONS) return [];
-  const countBy = (items: Iterable<Item>): Map<string, number> => {
-    const counts = new Map<string, number>();
-    for (const { counterparty, values } of items) {
-      const account = rules.account === null ? null : values[rules.account]!;
-      for (const name of [rowText([counterparty]), rowText([counterparty, account])])
-        counts.set(name, (counts.get(name) ?? 0) + 1);
-    }
-    return counts;
-  };
-  const sizes = countBy(known.all());
+  const namesOf = ({ counterparty, values }: Item) => [
+    rowText([counterparty]),
+    rowText([counterparty, values[rules.account ?? -1] ?? null]),
+  ];
+  const sizes = countOccurrences([...known.all()].flatMap(namesOf));
   const losses = new Set<string>();
-  for (const [name, count] of countBy(cancelled))
+  for (const [name, count] of countOccurrences(cancelled.flatMap(namesOf)))
     if (count > FREE_CANCELLATIONS && count > FREE_SHARE * sizes.get(name)!)
       losses.add(`it would cancel ${count} of the ${sizes.get(name)} rows of one counterparty or account`);
   return [...losses];

@@ -234,7 +234,6 @@ export class PairBook {
   /** Applies the pair's next co-signed result. */
   apply(outcome: PairOutcome): void {
     const { days, isRestart, requested, restrictions, agreed } = outcome;
-    const last = this.#last;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
     for (const match of ended) {
       for (const item of this.#liveRowsOf(match)) this.#move(item, null);
@@ -242,7 +241,7 @@ export class PairBook {
       this.#due.delete(keyOf(match));
     }
     if (ended.length > 0) this.offset(days[this.side]);
-    const findings = this.#findingsOf(outcome, last);
+    const findings = this.#findingsOf(outcome);
     this.#addMatches(outcome);
     const proposals = outcome.matches.proposals.map(({ pass, reason, ...indexes }) => ({
       ...pairedRows(this.rules, outcome, indexes),
@@ -451,9 +450,9 @@ export class PairBook {
   }
 
   /** Returns what a result leaves open. A row of the counterparty is as old as an equal one of the last result. */
-  #findingsOf(outcome: PairOutcome, last: LastResult): Finding[] {
+  #findingsOf(outcome: PairOutcome): Finding[] {
     const days = new Map<string, number[]>();
-    for (const { theirs, seen } of last.findings)
+    for (const { theirs, seen } of this.#last.findings)
       for (const [i, text] of theirs.map(rowText).entries()) append(days, text, seen[i]!);
     for (const each of days.values()) each.sort((a, b) => b - a);
     const findingOf = (

@@ -8,6 +8,7 @@
  * any other way is refused. Gaps are not stored: they are the places where the chain does not join.
  */
 
+import { groupBy } from '../../../data/maps.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { formatDay } from '../../../data/schema/date.js';
 import { append, rowText } from '../rows.js';
@@ -135,8 +136,7 @@ export class ChainChanges {
    * @throws `BOOK_INVALID`
    */
   add(statements: ReadonlyMap<BankStatementHead, readonly Entry[]>): void {
-    const byAccount = new Map<string, BankStatementHead[]>();
-    for (const each of statements.keys()) append(byAccount, rowText([each.account, each.currency]), each);
+    const byAccount = groupBy(statements.keys(), (each) => rowText([each.account, each.currency]));
     for (const [key, heads] of byAccount) {
       if (heads.length > MAX_STATEMENTS)
         bookError(`an account has more than ${MAX_STATEMENTS} statements: export fewer days at a time`);

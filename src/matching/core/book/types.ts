@@ -151,17 +151,6 @@ export type MatchBreakKind =
   /** The row faces a party that is not a member of the consortium. */
   | 'outside';
 
-/** The kinds of breaks, most urgent first. */
-export const BREAK_KINDS = [
-  'withdrawing',
-  'withdrawal-requested',
-  'with-differences',
-  'ambiguous',
-  'unpaired',
-  'unconfirmed',
-  'outside',
-] as const satisfies readonly MatchBreakKind[];
-
 /** Rows that need attention. */
 export interface ItemBreak extends RowsOfPair {
   readonly kind: MatchBreakKind;

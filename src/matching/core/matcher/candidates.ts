@@ -1,5 +1,6 @@
 /** The bookkeeping that all passes share: which rows are still open, and which of them are interchangeable. */
 
+import { countOccurrences } from '../../../data/maps.js';
 import type { Pass } from '../../../data/matching-rules/rules.js';
 import { mapSides, pick, type Side } from '../rows.js';
 import { sortRows } from '../sort-rows.js';
@@ -103,8 +104,7 @@ export class Pairing {
     for (let start = 0, end = 0; start < links.length; start = end) {
       while (end < links.length && byDistance(links[start]!, links[end]!) === 0) end++;
       const nearest = links.slice(start, end).filter(({ ends }) => ends.every(isOpen));
-      const counts = new Map<Candidate, number>();
-      for (const { ends } of nearest) for (const each of ends) counts.set(each, (counts.get(each) ?? 0) + 1);
+      const counts = countOccurrences(nearest.flatMap(({ ends }) => ends));
       for (const link of nearest)
         if (link.ends.length === 2 && link.ends.every((each) => counts.get(each) === 1))
           this.pair(link.ends, link.hasSameReference);

@@ -1,9 +1,10 @@
 /** Offsets: bookings and their reversals, which a party takes out of its own book before it offers any row. */
 
+import { groupBy } from '../../../data/maps.js';
 import { type MatchingRules, signedAmount } from '../../../data/matching-rules/rules.js';
 import { compareValues } from '../../../data/resolve/field-claims.js';
 import type { Value } from '../../../data/schema/value.js';
-import { append, rowText } from '../rows.js';
+import { rowText } from '../rows.js';
 import type { SharedRow } from '../types.js';
 
 /** The most dates of the open rows under one payment's reference. With more, it is a label, such as RENT. */
@@ -30,7 +31,6 @@ export function repeatedReferences({ reference }: MatchingRules, rows: readonly 
  */
 export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): number[][] {
   const { reference, account, currency, date } = rules;
-  if (reference === null) return [];
   const amountAt = (index: number): bigint => signedAmount(rules, rows[index]!) ?? 0n;
   const candidates = repeatedReferences(rules, rows);
   if (date !== null) candidates.sort((a, b) => compareValues(rows[a]![date]!, rows[b]![date]!));
@@ -38,18 +38,12 @@ export function findOffsets(rules: MatchingRules, rows: readonly SharedRow[]): n
   const scope = [reference, account, currency].filter((field) => field !== null);
   const keyOf = (index: number, amount: bigint) =>
     rowText([...scope.map((field) => rows[index]![field]!), amount]);
-  const dates = new Map<string, Set<Value>>();
-  for (const index of candidates) {
-    const key = keyOf(index, 0n);
-    dates.set(key, (dates.get(key) ?? new Set()).add(rows[index]![date ?? reference]!));
-  }
-  const receipts = new Map<string, number[]>();
-  for (const index of candidates.toReversed()) {
-    if (dates.get(keyOf(index, 0n))!.size > MAX_DATES) continue;
-    if (amountAt(index) > 0n) append(receipts, keyOf(index, amountAt(index)), index);
-  }
+  const payments = [...groupBy(candidates, (index) => keyOf(index, 0n)).values()].filter(
+    (group) => new Set(group.map((index) => rows[index]![date ?? reference!])).size <= MAX_DATES,
+  );
+  const byAmount = groupBy(payments.flat().reverse(), (index) => keyOf(index, amountAt(index)));
   return candidates.flatMap((index) => {
-    const other = receipts.get(keyOf(index, -amountAt(index)))?.pop();
+    const other = amountAt(index) < 0n ? byAmount.get(keyOf(index, -amountAt(index)))?.pop() : undefined;
     return other === undefined ? [] : [[index, other].sort((a, b) => a - b)];
   });
 }
