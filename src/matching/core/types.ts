@@ -32,13 +32,16 @@ export interface BothSides<T> {
   readonly second: T;
 }
 
-/** The totals of the reconciled rows of one account. Amounts are in this bank's orientation: negative if it pays. */
-export interface ReconciledTotal {
-  readonly ours: bigint;
-  readonly theirs: bigint;
-  /** The account and the currency as text, or null if the rules have no such field. */
+/** An account and its currency as text. A part is null if the rules have no field for it. */
+export interface Account {
   readonly account: string | null;
   readonly currency: string | null;
+}
+
+/** The totals of the reconciled rows of one account. Amounts are in this bank's orientation: negative if it pays. */
+export interface ReconciledTotal extends Account {
+  readonly ours: bigint;
+  readonly theirs: bigint;
 }
 
 /**

@@ -4,7 +4,7 @@ import { type Html, html } from '../../report/html/html.js';
 import { dataTable, decimalCell } from '../../report/html/table.js';
 import { grouped, groupedText } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
-import type { BookBalance } from '../core/book/types.js';
+import type { Account } from '../core/types.js';
 import { maskedAmount, maskedRole, type PartyFindings } from './party-period.js';
 
 /** The most accounts that a table lists. A counterparty can invent any number of them. */
@@ -16,7 +16,7 @@ type Cell = bigint | null | string | readonly [amount: bigint, word: string];
 
 /** Renders the closing balances of both parties, the proof of their difference, and the book against its export. */
 export function balanceSection({ rules, book, proofs, closings, checks }: PartyFindings): Html {
-  function table<Row extends Pick<BookBalance, 'account' | 'currency'> & { readonly counterparty?: string }>(
+  function table<Row extends Account & { readonly counterparty?: string }>(
     caption: string,
     all: readonly Row[],
     columns: Readonly<Record<string, (row: Row) => Cell>>,

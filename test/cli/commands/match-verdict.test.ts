@@ -63,9 +63,9 @@ it('fails on unchecked rows only if asked, also when a break decides the verdict
 
 it('counts a withdrawal that waits against --max-breaks', async () => {
   const flags = ['--state', 'state', '--export', 'full', '--max-breaks', '0'];
-  expect((await match([PAID], ...flags, '--as-of', '2026-03-02')).code).toBe(0);
-  // The payment is gone, and a booking and its reversal leave no row open.
-  const rows = ['n2,X,EUR,2026-11-02,-5,R-1', 'n3,X,EUR,2026-11-02,5,R-1'];
+  // A booking and its reversal leave no row open when the payment is gone.
+  const rows = ['n2,X,EUR,2026-03-02,-5,R-1', 'n3,X,EUR,2026-03-02,5,R-1'];
+  expect((await match([PAID, ...rows], ...flags, '--as-of', '2026-03-02')).code).toBe(0);
   const { code, stderr } = await match(rows, ...flags, '--as-of', '2026-12-01');
   expect([code, stderr]).toEqual([1, expect.stringContaining('1 match whose withdrawal waits')]);
 });

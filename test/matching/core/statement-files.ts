@@ -18,7 +18,11 @@ const schema = parseSchema(readyRules('nostro'));
 const rules = matchingRules(schema);
 
 /** An amount in euros, and its booking and value date in days after 2025-12-15, a Monday. */
-export type Entry = readonly [amount: number, day: number];
+export type Entry = readonly [
+  amount: number,
+  day: number,
+  more?: { reference?: string; isReversal?: boolean; text?: string },
+];
 
 export interface Statement {
   readonly day: number;
@@ -45,8 +49,8 @@ function pagesOf({ opening, entries, split }: Statement) {
 function mt940(statement: Statement): string {
   const mark = (amount: number) => (amount < 0 ? 'D' : 'C');
   const balance = (amount: number) => `${mark(amount)}${shortDate(statement.day)}EUR${Math.abs(amount)},\n`;
-  const line = ([amount, day]: Entry) =>
-    `:61:${shortDate(day)}${shortDate(day).slice(2)}${mark(amount)}${Math.abs(amount)},NTRFNONREF\n`;
+  const line = ([amount, day, { reference = 'NONREF', isReversal, text } = {}]: Entry) =>
+    `:61:${shortDate(day)}${shortDate(day).slice(2)}${isReversal ? `R${mark(-amount)}` : mark(amount)}${Math.abs(amount)},NTRF${reference}\n${text ? `:86:${text}\n` : ''}`;
   const pages = pagesOf(statement).map(
     ({ page, isLast, start, end, part }) =>
       `:20:S\n:25:X\n:28C:${statement.number}/${page}\n:60${page > 1 ? 'M' : 'F'}:${balance(start)}${part.map(line).join('')}:62${isLast ? 'F' : 'M'}:${balance(end)}-\n`,
@@ -60,8 +64,8 @@ const camt =
       `<Amt Ccy="EUR">${Math.abs(amount)}</Amt><CdtDbtInd>${amount < 0 ? 'DBIT' : 'CRDT'}</CdtDbtInd>`;
     const balance = (code: string, amount: number) =>
       `<Bal><Tp><CdOrPrtry><Cd>${code}</Cd></CdOrPrtry></Tp>${money(amount)}<Dt><Dt>${dateOf(statement.day)}</Dt></Dt></Bal>`;
-    const line = ([amount, day]: Entry) =>
-      `<Ntry>${money(amount)}<Sts>BOOK</Sts><BookgDt><Dt>${dateOf(day)}</Dt></BookgDt><ValDt><Dt>${dateOf(day)}</Dt></ValDt></Ntry>\n`;
+    const line = ([amount, day, { reference, isReversal = false } = {}]: Entry) =>
+      `<Ntry>${money(amount)}<RvslInd>${isReversal}</RvslInd><Sts>BOOK</Sts><BookgDt><Dt>${dateOf(day)}</Dt></BookgDt><ValDt><Dt>${dateOf(day)}</Dt></ValDt>${reference ? `<NtryDtls><TxDtls><Refs><EndToEndId>${reference}</EndToEndId></Refs></TxDtls></NtryDtls>` : ''}</Ntry>\n`;
     const pages = pagesOf(statement).map(
       ({ page, isLast, start, end, part }) =>
         `<${tag}><Id>S</Id><${tag}Pgntn><PgNb>${page}</PgNb><LastPgInd>${isLast}</LastPgInd></${tag}Pgntn>

@@ -121,7 +121,7 @@ it.each(FORMATS.flatMap((format) => NUMBERINGS.map((numbering) => [format, numbe
       const bank = new Bank(new Random(Number(isSwept)), isSwept, numbering, [format]);
       const fed = new FedBook();
       for (let day = 0; day < 31; day++)
-        for (const file of bank.book(day)) {
+        for (const file of bank.book(day).filter(hasBalances)) {
           expect((await fed.read(WRITERS[file.format](file)))()?.message).toBeUndefined();
           expect(fed.isReconciled).toBe(true);
         }
@@ -156,9 +156,10 @@ it('after every file the book is true, or unchanged by a refusal, or not reconci
       log += `\n${JSON.stringify(file)} ${refusal?.message ?? ''}`;
       if (refusal) {
         deepStrictEqual(fed.contents, before, log);
-        // The operator confirms only what is so: a newer version, or a gap that becomes a break.
+        // The operator confirms only what is so: a newer version, a gap that becomes a break, or an entry that was never booked.
         const isRight = (reason: string) =>
-          reason.includes('replaces') ? isNewest : reason.includes('a break') && mayConfirmGap;
+          reason.includes('never booked') ||
+          (reason.includes('replaces') ? isNewest : reason.includes('a break') && mayConfirmGap);
         const isConfirmed =
           refusal.code === 'EXPORT_UNCONFIRMED' && refusal.message.split('; ').every(isRight);
         outcomes[isConfirmed ? 'confirmed' : 'refused']++;

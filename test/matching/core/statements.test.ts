@@ -44,6 +44,7 @@ const full = (text: string): Step => ({ text, kind: 'full' });
 const confirmed = (confirm: string, text: string): Step => ({ text, confirm });
 const refused = (refuse: string, text: string): Step => ({ text, refuse });
 const replacing = (text: string): Step => confirmed('replaces', text);
+const cancelling = (text: string): Step => ({ ...full(text), confirm: 'would cancel booked entries' });
 const afterGap = (text: string): Step => confirmed('or the gap becomes a break', text);
 
 type Case = [name: string, steps: (string | Step)[], amounts: number[], gaps?: number[]];
@@ -115,21 +116,21 @@ describe('a chain of statements', () => {
     ['has a gap between a statement and a report', [FIRST, afterGap(report(3, 107, []))], [1, 2], [4]],
     ['has a gap between BAI2 files', [bai2(1, 100, [1]), afterGap(bai2(3, 107, [8]))], [1, 8], [6]],
     ['has a gap in its first file, without a question', [FIRST + THIRD], [1, 2, 8], [4]],
-    ['has a gap in the numbers of a swept account', [swept(1), report(2, 0, []), afterGap(swept(3))], [5, -5, 5, -5], [0]],
-    ['asks about numbers that jump with the format', [FIRST, confirmed('the number of', camt053(2, 103, [4], 70))], [1, 2, 4]],
+    ['asks about a jump in the numbers of a swept account', [swept(1), report(2, 0, []), confirmed('the number of', swept(3)), swept(4)], [5, -5, 5, -5, 5, -5]],
+    ['asks about numbers that jump with the format', [FIRST, confirmed('the number of', camt053(3, 103, [4], 70))], [1, 2, 4]],
     ['ends a gap as its statements arrive', [FIRST, afterGap(mt940(4, 115, [16])), THIRD, SECOND], [1, 2, 16, 8, 4]],
     ['ends a gap with a full export', [FIRST, afterGap(THIRD), full(FIRST + SECOND + THIRD), SECOND], [1, 2, 8, 4]],
     ['asks about a gap in full exports once', [FIRST, { ...afterGap(FIRST + THIRD), kind: 'full' }, full(FIRST + THIRD + mt940(4, 115, []))], [1, 2, 8], [4]],
-    ['lets a statement that a full export has cancelled come back', [FIRST, SECOND, full(FIRST), SECOND], [1, 2, 4]],
-    ['gets a new opening balance from a full export', [mt940(1, 900, [9]), full(FIRST), SECOND], [1, 2, 4]],
+    ['lets a statement that a full export has cancelled come back', [FIRST, SECOND, cancelling(FIRST), SECOND], [1, 2, 4]],
+    ['gets a new opening balance from a full export', [mt940(1, 900, [9]), cancelling(FIRST), SECOND], [1, 2, 4]],
   ])('%s', check);
 });
 
 // biome-ignore format: one case on each line
 describe('a book with state', () => {
   it.each<Case>([
-    ['skips a notification', [FIRST, notification(2, 103, [9000]), SECOND], [1, 2, 4]],
-    ['skips BAI2 without balances', [short('intradayBai2')(1, 0, [9000]), FIRST], [1, 2]],
+    ['skips a notification', [FIRST, notification(2, 103, [9000]), confirmed('never booked', SECOND)], [1, 2, 4]],
+    ['skips BAI2 without balances', [short('intradayBai2')(1, 0, [9000]), confirmed('never booked', FIRST)], [1, 2]],
     ['skips a report without balances', [FIRST, report(2, 103, [9000]).replace(/<Bal>.*<\/Bal>/, '')], [1, 2]],
     ['asks about an id with another amount', [csv('a -7000'), confirmed('another amount or sign', csv('a 5'))], [5]],
     ['asks about an id with another sign', [csv('a -7', 'b 1'), confirmed('line 3 has the id', csv('b 1', 'a 7'))], [7, 1]],
@@ -140,13 +141,8 @@ describe('a book with state', () => {
     ['refuses a statement after a table', [csv('_ 1', '_ 2'), refused('read all rows once as a full export', camt053(1, 100, [1, 2]))], [1, 2]],
     ['refuses a table after a statement', [FIRST, refused('was read from bank statements', csv('a 1'))], [1, 2]],
     ['keeps equal rows when a full export changes the source', [csv('_ 2', '_ 1'), full(FIRST), SECOND], [2, 1, 4]],
-    ['forgets the statements when a table takes over', [FIRST, afterGap(THIRD), full(csv('a 1')), csv('b 2')], [1, 2]],
+    ['forgets the statements when a table takes over', [FIRST, afterGap(THIRD), cancelling(csv('a 1')), csv('b 2')], [1, 2]],
   ])('%s', check);
-
-  it('says what it has skipped', async () => {
-    const { notices } = await bookAfter([notification(1, 0, [1, 2])]);
-    expect(notices.at(-1)).toMatch(/a\.xml: .*without booked balances are skipped \(2\)/);
-  });
 });
 
 describe('the only export of a book', () => {

@@ -2,12 +2,10 @@
 
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { rowText } from '../rows.js';
+import type { Account } from '../types.js';
 import { chainsOf, gapsOf } from './statements.js';
 import type { BookStore, Table } from './store.js';
 import type { BookBalance, BookExport } from './types.js';
-
-/** An account as a book knows it: a part is null if the rules have no field for it. */
-export type Account = Pick<BookBalance, 'account' | 'currency'>;
 
 /** The source of one account's rows in an export. */
 export interface AccountSource {

@@ -158,7 +158,9 @@ export class ChainChanges {
     // A bank takes no entry back by leaving it out: the next month's opening balance still includes it.
     for (const link of this.source.kind === 'full' ? [...chainsOf(this.store).values()].flat() : [])
       if (link.key && this.#storedEntries.get(link.key)!.some((id) => !this.rows.get(id)))
-        this.doubts.push(`as a full export, it would cancel booked entries of ${nameOf(link)}`);
+        this.doubts.push(
+          `read as full and not as additions, it would cancel booked entries of ${nameOf(link)}`,
+        );
   }
 
   commit(): void {

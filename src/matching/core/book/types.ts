@@ -2,7 +2,15 @@
 
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import type { BankStatementHead, ClosingBalance } from '../../../data/matching-rules/statements.js';
-import type { BookRow, IndexedProposal, ManualMatch, MatchKind, MatchName, SharedRow } from '../types.js';
+import type {
+  Account,
+  BookRow,
+  IndexedProposal,
+  ManualMatch,
+  MatchKind,
+  MatchName,
+  SharedRow,
+} from '../types.js';
 
 /** The reasons why a book does not take in an export. It is then unchanged. */
 export type BookError =
@@ -65,7 +73,7 @@ export interface RowChange {
 }
 
 /** A place in an account's chain where statements are missing. It is a break until they arrive, or a full export has none. */
-export interface StatementGap extends Pick<BookBalance, 'account' | 'currency'> {
+export interface StatementGap extends Account {
   /** The closing day of the statement after the gap. */
   readonly day: bigint;
   /** The total of the missing entries. */
@@ -166,10 +174,8 @@ export interface ItemBreak extends RowsOfPair {
 export interface Proposal extends RowsOfPair, Pick<IndexedProposal, 'pass' | 'reason' | 'differences'> {}
 
 /** The parts of a book for one counterparty, account and currency, in the bank's own signs. */
-export interface BookBalance {
+export interface BookBalance extends Account {
   readonly counterparty: string;
-  readonly account: string | null;
-  readonly currency: string | null;
   /** The sum of the next four. */
   readonly book: bigint;
   readonly matched: bigint;

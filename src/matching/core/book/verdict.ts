@@ -6,8 +6,9 @@
 import { abs } from '../../../data/schema/integer.js';
 import { addReconciled, counterpartySign } from '../balance-proof.js';
 import { append, rowText } from '../rows.js';
+import type { Account } from '../types.js';
 import type { Book } from './book.js';
-import type { Account, BalanceCheck } from './checks.js';
+import type { BalanceCheck } from './checks.js';
 import { notifiedOf } from './import.js';
 import type { Item } from './types.js';
 
