@@ -27,7 +27,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/reconcile.js'),
   },
   match: {
-    summary: 'Match the records that parties have with each other.',
+    summary: 'Match the records between parties (experimental).',
     load: () => import('../matching/cli/match.js'),
   },
   check: {

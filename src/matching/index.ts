@@ -1,5 +1,6 @@
 /**
- * Bilateral matching: two parties find which of their rows correspond, and no third party sees a row.
+ * Bilateral matching: two parties find which of their rows correspond, and no third party sees a row. All of it is
+ * experimental.
  *
  * @module concordat/matching
  * @categoryDescription Matching rows

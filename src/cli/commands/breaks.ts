@@ -100,32 +100,32 @@ export function define(command: Command): void {
   asPerson(['reopen', ...BREAK_IDS], reopen, 'Reject a proposal, or undo a resolution.');
   const withEffect: typeof plain = (...args) =>
     asPerson(...args).requiredOption('--reason <code>', 'a reason code of the schema');
-  withEffect(['match', ...BREAK_IDS], match, 'Matching: propose one manual match of these breaks.');
-  withEffect(['confirm', ...BREAK_IDS], proposing('match'), 'Matching: propose to confirm proposed matches.');
+  withEffect(['match', ...BREAK_IDS], match, 'Matching (experimental): propose one manual match of these breaks.');
+  withEffect(['confirm', ...BREAK_IDS], proposing('match'), 'Matching (experimental): propose to confirm proposed matches.');
   withEffect(
     ['reject', ...BREAK_IDS],
     proposing('rejection'),
-    'Matching: propose to reject proposed matches.',
+    'Matching (experimental): propose to reject proposed matches.',
   );
   withEffect(
     ['write-off', ...BREAK_IDS],
     proposing('write-off'),
-    'Matching: propose to write off this bank’s rows.',
+    'Matching (experimental): propose to write off this bank’s rows.',
   );
   onLedger(
     ['matches', '[text]', 'a part of a reference, an amount or any other value that is not sensitive'],
     matches,
-    'Matching: find matches, offsets and write-offs.',
+    'Matching (experimental): find matches, offsets and write-offs.',
   );
   withEffect(
     ['unmatch', '<id...>', 'ids from `concordat breaks matches`, or of requested withdrawals'],
     proposing('withdrawal'),
-    'Matching: propose to undo any of those.',
+    'Matching (experimental): propose to undo any of those.',
   );
   withEffect(
     ['restart', '<bank...>', 'the names of counterparties'],
     restart,
-    'Matching: propose to dissolve all matches with a bank.',
+    'Matching (experimental): propose to dissolve all matches with a bank.',
   );
   filtered(
     ['export', '<file>', 'the file to write; its extension selects the format'],

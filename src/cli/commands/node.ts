@@ -30,7 +30,7 @@ const HELP = `
 Without a subcommand it runs the node: concordat node --config node.json
 Start with docs/tutorials/four-nodes.md; docs/reference/configuration.md lists
 every setting. With matching rules, a node runs periods in place of epochs:
-see docs/guides/run-matching.md.`;
+that is experimental, see docs/guides/run-matching.md.`;
 
 /** `concordat node`: sets up, checks and runs one bank as a service. */
 export function define(command: Command): void {

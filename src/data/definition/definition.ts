@@ -83,7 +83,10 @@ interface TableDefinition<Key extends string> {
 
 /** The members of a schema for rows that concern two parties each. */
 interface BilateralDefinition {
-  /** The rules by which the two parties' rows are matched. */
+  /**
+   * The rules by which the two parties' rows are matched.
+   * @experimental
+   */
   readonly matching: MatchingDefinition;
 }
 

@@ -15,7 +15,7 @@ export const CALENDAR_NAMES = ['TARGET', 'FederalReserve'] as const satisfies re
  * The name of a built-in calendar of business days, which covers the years 2002 to 2060.
  *
  * @category Matching rules
- * @stable
+ * @experimental
  */
 export type CalendarName = 'TARGET' | 'FederalReserve';
 

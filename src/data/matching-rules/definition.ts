@@ -9,7 +9,7 @@ import { CALENDAR_NAMES, type CalendarName } from './calendars.js';
  * If `absolute` and `relative` are both given, either suffices.
  *
  * @category Matching rules
- * @stable
+ * @experimental
  */
 export interface ToleranceDefinition {
   /** The largest difference, as decimal text. */
@@ -34,7 +34,7 @@ export interface ToleranceDefinition {
  * One pass of the matcher. It has either `key` or `equal`.
  *
  * @category Matching rules
- * @stable
+ * @experimental
  */
 export interface PassDefinition {
   /** The name of the pass in reports. The default is `pass N`. */
@@ -62,7 +62,7 @@ export interface PassDefinition {
  * The rules by which two parties match their rows. Each string that is not a value names a field.
  *
  * @category Matching rules
- * @stable
+ * @experimental
  */
 export interface MatchingDefinition {
   /** The field that names the other party. Two parties do not need it. */

@@ -152,7 +152,7 @@ export const READY_RULES: readonly string[] = [...RULES.keys()];
  * settlement instructions in euros with the tolerances of CSDR. `derivatives` pairs trades by UTI, as under EMIR.
  * @throws `SCHEMA_INVALID` for another name
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export function readyRules(name: string): Record<string, unknown> {
   const rules = RULES.get(name) ?? schemaError('name', `is none of ${READY_RULES.join(', ')}`);

@@ -30,7 +30,7 @@ interface Flags extends JsonFlag {
 export const MATCH_RECEIPTS = {
   option: new Option(
     '--match <number>',
-    'instead of a key: the number of a match in the first column of matched.csv',
+    'instead of a key: the number of a match in the first column of matched.csv (experimental)',
   )
     .argParser(wholeNumber(1))
     .conflicts(['key', 'absent', 'node', 'oprfFrom', 'signers']),

@@ -81,7 +81,7 @@ export interface ReceiptSource {
  * A receipt for one match as JSON, as `concordat receipt --match` writes it. `canonical` is the proof, and
  * every other member is a summary for people. A document whose summary disagrees with its bytes is refused.
  * @category Verifying
- * @stable
+ * @experimental
  */
 export interface MatchReceiptDocument extends Pick<PairResultDocument, 'day' | 'days'> {
   /** The kind of document. */
@@ -109,7 +109,7 @@ export interface MatchReceiptDocument extends Pick<PairResultDocument, 'day' | '
 /**
  * The facts that a valid receipt for a match establishes.
  * @category Verifying
- * @stable
+ * @experimental
  */
 export interface VerifiedMatchReceipt
   extends Pick<MatchReceiptDocument, 'consortiumId' | 'period' | 'day' | 'days' | 'kind'>,
@@ -236,7 +236,7 @@ export function checkMatchReceipt(
  * @throws a `ConcordatError` with a code: those of {@link verifyPairResult}, `VALUE_INVALID` for a malformed row, and
  * `RECEIPT_MATCH_NOT_IN_RESULT` for an invalid proof
  * @category Verifying
- * @stable
+ * @experimental
  */
 export async function verifyMatchReceipt(
   manifest: unknown,

@@ -53,7 +53,7 @@ export interface ReconciledTotal extends Account {
  * - `grouped`: at least one party has several rows, and the amounts add up.
  * - `manual`: both parties have approved the match.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export type MatchKind = 'exact' | 'within-tolerance' | 'with-differences' | 'grouped' | 'manual';
 

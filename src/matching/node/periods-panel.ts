@@ -122,7 +122,7 @@ function periodsContent(
   const heads = ['Reading', 'Verdict', 'Written', ['Reconciled'], ['Open'], 'Not confirmed', 'Show'] as const;
   const past = rows.length > 0 ? table('Our rows in each reading', heads, rows) : remark('No results yet.');
   return {
-    kind: 'bilateral matching',
+    kind: 'bilateral matching (experimental)',
     sections: [
       { id: 'now', title: 'Now', content: currentPeriodSection(status) },
       { id: 'pairs', title: 'Pairs', content: pairsTable(status.periods?.pairs ?? []) },

@@ -100,7 +100,7 @@ function overview(findings: PartyFindings): Html {
   if (why.length < reasons.length) why.push(`and ${counted(reasons.length - why.length, 'more reason')}`);
   return html`${why.length > 0 ? bulletList(why) : html`<p>No breaks.</p>`}
 <p class="soft">The rows of ${book.bank} against those of ${others.length === 1 ? others[0]! : `${others.length} other members`}. Their rows are shown as ${book.bank} would book them.</p>
-<p class="soft">${period === null ? UNSIGNED_NOTE : `Reading ${period}. The files pair-….json are its co-signed results.`}</p>${tileList(tiles)}`;
+<p class="soft">Matching is experimental. ${period === null ? UNSIGNED_NOTE : `Reading ${period}. The files pair-….json are its co-signed results.`}</p>${tileList(tiles)}`;
 }
 
 /** Returns whether a value needs no mention: it is empty, the counterparty, or of the party's only account. */

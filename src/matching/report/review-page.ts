@@ -98,7 +98,7 @@ export function reviewShell(): { body: string; policy: string } {
 </head>
 <body>
 <header>
-<div class="bar"><h1>Review</h1><select id="party" aria-label="Party"></select>
+<div class="bar"><h1>Review (experimental)</h1><select id="party" aria-label="Party"></select>
 <input id="search" type="search" aria-label="Search" placeholder="Search">${button('finish', '', 'Finish', 'f')}</div>
 <div class="bar"><label>Your name <input id="by" required maxlength="64" autofocus></label>
 <label>Reason <select id="reason" required><option value="">Choose one</option></select></label></div>

@@ -20,7 +20,7 @@ import type { Item } from './types.js';
  * - `not-checked`: nothing is known to be wrong, but some rows were not compared, or may be missing unnoticed.
  * - `reconciled`: every row is matched, offset or written off, and every account is known to be complete.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export type MatchVerdict = 'does-not-balance' | 'has-breaks' | 'not-checked' | 'reconciled';
 

@@ -19,7 +19,7 @@ import { findOffsets, repeatedReferences } from './preparation.js';
 /**
  * Rows of the two parties.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export interface OursAndTheirs<R> {
   /** Our rows, as we have booked them. */
@@ -31,7 +31,7 @@ export interface OursAndTheirs<R> {
 /**
  * Rows that belong together. Each party has at least one.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export interface Match<R> extends OursAndTheirs<R> {
   /** The way in which the rows were paired. */
@@ -45,7 +45,7 @@ export interface Match<R> extends OursAndTheirs<R> {
 /**
  * Open rows that may belong together, for a person to confirm.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export interface MatchProposal<R> extends OursAndTheirs<R> {
   /**
@@ -61,7 +61,7 @@ export interface MatchProposal<R> extends OursAndTheirs<R> {
 /**
  * The result of {@link match}. Every row is in exactly one of `matches`, `offsets`, `ambiguous` and `unpaired`.
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export interface MatchResult<R> {
   /** The paired rows: the exact matches, and then those of each pass. */
@@ -84,7 +84,7 @@ export interface MatchResult<R> {
  * The options of {@link match}.
  *
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export interface MatchOptions<S extends Schema = Schema> {
   /** A schema with `matching`. */
@@ -123,7 +123,7 @@ export interface MatchOptions<S extends Schema = Schema> {
  * console.log(matches[0]?.kind); // within-tolerance
  * ```
  * @category Matching rows
- * @stable
+ * @experimental
  */
 export function match<S extends Schema>(options: MatchOptions<S>): MatchResult<RowInput<S>> {
   const schema = options?.rules;

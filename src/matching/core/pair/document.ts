@@ -57,7 +57,7 @@ function refuse(code: PairResultError['code']): never {
  * A pair's co-signed result as JSON. `canonical` is the proof, and every other member is a summary for people. A
  * document whose summary disagrees with its bytes is refused.
  * @category Verifying
- * @stable
+ * @experimental
  */
 export interface PairResultDocument {
   /** The kind of document. */
@@ -189,7 +189,7 @@ export function checkSigners(
 /**
  * The facts that a valid result of a pair establishes.
  * @category Verifying
- * @stable
+ * @experimental
  */
 export interface VerifiedPairResult extends Omit<PairResultDocument, 'format' | 'version' | 'canonical'> {
   /** Whether one process made all keys, as in a test. Such a result proves nothing to others. */
@@ -234,7 +234,7 @@ export function checkPairResult(
  * `BLS_…` for an invalid manifest, and `RESULT_WRONG_CONSORTIUM`, `RESULT_UNSIGNED` or `RESULT_BALANCE_INVALID`.
  * Only `VERSION_UNSUPPORTED` is no verdict: this release cannot check that version, so treat the document as unverified.
  * @category Verifying
- * @stable
+ * @experimental
  */
 export async function verifyPairResult(
   manifest: unknown,
