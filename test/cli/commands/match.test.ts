@@ -286,7 +286,9 @@ describe('runs with --state', () => {
         '\n1,missing-statement,0,,b,393.00,,,X,EUR,2025-09-02,393.00,',
       );
       expect(folder.text('out/b/report.html')).toContain('1 missing-statement');
-      expect((await read(statement(1, 100, 1, 2, 4), '--export', 'b=full')).code).toBe(0);
+      const full = [statement(1, 100, 1, 2, 4), '--export', 'b=full'] as const;
+      const [repair] = /[\da-f]{32}/.exec(refusal(await read(...full), 2))!;
+      expect((await read(...full, '--confirm', repair)).code).toBe(0);
       expect(folder.text('out/b/amended.csv')).toContain('\n1,cancelled,a,9.00,');
       expect((await read(statement(2, 107, 9))).code).toBe(0);
       expect(folder.text('out/b/breaks.csv')).not.toContain('missing');

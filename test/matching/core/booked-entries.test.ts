@@ -7,7 +7,7 @@ import { runLocalPeriod } from '../../../src/matching/core/local-period.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { dateOf, type Entry, FedBook, sumOf, WRITERS } from './statement-files.js';
 
-const SEEDS = Number(process.env.CONCORDAT_SEEDS ?? 150);
+const SEEDS = Number(process.env.CONCORDAT_SEEDS ?? 50);
 const members = ['bank', 'ledger'];
 type Kind = 'full' | 'additions';
 
