@@ -100,8 +100,16 @@ export function define(command: Command): void {
   asPerson(['reopen', ...BREAK_IDS], reopen, 'Reject a proposal, or undo a resolution.');
   const withEffect: typeof plain = (...args) =>
     asPerson(...args).requiredOption('--reason <code>', 'a reason code of the schema');
-  withEffect(['match', ...BREAK_IDS], match, 'Matching (experimental): propose one manual match of these breaks.');
-  withEffect(['confirm', ...BREAK_IDS], proposing('match'), 'Matching (experimental): propose to confirm proposed matches.');
+  withEffect(
+    ['match', ...BREAK_IDS],
+    match,
+    'Matching (experimental): propose one manual match of these breaks.',
+  );
+  withEffect(
+    ['confirm', ...BREAK_IDS],
+    proposing('match'),
+    'Matching (experimental): propose to confirm proposed matches.',
+  );
   withEffect(
     ['reject', ...BREAK_IDS],
     proposing('rejection'),
