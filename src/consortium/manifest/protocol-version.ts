@@ -20,7 +20,7 @@ export interface ProtocolRules {
   readonly hasCompactStatus: boolean;
   /** Whether a dealer opens its own payload after the decision, so that its slices are released only on request. */
   readonly dealersReveal: boolean;
-  /** Whether `median` and `trimmed-mean` fall back to an exact majority if they have fewer than 2f + 1 numbers. */
+  /** Whether the median and the trimmed mean fall back to an exact majority if they have fewer than 2f + 1 numbers. */
   readonly hasMajorityFallback: boolean;
   /** Whether a manifest may come into force by a recovery. The manifest that it replaces may have any version. */
   readonly hasRecovery: boolean;

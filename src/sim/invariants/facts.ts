@@ -24,7 +24,7 @@ export interface CheckerFacts {
   readonly schema: Schema;
   /** The disclosure rate limit: the most records that one bank can be made to disclose in an epoch. */
   readonly rateLimit: number;
-  /** Whether an honest majority must also get a decision under `median` and `trimmed-mean`. */
+  /** Whether an honest majority must also get a decision under the median and the trimmed mean. */
   readonly hasMajorityFallback?: boolean;
   /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;

@@ -70,6 +70,18 @@ describe('a disputed key', () => {
     expect(decided(field, value)).toEqual([]);
   });
 
+  it.each([false, true])(
+    'must have a median that an honest majority holds (fallback: %s)',
+    (hasMajorityFallback) => {
+      const datasets = DATASETS.map((own, bank) =>
+        bank < 3 ? dataset(COMMON, entry(bank, 2n).values.with(2, 104n) as unknown as Row) : own,
+      );
+      const rows = () => [UNANIMOUS, { ...DECIDED, values: DECIDED.values.with(2, undefined) }];
+      const violations = judge({ datasets, rows, facts: { hasMajorityFallback } });
+      expect(violations.some((each) => each.includes('left field amount'))).toBe(hasMajorityFallback);
+    },
+  );
+
   it('may be decided as a Byzantine bank says who is trusted', () => {
     const datasets = [...DATASETS.slice(0, 1), dataset(COMMON), ...DATASETS.slice(2)];
     const rows = () => [
