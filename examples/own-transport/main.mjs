@@ -1,94 +1,65 @@
-// Runs four banks on a custom transport. Each bank is a thread, and each pair of banks shares only a message
-// channel. A real consortium would exchange the setup messages between machines and use TLS for the links.
-// Run after `npm run build`.
+// Runs four banks over byte streams of your own, such as a proxy, a tunnel or a relay. Here the streams are pipes in
+// memory. `secureTransport` runs TLS over them, and the banks are ordinary nodes, with every profile and feature.
+// Run after `npm run build`. Before Node 22.13, first install `@photostructure/sqlite`.
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MessageChannel, Worker } from 'node:worker_threads';
-import { defineSchema, verifySeal } from 'concordat';
-import { keys } from 'concordat/crypto';
-import { ManifestSetup, manifestDocument } from 'concordat/protocol';
+import { duplexPair } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { openBank, secureTransport } from 'concordat/node';
+import { verifySeal } from 'concordat/verify';
 
-const schema = defineSchema({
-  name: 'loans',
-  version: 1,
-  absence: 'abstain',
-  key: ['loan'],
-  fields: {
-    loan: { type: 'integer' },
-    borrower: { type: 'string', normalise: ['trim'] },
-    principal: { type: 'decimal', scale: 2 },
-  },
-});
-const mnemonics = ['east', 'north', 'south', 'west'].map((id) => ({
-  id,
-  words: keys.generateMnemonic(),
-}));
-const manifest = await setUpConsortium();
-
-/** Runs the three rounds of setup, in each of which every bank sends one JSON document to all. */
-async function setUpConsortium() {
-  // On a busy machine, threads start seconds apart, and a late bank would be left out. A large Δ costs
-  // nothing here, since banks stop waiting as soon as they have heard from everyone.
-  const parameters = { delta: 30_000 };
-  const terms = { name: 'Four', banks: mnemonics.map(({ id }) => id), profile: 'shared', schema, parameters };
-  const setups = await Promise.all(
-    mnemonics.map(({ id, words }) =>
-      ManifestSetup.start({ ...terms, bank: id, secrets: keys.deriveSecrets(words) }),
-    ),
-  );
-  const published = setups.map((setup) => setup.keys);
-  const reveals = setups.map((setup) => setup.reveal(published));
-  const signatures = setups.map((setup) => setup.sign(reveals));
-  return setups[0].finish(signatures);
-}
-
-const loans = [
-  { loan: 1, borrower: 'Ada', principal: '1200.00' },
-  { loan: 2, borrower: 'Grace', principal: '88.50' },
-];
-const loansWithError = [loans[0], { ...loans[1], principal: '8850.00' }];
-
+const names = ['east', 'north', 'south', 'west'];
+const password = 'only for this trial';
+// A real bank needs a durable local disk for its folder, because it logs each vote before it sends it. A temporary
+// folder is good only for a trial.
 const folder = mkdtempSync(join(tmpdir(), 'concordat-own-transport-'));
-const links = mnemonics.map(() => new Map());
-for (let a = 0; a < links.length; a++)
-  for (let b = 0; b < a; b++) {
-    const { port1, port2 } = new MessageChannel();
-    links[a].set(b, port1);
-    links[b].set(a, port2);
-  }
 
-const document = manifestDocument(manifest);
-const sealed = [];
-const workers = mnemonics.map(({ id, words }, index) => {
-  const worker = new Worker(new URL('bank.mjs', import.meta.url), {
-    workerData: {
-      index,
-      mnemonic: words,
-      document,
-      rows: id === 'west' ? loansWithError : loans,
-      links: links[index],
-      logFile: join(folder, `${id}.log`),
-    },
-    transferList: [...links[index].values()],
-  });
-  worker.on('message', (message) => {
-    if (!message.seal) return console.log(`evidence: ${message.evidence}`);
-    sealed.push(message);
-    if (sealed.length === mnemonics.length) void finish();
-  });
-  return worker;
-});
-
-async function finish() {
-  for (const worker of workers) worker.postMessage('stop');
-  const roots = new Set();
-  for (const { bank, seal } of sealed.sort((a, b) => (a.bank < b.bank ? -1 : 1))) {
-    const { resultRoot, signers } = await verifySeal(document, seal);
-    roots.add(resultRoot);
-    console.log(`${bank} sealed; ${signers.length} executors signed`);
-  }
-  console.log(`${roots.size} result among ${sealed.length} banks`);
-  for (const row of sealed[0].rows) console.log(Object.values(row).join('  '));
-  rmSync(folder, { recursive: true });
+/** Runs `concordat node init`, as each bank's operator does once. It waits for the other banks. */
+function setUp(name) {
+  const command = fileURLToPath(new URL('cli/main.js', import.meta.resolve('concordat')));
+  const terms = fileURLToPath(new URL('consortium.json', import.meta.url));
+  const options = { cwd: folder, env: { ...process.env, CONCORDAT_PASSWORD: password } };
+  return promisify(execFile)(process.execPath, [command, 'node', 'init', terms, '--bank', name], options);
 }
+
+/** Opens a stream to a bank, which accepts the other end. Replace this function by your own network. */
+function connect(peer) {
+  const [near, far] = duplexPair();
+  // Like a socket, a stream must close when its other end does.
+  near.once('close', () => far.destroy());
+  far.once('close', () => near.destroy());
+  transports.get(peer).accept(far);
+  return near;
+}
+const transports = new Map(names.map((name) => [name, secureTransport({ connect })]));
+
+const open = (name) =>
+  openBank({
+    config: join(folder, name, 'node.json'),
+    password,
+    transport: transports.get(name),
+    records: () => [
+      { loan: 1, borrower: 'Ada', principal: '1200.00' },
+      { loan: 2, borrower: 'Grace', principal: name === 'west' ? '8850.00' : '88.50' },
+    ],
+    onError: console.error,
+  });
+
+await Promise.all(names.map(setUp));
+const banks = await Promise.all(names.map(open));
+await Promise.all(banks.map((bank) => bank.requestEpoch()));
+const results = await Promise.all(banks.map(async (bank) => (await bank.results().next()).value));
+
+const roots = new Set();
+for (const { manifest, seal } of results) roots.add((await verifySeal(manifest, seal)).resultRoot);
+console.log(`profile: ${results[0].manifest.profile}`);
+console.log(`${roots.size} result among ${results.length} banks`);
+const lines = [];
+for await (const row of results[0].rows) lines.push(Object.values(row).join('  '));
+console.log(lines.sort().join('\n'));
+
+await Promise.all(banks.map((bank) => bank.close()));
+rmSync(folder, { recursive: true });

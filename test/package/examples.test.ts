@@ -119,8 +119,14 @@ describe('the examples', () => {
     ]);
   });
 
-  it('own transport: four threads with a link each to the others seal one result that verifies', async () => {
-    const printed = await ran('examples/own-transport/main.mjs');
+  it('own transport: four nodes seal one private result over streams in memory', async () => {
+    expect(await ran('examples/own-transport/main.mjs')).toBe(
+      'profile: private\n1 result among 4 banks\n1  Ada  1200.00\n2  Grace  88.50\n',
+    );
+  });
+
+  it('own host: four threads with a link each to the others seal one result that verifies', async () => {
+    const printed = await ran('examples/own-host/main.mjs');
     const sealed = ['east', 'north', 'south', 'west'].map((bank) => `${bank} sealed; 3 executors signed\n`);
     expect(printed).toBe(`${sealed.join('')}1 result among 4 banks\n1  Ada  1200.00\n2  Grace  88.50\n`);
   });
