@@ -218,7 +218,9 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
  *   reconcileFunction: {
  *     name: 'prudent',
  *     version: 1,
- *     run: perKey(({ sorted }, { faults }) => ({ price: sorted.price[faults] })),
+ *     run: perKey(({ sorted }, { faults }) =>
+ *       sorted.price.length > 2 * faults ? { price: sorted.price[faults] } : undefined,
+ *     ),
  *   },
  * });
  * console.log(rows); // [ { id: 1n, price: 97n } ]
@@ -266,7 +268,7 @@ export function perKey<S extends Schema = Schema>(
  *   reconcileFunction: {
  *     name: 'prudent',
  *     version: 1,
- *     run: perField('price', (prices, { faults }) => prices[faults]),
+ *     run: perField('price', (prices, { faults }) => (prices.length > 2 * faults ? prices[faults] : undefined)),
  *   },
  * });
  * console.log(rows); // [ { id: 1n, price: 97n } ]

@@ -13,7 +13,7 @@ import type { Schema } from '../schema/schema-types.js';
  * Each of the 3f + 1 banks that sign results calls it at most once in an epoch, after the seal, and only if a key is
  * disputed. Its output becomes part of the result once 2f + 1 of them have signed it. Otherwise the disputed keys stay
  * unresolved, and the next epoch tries again. It may be slow and may read other systems, but it must give equal outputs
- * for equal inputs.
+ * for equal inputs. A dry run calls it once for all banks, and so cannot check that; `createTestConsortium` calls it at each.
  *
  * Nothing constrains the values that it chooses. The function itself must make sure that f Byzantine banks cannot sway it.
  *

@@ -1,0 +1,148 @@
+// Finds every reconcile function in the documents, docstrings and examples, and attacks it with a Byzantine bank.
+
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { transformSync } from 'esbuild';
+import { expect, it } from 'vitest';
+import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
+import { reconcileOutcome } from '../../src/data/outcome/outcome.js';
+import { callOf, resolveOutcome } from '../../src/data/outcome/resolution.js';
+import type { Value } from '../../src/data/schema/value.js';
+import * as concordat from '../../src/index.js';
+import { ROOT } from '../cli/built.js';
+import { requestOf } from '../data/outcome/reconcile-fixture.js';
+import { blocksOf, docstringExamples, markdownFiles, textOf } from './documents.js';
+
+type Table = readonly (readonly Value[])[];
+interface Example {
+  readonly schema: concordat.Schema;
+  readonly datasets: Readonly<Record<string, never[]>>;
+  readonly reconcileFunction: concordat.ReconcileFunction;
+}
+
+/** Matches a member `run`: a property, a shorthand or a method. */
+const RUN = /[{,]\s*(?:\/\/.*\s*)*(?:async\s+)?\*?run\s*[:(,}]/g;
+const hasFunction = (code: string): boolean =>
+  /\b(perKey|perField|[rR]econcileFunction)\b(?!")/.test(code) ||
+  (/\bversion\b/.test(code) && code.search(RUN) >= 0);
+
+const found = [
+  ...markdownFiles().flatMap((file) =>
+    blocksOf(textOf(file)).map(({ code, line }) => ({ place: `${file}:${line}`, code })),
+  ),
+  ...docstringExamples(),
+  ...readdirSync(join(ROOT, 'examples'), { recursive: true })
+    .map((name) => `examples/${name}`)
+    .filter((file) => /\.[cm]?[jt]s$/.test(file))
+    .map((place) => ({ place, code: textOf(place) })),
+].filter(({ code }) => hasFunction(code));
+
+/** Runs a program up to its call of `reconcile`, and returns the options. A program of another form fails the test. */
+function exampleOf(code: string): Promise<Example> {
+  expect(code.match(RUN), 'an example has one function').toHaveLength(1);
+  const module = transformSync(code, { loader: 'ts' }).code;
+  const body = module.replace(/import (\{[^}]*\}) from "concordat"/, 'const $1 = concordat');
+  const program = new Function('concordat', `return (async () => {${body}})()`);
+  return new Promise((resolve, reject) => {
+    const reconcile = (options: Example) => new Promise(() => resolve(options));
+    program({ ...concordat, reconcile }).then(() => reject(new Error('reconcile is not called')), reject);
+  });
+}
+
+const FAR = 10n ** 12n;
+
+/** Yields forgeries of a table: without a row, with extremes, with zeros, and with shifts that keep each column's sum. */
+function* forgeriesOf({ keyIndexes }: concordat.Schema, table: Table): Iterable<Table> {
+  const altered = (alter: (value: bigint, row: number) => bigint) =>
+    table.map((values, row) =>
+      values.map((value, f) =>
+        typeof value === 'bigint' && !keyIndexes.includes(f) ? alter(value, row) : value,
+      ),
+    );
+  for (const constant of [FAR, -FAR, 0n]) yield altered(() => constant);
+  for (const i of table.keys()) {
+    yield table.toSpliced(i, 1);
+    const next = (i + 1) % table.length;
+    yield altered((value, row) => value + (row === i ? FAR : 0n) - (row === next ? FAR : 0n));
+  }
+}
+
+/** Returns the rows after the function, if the versions that only `late` holds are not opened. */
+async function decide(
+  { schema, reconcileFunction }: Example,
+  tables: readonly Table[],
+  late: readonly number[],
+) {
+  const plain = requestOf(schema, 1, tables, {
+    opened: ({ column }, version) => column.some((own, bank) => own === version && !late.includes(bank)),
+  });
+  const request = { ...plain, hasFunction: true, hasMajorityFallback: true };
+  const computed = { request, outcome: reconcileOutcome(request) };
+  const call = callOf(0, computed);
+  if (call.keys.length === 0) return [];
+  const output = await reconcileFunction.run(
+    inputOf(call, computed.outcome.base, new AbortController().signal),
+  );
+  const { answer } = resultOf(schema, call, output);
+  if (typeof answer === 'string') throw new Error(`the output is ${answer}`);
+  return resolveOutcome(computed, answer).list.rows;
+}
+
+/** Rejects if a Byzantine bank in any position can move a value out of the honest range, or make the whole call fail. */
+async function attack(example: Example): Promise<void> {
+  const { schema, datasets } = example;
+  const tables: Table[] = Object.values(datasets).map((rows) =>
+    concordat.Dataset.fromObjects(schema, rows).entries.map(({ values }) => values),
+  );
+  const forgeries = tables.flatMap((table) => [...forgeriesOf(schema, table)]);
+  let decided = 0;
+  for (const byzantine of tables.keys()) {
+    const honest = [...tables.keys()].filter((bank) => bank !== byzantine);
+    const records = honest.flatMap((bank) => tables[bank]!);
+    for (const late of [[], honest.slice(1)])
+      for (const forgery of forgeries)
+        for (const { values } of await decide(example, tables.with(byzantine, forgery), late))
+          decided += expectHonest(schema, values, records);
+  }
+  expect(decided).toBeGreaterThan(0);
+}
+
+/** Checks each decided value of a row against the honest records, and returns the number of such values. */
+function expectHonest(
+  { keyIndexes }: concordat.Schema,
+  values: readonly (Value | undefined)[],
+  records: Table,
+): number {
+  const versions = records.filter((record) => keyIndexes.every((f) => record[f] === values[f]));
+  const decided = [...values.keys()].filter((f) => values[f] !== undefined && !keyIndexes.includes(f));
+  for (const f of decided)
+    if (!versions.some((own) => own[f]! <= values[f]!) || !versions.some((own) => own[f]! >= values[f]!))
+      throw new Error(`${values[f]} is outside the honest range`);
+  return decided.length;
+}
+
+it('finds functions in the documents, the docstrings and the examples', () => {
+  const folders = found.map(({ place }) => place.split(/[/\\]/)[0]);
+  expect(folders).toEqual(expect.arrayContaining(['docs', 'src', 'examples']));
+});
+
+it.each(found)('the function of $place withstands a Byzantine bank', async ({ code }) => {
+  await attack(await exampleOf(code));
+});
+
+it('catches a function that trusts a sum or too few values, or on which one record makes the whole call throw', async () => {
+  const books = await exampleOf(found.find(({ place }) => place.includes('evaluation.md'))!.code);
+  const using = (run: concordat.ReconcileFunction['run']) =>
+    attack({ ...books, reconcileFunction: { name: 'naive', version: 1, run } });
+  const trustsSum = using((input) => books.reconcileFunction.run({ ...input, disputes: [] }));
+  await expect(trustsSum).rejects.toThrow('outside the honest range');
+  const second = concordat.perField('amount', (amounts) => amounts[1]);
+  await expect(using(second)).rejects.toThrow('outside the honest range');
+
+  const divide = ({ sorted }: concordat.DisputedKey) =>
+    void sorted.amount!.map((amount) => 1n / (amount as bigint));
+  await expect(using(({ disputes }) => disputes.flatMap((each) => divide(each) ?? []))).rejects.toThrow(
+    'by zero',
+  );
+  await using(concordat.perKey(divide));
+});
