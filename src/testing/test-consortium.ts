@@ -1,14 +1,18 @@
 import { loadSuite } from '../consortium/manifest/load-suite.js';
-import { MAX_BANKS } from '../consortium/manifest/manifest.js';
+import type { Manifest } from '../consortium/manifest/manifest.js';
+import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
+import { DEFAULT_PROFILE } from '../consortium/manifest/profile.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
 import { Dataset } from '../data/records/dataset.js';
+import { NO_TABLE } from '../data/schema/schema.js';
 import type { Schema } from '../data/schema/schema-types.js';
 import { loadSqlite } from '../host/storage/sqlite.js';
 import type { BankHandle, CompleteEpoch } from '../node/bank/types.js';
 import { kindOf } from '../node/jobs/registry.js';
 import { epochFolder } from '../node/ledger/files.js';
+import { createConsortium } from '../protocol/local/consortium.js';
 import { termsOfFunction } from '../protocol/local/find-function.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
 import { Random } from '../protocol/local/random.js';
@@ -34,6 +38,7 @@ const POLL_MS = 50;
  * real cryptography, but it writes no file, opens no port and waits for no real timer. The same calls with the same seed
  * give the same seals, as long as the test waits for nothing else while the clock moves.
  *
+ * The profile, the order of the banks and their OPRF allowances are those that `concordat node init` would choose.
  * All keys follow from the seed, so the manifest is marked as a dry run. Computing takes no virtual time. There is no
  * operator's page, hardware token or proof.
  *
@@ -87,6 +92,7 @@ async function clusterOptionsOf(
     banks: true,
     schema: true,
     records: true,
+    rows: true,
     profile: true,
     parameters: true,
     reconcileFunction: true,
@@ -99,7 +105,7 @@ async function clusterOptionsOf(
   const {
     banks,
     schema,
-    profile = 'shared',
+    profile = kindOf(schema ?? NO_TABLE).defaultProfile ?? DEFAULT_PROFILE,
     parameters = {},
     reconcileFunction,
     machine,
@@ -122,18 +128,24 @@ async function clusterOptionsOf(
     stopMs: true,
     unmaskedBreaks: true,
   });
+  integerOption('rows', options.rows ?? 0, 0, Number.MAX_SAFE_INTEGER);
   integerOption('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   if (profile !== 'shared' && profile !== 'private') optionError('profile', 'is neither shared nor private');
   loadSqlite();
   return {
     banks,
+    deal(terms) {
+      const ids = terms.ids.toSorted();
+      const keys = ids.map((id) => terms.keys![terms.ids.indexOf(id)]!);
+      const oprf = profile === 'private' ? proposedLimits(options, ids, terms.before?.manifest) : undefined;
+      return createConsortium({ ...terms, ids, keys, oprf });
+    },
     terms: {
       schema,
       parameters: {
         ...parameters,
         ...(reconcileFunction && { reconcileFunction: termsOfFunction(reconcileFunction) }),
       },
-      oprf: profile === 'private' ? { allowances: Array(MAX_BANKS).fill(TEST_ALLOWANCE) } : undefined,
     },
     records: recordsOf(options),
     suite: memoisedSuite(await loadSuite({ profile })),
@@ -147,14 +159,24 @@ async function clusterOptionsOf(
   };
 }
 
-/** The daily OPRF allowance of every bank. The records are not known in advance, so it exceeds any table of a test. */
-const TEST_ALLOWANCE = 1_000_000;
+/** Returns the OPRF allowances that the banks would propose in `node init` or `node join`. Members keep theirs. */
+function proposedLimits({ records, rows = 0 }: TestConsortiumOptions, ids: string[], inForce?: Manifest) {
+  const limit = inForce?.oprf ? usualLimit(inForce.oprf.allowances) : Infinity;
+  const allowances = ids.map((bank) => {
+    const own = isRows(records) ? records : (records as Record<string, unknown> | undefined)?.[bank];
+    const held = own instanceof Dataset ? own.entries : own;
+    const proposed = proposedAllowance(rows || (Array.isArray(held) ? held.length : 0));
+    return inForce?.oprf?.allowances[inForce.indexOf(bank)] ?? Math.min(proposed, limit);
+  });
+  return { allowances };
+}
+
+const isRows = (rows: unknown): rows is Dataset | never[] => Array.isArray(rows) || rows instanceof Dataset;
 
 /** Turns each form of the option `records` into one function. */
 function recordsOf({ records, schema, banks }: TestConsortiumOptions): ClusterOptions['records'] {
   if (Boolean(records) !== Boolean(schema)) optionError('records', 'and schema must be given together');
   if (!records || typeof records === 'function') return records;
-  const isRows = (rows: unknown): rows is Dataset | never[] => Array.isArray(rows) || rows instanceof Dataset;
   if (isRows(records)) return () => records;
   const ownOf = (bank: string) => {
     const own = (records as Record<string, unknown>)[bank];

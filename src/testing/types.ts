@@ -17,13 +17,13 @@ import type { Adversary } from '../sim/adversaries/adversary.js';
  * @category Testing
  * @stable
  */
-export interface ManifestChange {
+export interface ManifestChange<Name extends string = string> {
   /** The banks that join. */
-  readonly add?: readonly string[] | undefined;
+  readonly add?: readonly Name[] | undefined;
   /** The banks that leave. */
-  readonly remove?: readonly string[] | undefined;
+  readonly remove?: readonly Name[] | undefined;
   /** The banks that get new keys. */
-  readonly rotate?: readonly string[] | undefined;
+  readonly rotate?: readonly Name[] | undefined;
 }
 
 /**
@@ -32,7 +32,10 @@ export interface ManifestChange {
  * @stable
  */
 export interface TestConsortiumOptions<S extends Schema = Schema, Name extends string = string> {
-  /** The names of the banks. The manifest tolerates ⌊(n − 1)/3⌋ Byzantine ones. */
+  /**
+   * The names of the banks. The manifest sorts them, and tolerates ⌊(n − 1)/3⌋ Byzantine ones. If banks join later, give
+   * this list a type that has their names too.
+   */
   readonly banks: readonly Name[];
   /** The schema of the records. Leave it out if the banks only run the log or take decisions. */
   readonly schema?: S | undefined;
@@ -44,9 +47,14 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
   readonly records?:
     | NoInfer<OwnRecords<S>>
     | NoInfer<Readonly<Record<Name, OwnRecords<S> | OpenBankOptions<S>['records']>>>
-    | NoInfer<(bank: string, request: RecordsRequest) => OwnRecords<S> | PromiseLike<OwnRecords<S>>>
+    | NoInfer<(bank: Name, request: RecordsRequest) => OwnRecords<S> | PromiseLike<OwnRecords<S>>>
     | undefined;
-  /** The profile, `shared` by default. Under `private`, every bank has a daily OPRF allowance of a million. */
+  /**
+   * The number of rows from which each bank proposes its daily OPRF allowance, like `node init --rows`. The default is the
+   * size of its array or dataset. A function is not called for this, so state `rows` if it returns more than 1,000.
+   */
+  readonly rows?: number | undefined;
+  /** The profile. The default is `private`, which needs four banks, or `shared` for matching and without a schema. */
   readonly profile?: Profile | undefined;
   /** The parameters of the manifest. Omitted ones have their defaults. */
   readonly parameters?: Partial<Omit<ProtocolParameters, 'reconcileFunction'>> | undefined;
@@ -67,7 +75,7 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
   /** Receives the logs of all banks. Each line has the field `bank`. */
   readonly logger?: Logger | undefined;
   /** Receives what `onError` of `openBank` would, with the bank's name. */
-  readonly onError?: ((error: Error, bank: string) => void) | undefined;
+  readonly onError?: ((error: Error, bank: NoInfer<Name>) => void) | undefined;
   /** Decides the keys, the delays of messages, and the writes that a crash loses. The default is 1. */
   readonly seed?: number | undefined;
 }
@@ -80,8 +88,8 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
  */
 export interface TestConsortium<S extends Schema = Schema, Name extends string = string>
   extends AsyncDisposable {
-  /** The handle of each bank, as `openBank` returns it. A restart replaces the bank's handle. */
-  readonly banks: Readonly<Record<Name, BankHandle<S>> & Record<string, BankHandle<S>>>;
+  /** The handle of each bank, as `openBank` returns it. A restart replaces it, and a new bank has none until it joins. */
+  readonly banks: Readonly<Record<Name, BankHandle<S>>>;
   /** The virtual clock. It moves only while the test waits for a bank or for the consortium, and then as fast as it can. */
   readonly clock: {
     /** The banks' time of day. It starts at 2030-01-01T00:00:00Z. */
@@ -99,29 +107,29 @@ export interface TestConsortium<S extends Schema = Schema, Name extends string =
    */
   runEpoch(): Promise<CompleteEpoch<S>>;
   /** Cuts a bank's power. Writes that were not synced may be lost, and calls on its handle reject with `BANK_CLOSED`. */
-  crash(bank: string): void;
+  crash(bank: Name): void;
   /**
    * Starts a bank again from its disk, and returns its new handle. A bank that still runs is killed first. With
    * `loseDisk` it keeps only its keys and configuration, and starts as with `--log lost`.
    * @throws the errors of `openBank`
    */
-  restart(bank: string, options?: { readonly loseDisk?: boolean }): Promise<BankHandle<S>>;
+  restart(bank: Name, options?: { readonly loseDisk?: boolean }): Promise<BankHandle<S>>;
   /** Cuts the link between two banks or, without `other`, all links of one. Messages wait at their senders. */
-  cut(bank: string, other?: string): void;
+  cut(bank: Name, other?: Name): void;
   /** Restores all links. */
   heal(): void;
   /**
    * Lets a bank attack the epochs from now on, with a strategy of `concordat/sim`. It stays honest in the OPRF and the other jobs.
    * @throws `ADVERSARY_UNKNOWN`; `OPTION_INVALID` if only `simulate` can run the strategy, or the banks run no epochs
    */
-  makeByzantine(bank: string, adversary: AdversaryName | Adversary): void;
+  makeByzantine(bank: Name, adversary: AdversaryName | Adversary): void;
   /**
    * Replaces the manifest before the next epoch, with the consent of all operators, and starts the banks that join. A
    * consortium with a table must have sealed an epoch under its present manifest.
    * @throws `OPTION_INVALID`; `TEST_STALLED`, after which the consent stands, and `restart` starts a joining bank once
    * the others have switched
    */
-  changeManifest(change: ManifestChange): Promise<void>;
+  changeManifest(change: ManifestChange<Name>): Promise<void>;
   /** Closes all banks, and frees their memory. `await using` calls it. */
   close(): Promise<void>;
 }

@@ -12,9 +12,10 @@ const schema = defineSchema({
   key: ['id'],
   fields: { id: { type: 'integer' }, price: { type: 'integer' } },
 });
-const BANKS = ['north', 'south', 'east', 'west'] as const;
+type Name = 'north' | 'south' | 'east' | 'west' | 'centre';
+const BANKS: readonly Name[] = ['north', 'south', 'east', 'west'];
 type Run = ReconcileFunction<typeof schema>['run'];
-type Options = Partial<TestConsortiumOptions<typeof schema, (typeof BANKS)[number]>>;
+type Options = Partial<TestConsortiumOptions<typeof schema, Name>>;
 
 const AGREED = { id: 1n, price: 1000n };
 const RESOLVED = { id: 2n, price: 20n };
@@ -27,6 +28,7 @@ async function create(run: Run, options: Options = {}, timeLimitMs = 60_000) {
     schema,
     banks: BANKS,
     records: (bank) => [AGREED, { id: 2, price: prices[bank as keyof typeof prices] ?? 50 }],
+    profile: 'shared',
     parameters: { delta: 100 },
     reconcileFunction: { name: 'model', version: 1, timeLimitMs, run },
     onError: (error, bank) => errors.push(`${bank}: ${error.message}`),
@@ -34,10 +36,10 @@ async function create(run: Run, options: Options = {}, timeLimitMs = 60_000) {
   });
   onTestFinished(() => consortium.close());
   /** Returns the whole rows that each of these banks holds for an epoch. */
-  const rowsAt = (banks: readonly string[], epoch: number) =>
+  const rowsAt = (banks: readonly Name[], epoch: number) =>
     Promise.all(
       banks.map(async (bank) => {
-        const { value } = await consortium.banks[bank]!.results({ after: epoch - 1 }).next();
+        const { value } = await consortium.banks[bank].results({ after: epoch - 1 }).next();
         return (await all(value!.rows!)).sort((a, b) => Number(a.id - b.id));
       }),
     );

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineSchema, verifySeal } from '../../src/index.js';
 import type { StateMachine } from '../../src/replication/core/operations/state-machine.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
 import { readText } from '../../src/system/input.js';
+import { SimulatedNode } from '../../src/testing/cluster.js';
 import { createTestConsortium, type TestConsortiumOptions } from '../../src/testing/index.js';
 
 const schema = defineSchema({
@@ -14,18 +15,20 @@ const schema = defineSchema({
   absence: 'vote',
   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
 });
-const BANKS = ['north', 'south', 'east', 'west'] as const;
+type Name = 'north' | 'south' | 'east' | 'west' | 'central';
+const BANKS: readonly Name[] = ['north', 'south', 'east', 'west'];
 const rowsWith = (balance: string) => [{ account: 1n, balance }];
 const machine: StateMachine = {
   kinds: { note: [1] },
   execute: (_, state, bank) => void state.set(bank, Uint8Array.of(1)),
 };
 
-async function create(options: Partial<TestConsortiumOptions<typeof schema, (typeof BANKS)[number]>> = {}) {
+async function create(options: Partial<TestConsortiumOptions<typeof schema, Name>> = {}) {
   const consortium = await createTestConsortium({
     schema,
     banks: BANKS,
     records: rowsWith('1.00'),
+    profile: 'shared',
     parameters: { statistics: 'none', delta: 100 },
     ...options,
   });
@@ -45,7 +48,7 @@ describe('the handles', () => {
       parameters: {},
       records: (bank) => rowsWith(bank === 'north' ? '9.00' : '1.00'),
     });
-    expect(banks.north.status()).toMatchObject({ state: 'open', linked: ['south', 'east', 'west'] });
+    expect(banks.north.status()).toMatchObject({ state: 'open', linked: ['east', 'south', 'west'] });
     await Promise.all([banks.north.requestEpoch(), banks.south.requestEpoch()]);
     const result = (await banks.north.results().next()).value!;
     expect(await all(result.rows)).toEqual(rowsWith('1.00'));
@@ -67,7 +70,8 @@ describe('the handles', () => {
         fields: { account: { type: 'integer' }, balance },
       }),
       banks: BANKS,
-      records: (bank) => rowsWith(`${BANKS.indexOf(bank as never)}.00`),
+      records: (bank) => rowsWith(`${BANKS.indexOf(bank)}.00`),
+      profile: 'shared',
       parameters: { statistics: 'none' },
     });
     const { north, south } = consortium.banks;
@@ -78,7 +82,7 @@ describe('the handles', () => {
   });
 
   it('run the log and decisions without a table, also under a new manifest', async () => {
-    const consortium = await create({ schema: undefined, records: undefined, machine });
+    const consortium = await create({ schema: undefined, records: undefined, profile: undefined, machine });
     const { banks } = consortium;
     expect(() => consortium.makeByzantine('west', 'silent')).toThrow('these banks run none');
     const note = [{ kind: 'note', schema: 1, payload: new Uint8Array() }];
@@ -135,9 +139,9 @@ describe('the clock', () => {
   it('moves on while a source waits for it', async () => {
     const rows = rowsWith('1.00');
     const west = (): Promise<typeof rows> => consortium.clock.advance(60_000).then(() => rows);
-    const consortium = await create({ records: { north: rows, south: rows, east: rows, west } });
+    const consortium = await create({ records: { north: rows, south: rows, east: rows, west, central: [] } });
     const { manifest, seal } = await consortium.runEpoch();
-    expect((await verifySeal(manifest, seal)).inputs).toEqual(['north', 'south', 'east']);
+    expect((await verifySeal(manifest, seal)).inputs).toEqual(['east', 'north', 'south']);
   });
 });
 
@@ -223,7 +227,7 @@ describe('faults', () => {
     expect((await all(first.rows)).map(({ balance }) => balance)).toEqual(records.map(() => '1.00'));
     consortium.makeByzantine('west', 'silent');
     const { manifest, seal } = await consortium.runEpoch();
-    expect((await verifySeal(manifest, seal)).inputs).toEqual(['north', 'south', 'east']);
+    expect((await verifySeal(manifest, seal)).inputs).toEqual(['east', 'north', 'south']);
   });
 });
 
@@ -236,8 +240,40 @@ it.each(['shared', 'private'] as const)('a new member gets the table under %s', 
   expect(await all((await consortium.runEpoch()).changes)).toEqual([
     { type: 'complete', before: null, after: records[1] },
   ]);
-  const { value } = await consortium.banks.central!.results().next();
+  const { value } = await consortium.banks.central.results().next();
   expect(await all(value!.rows)).toHaveLength(2);
+});
+
+it('has the profile, the order of banks and the allowances of node init and node join', async () => {
+  const many = (length: number) => Array.from({ length }, (_, account) => ({ account, balance: '1.00' }));
+  const records = {
+    north: many(1200),
+    south: many(1),
+    east: () => many(1),
+    west: many(1),
+    central: many(3000),
+  };
+  const deal = vi.spyOn(SimulatedNode.prototype, 'receiveShare');
+  onTestFinished(() => deal.mockRestore());
+  const allowances = () => {
+    const { banks, oprf } = deal.mock.lastCall![0].manifest;
+    return banks.map(({ id }, bank) => `${id} ${oprf?.allowances[bank]}`);
+  };
+  // The rows have been counted by then, and evaluating them all would only take time.
+  deal.mockImplementationOnce(function (this: SimulatedNode, ...given) {
+    records.north.length = 1;
+    this.receiveShare(...given);
+  });
+  const consortium = await create({ profile: undefined, records });
+  const members = ['east 1000', 'north 1200', 'south 1000', 'west 1000'];
+  expect(allowances()).toEqual(members);
+  expect((await consortium.runEpoch()).manifest.profile).toBe('private');
+  const change = consortium.changeManifest({ add: ['central'] });
+  records.central.length = 1;
+  await change;
+  expect(allowances()).toEqual(['central 2000', ...members]);
+  await create({ profile: undefined, rows: 5000 });
+  expect(allowances()).toContain('west 5000');
 });
 
 it('refuses wrong options and names', async () => {
@@ -247,6 +283,7 @@ it('refuses wrong options and names', async () => {
   await expect(create({ parameters: { detla: 1 } as never })).rejects.toThrow('detla is not an option');
   const consortium = await create();
   await expect(consortium.changeManifest({ add: [3 as never] })).rejects.toThrow('not a list of names');
+  // @ts-expect-error The compiler knows the names too.
   expect(() => consortium.crash('nord')).toThrow('nord is not one of north, south, east, west');
   expect(() => consortium.makeByzantine('west', 'split-brain')).toThrow('only simulate');
   await expect(consortium.changeManifest({ remove: ['west'] })).rejects.toThrow('call runEpoch first');

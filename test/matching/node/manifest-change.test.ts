@@ -125,7 +125,7 @@ it('a bank that has lost its disk restarts from a result under its earlier keys'
 it('a test consortium that matches can change its members', async () => {
   const records = { a: [paid('A', 5, 'c')], b: [], c: [received('A')] };
   const consortium = await createTestConsortium({
-    banks: ['a', 'b'],
+    banks: ['a', 'b'] as ('a' | 'b' | 'c')[],
     schema,
     records: (bank: string) => records[bank as 'a'],
   });

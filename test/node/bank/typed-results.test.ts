@@ -25,6 +25,7 @@ const partial = { id: 1n, north: 'a', south: 'b', east: 'c' };
 it('changes and receipts say whether a row is complete, and have the types of the schema', async () => {
   let tableOf = (_bank: string): Row<Notes>[] => [plain(1n), plain(2n)];
   await using consortium = await createTestConsortium({
+    profile: 'shared',
     schema,
     banks: BANKS,
     records: (bank) => tableOf(bank),

@@ -4,6 +4,7 @@ import { SCHEMA, tableOf } from '../../campaign/nodes/tables.js';
 
 it('a bank is not ready while its epoch begins again and again without being agreed', async () => {
   const consortium = await createTestConsortium({
+    profile: 'shared',
     schema: SCHEMA,
     banks: ['a', 'b', 'c', 'd'],
     records: [...tableOf(0)],
