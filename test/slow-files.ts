@@ -164,6 +164,7 @@ export const SLOW_FILES: readonly string[] = [
   'test/cli/commands/schema.test.ts',
   'test/cli/commands/first-use.test.ts',
   'test/package/docstring-examples.test.ts',
+  'test/package/example-functions.test.ts',
   'test/package/data-guides.test.ts',
   'test/package/examples.test.ts',
   'test/package/figures.test.ts',

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
+import { resultRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/index.js';
@@ -37,6 +38,6 @@ it.each([
     seed: 1,
     keys: idsOf(7).map(keysOf),
   });
-  expect(simulation.runEpoch().sealed[0]!.outcome!.list.rows[0]!.values).toEqual([1n, value, value]);
+  expect([...resultRows(simulation.runEpoch().sealed[0]!.outcome!)][0]!.values).toEqual([1n, value, value]);
   expect(simulation.checker.violations).toEqual([]);
 });
