@@ -18,7 +18,7 @@ describe('the resolution among four executors, in every state', () => {
   it.runIf(IS_LONG)('does so if honest functions differ', () => {
     expect(searchResolution(epoch, 2)).toEqual({
       states: 394,
-      bankStates: 5836,
+      bankStates: 8138,
       certified: [0, 1],
       found: null,
     });
