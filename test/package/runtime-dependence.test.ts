@@ -41,6 +41,7 @@ const ALLOWED: Record<string, readonly [uses: number, reason: string]> = {
   ],
   'data/oprf/wire-record.ts': [1, PROTOCOL_8],
   'data/outcome/function-call.ts': [1, PROTOCOL_8],
+  'data/records/common-rows.ts': [1, OWN_INPUT],
   'data/records/key-order.ts': [1, CAPACITY],
   'data/records/row-loader.ts': [2, OWN_INPUT],
   'data/resolve/bank-names.ts': [3, BEFORE_SIGNING],

@@ -129,7 +129,7 @@ const EXPECTED: readonly MessageType[] = [
 const leaderOf = (fixture: Fixture): number => new Net(fixture).leader(0);
 
 const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
-  // A bank is omitted, requests inclusion and is included. Slices and releases are lost.
+  // A bank is omitted, asks for the draft, requests inclusion and is included. Slices and releases are lost.
   (fixture) => {
     const leader = leaderOf(fixture);
     const [left, unlucky] = others(fixture, leader) as [number, number];
@@ -137,6 +137,7 @@ const EPOCHS: readonly ((fixture: Fixture) => NetOptions)[] = [
     return {
       delay: ({ from, to, message }) => {
         if (from === left && message.type === 'commitment') return null;
+        if (to === left && message.type === 'draft') return null;
         if (to === unlucky && from === leader && message.type === 'slices') return null;
         return message.type === 'release' && releases++ < 12 ? null : 100;
       },

@@ -34,7 +34,7 @@ export const GALLERY: Readonly<Record<string, GalleryEntry>> = {
   },
   'Withheld slices': {
     attack: 'Disputed records travel in locked pieces, called slices, and one bank keeps its pieces back.',
-    defence: 'The pieces of the others are enough to open their records and finish without it.',
+    defence: 'The others open their own records, and finish without it.',
     scenario: { byzantine: 1, strategy: 'withhold-slices', lead: 'last', disputes: 1 },
   },
   'Forged statistics': {
