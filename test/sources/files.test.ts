@@ -224,6 +224,13 @@ describe('a Parquet file', () => {
     ]);
   });
 
+  it('has the right day in an INT96 with negative nanoseconds, as pyarrow 21 writes before 1970', async () => {
+    expect((await rowsOf(written('negative-int96.parquet')))[1]!.cells).toEqual([
+      'A2',
+      '1965-05-16T23:00:00',
+    ]);
+  });
+
   it('is read from pages in LZ4_RAW', async () => {
     const path = folder.at('lz4.parquet');
     const query = "SELECT 'entry ' || range, range % 3 FROM range(3000)";

@@ -1,4 +1,7 @@
-"""Writes the files beside it, with writers that share nothing with our readers: pyarrow 25.0.1 and XlsxWriter 3.2.9."""
+"""Writes the files beside it, with writers that share nothing with our readers: pyarrow 25.0.1 and XlsxWriter 3.2.9.
+
+negative-int96.parquet is not written here: it needs pyarrow 21.0.0 with flavor="spark".
+"""
 from datetime import date, datetime
 from decimal import Decimal
 

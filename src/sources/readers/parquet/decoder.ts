@@ -175,6 +175,11 @@ class ColumnChunk {
       compressors: this.compressors,
       utf8: false,
     };
+    // hyparquet loses the day of an INT96 whose nanoseconds are negative, so it is asked for the bytes.
+    if (type === 'INT96') {
+      how.type = 'FIXED_LEN_BYTE_ARRAY';
+      element.type_length = 12;
+    }
     const values: ArrayLike<PhysicalValue> = readPage(reader, header, how, this.#dictionary, 0).data ?? [];
     if (values.length !== page.num_values)
       damaged('a page has a different number of values than it declares');

@@ -123,13 +123,14 @@ function timestampFormatter(digits: number, zone: string): ValueFormatter {
   };
 }
 
+const localNanoseconds = timestampFormatter(9, '');
+
 /**
- * The formatter for INT96 timestamps, without a zone. Spark writes them in UTC and Impala in local time, so
- * the dialect must declare the zone.
+ * Formats the 12 bytes of an INT96 timestamp, without a zone. Spark writes them in UTC and Impala in local time, so
+ * the dialect must declare the zone. The nanoseconds are signed, because pyarrow 21 writes negative ones before 1970.
  */
-const local = timestampFormatter(9, '');
-const int96: ValueFormatter = (value) =>
-  local(
-    (((value as bigint) >> 64n) - JULIAN_DAY_OF_1970) * DAY_MS * 1_000_000n +
-      BigInt.asUintN(64, value as bigint),
-  );
+function int96(value: PhysicalValue): DecodedCell {
+  const bytes = Buffer.from(value as Uint8Array);
+  const daysSince1970 = BigInt(bytes.readInt32LE(8)) - JULIAN_DAY_OF_1970;
+  return localNanoseconds(daysSince1970 * DAY_MS * 1_000_000n + bytes.readBigInt64LE());
+}
