@@ -157,8 +157,10 @@ const ISO_FORM: TimestampForm = { day: parseDay, offset: () => null, isTruncated
  * offsets such as `+00` and `+0530`, `UTC`, dots for colons, one-digit hours, and `AM` or `PM` after hours
  * from 1 to 12. Seconds are optional. Digits finer than a millisecond must be zero unless `form` drops them.
  * A leap second (`:60`) is refused, because Unix time cannot represent it.
+ *
+ * @param onOutOfRange is called for a well-formed time that its offset moves out of the years 1 to 9999
  */
-export function parseTimestamp(text: string, form: TimestampForm = ISO_FORM): bigint | null {
+export function parseTimestamp(text: string, form = ISO_FORM, onOutOfRange = () => null): bigint | null {
   const time = plainTime(text);
   const date = time === null ? null : plainDay(text);
   const plain = date && daysFromCivil(...date);
@@ -172,7 +174,7 @@ export function parseTimestamp(text: string, form: TimestampForm = ISO_FORM): bi
   const offset = parts.zone === null ? form.offset(local) : offsetOf(parts.zone);
   if (offset === null) return null;
   const moment = BigInt(local - offset);
-  return moment < MIN_DAY * DAY_MS || moment >= (MAX_DAY + 1n) * DAY_MS ? null : moment;
+  return moment < MIN_DAY * DAY_MS || moment >= (MAX_DAY + 1n) * DAY_MS ? onOutOfRange() : moment;
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   MIN_DAY,
   parseDay,
   parseTimestamp,
+  type TimestampForm,
   timeParts,
 } from './date.js';
 import { compileDateFormat, type DateReader } from './date-format.js';
@@ -168,6 +169,15 @@ const timestampProblem = (text: string): string =>
     ? 'is finer than a millisecond'
     : 'is not an ISO 8601 time with a zone';
 
+/**
+ * Parses a field's timestamp, or returns null if it is malformed.
+ * @throws `VALUE_INVALID` if the time is out of range
+ */
+export const readTimestamp = (field: Field, text: string, form?: TimestampForm): bigint | null =>
+  parseTimestamp(text, form, () =>
+    valueError(field.name, `${quoted(field, text)} is outside the years 1 to 9999 in UTC`),
+  );
+
 function readKind(field: Field, text: string): Value {
   switch (field.type) {
     case 'integer':
@@ -190,7 +200,8 @@ function readKind(field: Field, text: string): Value {
       );
     case 'timestamp':
       return (
-        parseTimestamp(text) ?? valueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
+        readTimestamp(field, text) ??
+        valueError(field.name, `${quoted(field, text)} ${timestampProblem(text)}`)
       );
     case 'boolean':
       if (/^(true|t|yes|y|1)$/i.test(text)) return true;

@@ -1,12 +1,5 @@
 import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import {
-  DAY_MS,
-  formatDay,
-  formatTimestamp,
-  offsetOf,
-  parseTimestamp,
-  timeParts,
-} from '../../data/schema/date.js';
+import { DAY_MS, formatDay, formatTimestamp, offsetOf, timeParts } from '../../data/schema/date.js';
 import { DEFAULT_PIVOT, type Field, isOrdered } from '../../data/schema/field.js';
 import { normaliseText } from '../../data/schema/normalise.js';
 import {
@@ -14,6 +7,7 @@ import {
   parseValue,
   quoteText,
   readDay,
+  readTimestamp,
   type Value,
   type ValueError,
   valueError,
@@ -154,7 +148,7 @@ function readAs(field: Field, text: string, dialect: Dialect, isQuoted: boolean)
       return dayOf(field, dialect.dateFromMidnight ? withoutMidnight(field.name, trimmed) : trimmed, dialect);
     case 'timestamp':
       return (
-        parseTimestamp(trimmed, {
+        readTimestamp(field, trimmed, {
           day: (day) => readDay(field.name, dialect.dateFormats, DEFAULT_PIVOT, day),
           offset: (local) =>
             dialect.zone === null ? null : localOffset(field, trimmed, local, dialect.zone),

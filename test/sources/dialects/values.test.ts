@@ -145,6 +145,14 @@ describe('a time zone', () => {
   ])('%s reads %s as %s', (zone, text, instant) => expect(times({ zone }, text)).toEqual([instant]));
 
   it.each([
+    ['America/New_York', '9999-12-31 23:59:59'],
+    ['Asia/Tokyo', '0001-01-01 00:00:00'],
+    ['Z', '9999-12-31T23:59:59-00:01'],
+  ])('%s refuses %s because of its year in UTC', (zone, text) =>
+    expect(() => times({ zone }, text)).toThrow('is outside the years 1 to 9999 in UTC'),
+  );
+
+  it.each([
     ['Europe/Berlin', '2026-03-29 02:00'],
     ['America/Sao_Paulo', '2018-11-04 00:30'],
     ['Australia/Lord_Howe', '2024-10-06 02:29'],
