@@ -58,7 +58,7 @@ export interface NamedBreak extends Omit<Break, 'id' | 'entry' | 'sides' | 'agre
   readonly sides: readonly NamedSide[];
   /**
    * The spread of the field's known values: from the agreed value to the furthest or, if none was agreed,
-   * from the smallest to the largest. Null unless two numbers are known.
+   * from the smallest to the largest. Null unless two different numbers are known.
    */
   readonly difference?: Distance | null;
   /** Set if the break is an exact copy of a row in the dissenters' files, found while reading them. */
@@ -140,11 +140,12 @@ function differenceOf(
     return typeof value === 'bigint' ? [value] : [];
   });
   const isAgreed = typeof agreed === 'bigint';
-  if (known.length < (isAgreed ? 1 : 2) || (agreed !== undefined && !isAgreed)) return null;
+  if (known.length === 0 || (agreed !== undefined && !isAgreed)) return null;
   const low = known.reduce((least, value) => (value < least ? value : least));
   const high = known.reduce(larger);
   const units = isAgreed ? larger(high - agreed, agreed - low) : high - low;
-  return { units, text: distanceText(field, units) };
+  // If all known numbers are equal, the break is about a value that is empty or not disclosed.
+  return units === 0n ? null : { units, text: distanceText(field, units) };
 }
 
 const larger = (a: bigint, b: bigint): bigint => (a > b ? a : b);

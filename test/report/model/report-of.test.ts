@@ -132,3 +132,11 @@ describe('a report is refused', () => {
     await expect(datasetsOutcome(byzantine)).rejects.toMatchObject(refused);
   });
 });
+
+it('gives no difference between a number and an empty value', async () => {
+  const row = { account: 'a', balance: '1.00', opened: '2020-01-01' };
+  const filled = [{ ...row, seen: '2020-01-01T00:00:00Z' }];
+  const empty = [{ ...row, seen: null }];
+  const outcome = await run({ datasets: { north: filled, south: filled, east: filled, west: empty } });
+  expect(about(outcome, 'a', 'seen')).toMatchObject({ dissenters: ['west'], difference: null });
+});
