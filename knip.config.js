@@ -17,6 +17,7 @@ export default {
     'test/mutation/attacks/{feeds,log/attacks}.ts',
     'test/formats/record.ts',
     'test/browser/*',
+    'test/package/under-jest.mjs',
     'tools/**/*.{mjs,js}',
     'tools/**/main.ts',
     // tools/docs loads the built form of this file.

@@ -156,27 +156,16 @@ export async function reconcile(options: ReconcileOptions): Promise<ReconcileRes
     if (listener !== undefined && typeof listener !== 'function') optionError(option, 'is not a function');
   signalOption(signal)?.throwIfAborted();
   // Loaded on demand, so that `import 'concordat'` loads neither the protocol nor an elliptic curve.
-  const [
-    { setUpReconcile },
-    { runLocally },
-    { localReceipts },
-    { manifestDocument },
-    { sealDocument },
-    { shownResult },
-    { resultRows },
-    { reconciledTable },
-    { statisticsByName },
-  ] = await Promise.all([
-    import('./protocol/local/options.js'),
-    import('./virtual/run-locally.js'),
-    import('./virtual/local-receipts.js'),
-    import('./consortium/manifest/documents.js'),
-    import('./protocol/seal/documents.js'),
-    import('./report/model/revealed.js'),
-    import('./data/outcome/result.js'),
-    import('./data/outcome/reconciled-table.js'),
-    import('./data/outcome/named-statistics.js'),
-  ]);
+  // The imports are sequential, because Jest fails to link modules that parallel imports share.
+  const { setUpReconcile } = await import('./protocol/local/options.js');
+  const { runLocally } = await import('./virtual/run-locally.js');
+  const { localReceipts } = await import('./virtual/local-receipts.js');
+  const { manifestDocument } = await import('./consortium/manifest/documents.js');
+  const { sealDocument } = await import('./protocol/seal/documents.js');
+  const { shownResult } = await import('./report/model/revealed.js');
+  const { resultRows } = await import('./data/outcome/result.js');
+  const { reconciledTable } = await import('./data/outcome/reconciled-table.js');
+  const { statisticsByName } = await import('./data/outcome/named-statistics.js');
   const setup = await setUpReconcile(settings, signal);
   const clock = () => performance.now();
   const { consortium, record } = await runLocally(setup, setup.banks, { clock, signal, onProgress, onError });

@@ -13,7 +13,7 @@ import type { Statement } from '../consortium/signing/statement.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { equalBytes } from '../crypto/encoding/bytes.js';
 import { decode } from '../crypto/encoding/encoding.js';
-import { ConcordatError, refusalOf } from '../crypto/encoding/error.js';
+import { ConcordatError, refusalOf, typeName } from '../crypto/encoding/error.js';
 import type { BankSecrets } from '../crypto/keys/keys.js';
 import type { Base, BaseStore } from '../data/base/base.js';
 import { memoryBases } from '../data/base/base-store.js';
@@ -118,7 +118,7 @@ function expectBankOptions(options: BankCoreOptions): void {
   const { manifest, index, secrets, suite } = options;
   if (!Number.isInteger(index) || index < 0 || index >= manifest.size)
     optionError('index', `is not the index of a bank in the manifest, from 0 to ${manifest.size - 1}`);
-  if (typeof secrets !== 'object' || secrets === null || secrets instanceof Promise)
+  if (typeof secrets !== 'object' || secrets === null || typeName(secrets) === 'Promise')
     optionError('secrets', "is not an object with the bank's secret keys");
   if (!suite?.bls) optionError('suite', 'is not a suite; await loadSuite of concordat/protocol');
 }

@@ -1,4 +1,4 @@
-import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError, errorMessage, isConcordatError } from '../crypto/encoding/error.js';
 
 /** The reason for refusing a file that was written to or replaced during a read. */
 export const CHANGED_WHILE_READ = 'it changed while it was read';
@@ -39,7 +39,7 @@ export function sourceError(code: SourceError['code'], source: string, reason: s
  */
 export function sourceFailed(source: string, error: unknown): never {
   if (isConcordatError(error)) throw error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return sourceError('SOURCE_UNREADABLE', source, message.split('\n', 1)[0]!.slice(0, 300));
 }
 

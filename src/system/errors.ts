@@ -1,7 +1,7 @@
 // The folder `system` holds the Node.js primitives that the readers, the node and the command line share:
 // bounded reads, atomic writes, positions in JSON files, stop signals, and the typed errors in this file. It
 // depends only on `crypto`.
-import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, isError } from '../crypto/encoding/error.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
 export type InputOutputError =
@@ -96,6 +96,6 @@ const SYSTEM_REASONS: Readonly<Record<string, string>> = {
  * missing file.
  */
 export function systemReason(error: unknown): string {
-  if (error instanceof ConcordatError || !(error instanceof Error) || !('code' in error)) throw error;
+  if (error instanceof ConcordatError || !isError(error) || !('code' in error)) throw error;
   return SYSTEM_REASONS[String(error.code)] ?? String(error.code);
 }

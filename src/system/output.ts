@@ -4,6 +4,7 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { isBytes } from '../crypto/encoding/bytes.js';
 import { asOutput, outputError, systemReason } from './errors.js';
 import {
   accessSync,
@@ -342,7 +343,7 @@ const CHUNK_LENGTH = 1 << 16;
 function writeSynced(path: string, content: FileContent | Uint8Array, mode?: number): void {
   const file = openSync(path, 'wx', mode);
   try {
-    if (typeof content === 'string' || content instanceof Uint8Array) writeFileSync(file, content);
+    if (typeof content === 'string' || isBytes(content)) writeFileSync(file, content);
     else {
       let pending = '';
       for (const piece of content) {

@@ -1,5 +1,6 @@
 /** Carries the calls of a test into a simulated process, and lets time move while the test waits for their answers. */
 
+import { typeName } from '../crypto/encoding/error.js';
 import type { BankHandle } from '../node/bank/types.js';
 import { bankError } from '../node/service/bank-error.js';
 import type { SimulatedProcess } from './computer.js';
@@ -28,7 +29,8 @@ const isStream = (value: unknown): value is object => isObject(value) && Symbol.
 function remote<T extends object>(process: SimulatedProcess, target: T): T {
   const call = (method: (...parameters: unknown[]) => unknown, parameters: unknown[]): unknown => {
     const answer = process.enter(() => method.apply(target, parameters));
-    if (answer instanceof Promise) return awaitProcess(process, answer).then(withRemoteStreams);
+    if (typeName(answer) === 'Promise')
+      return awaitProcess(process, answer as Promise<unknown>).then(withRemoteStreams);
     return isStream(answer) ? remote(process, answer) : answer;
   };
   /** Handles the step of an iterator. A result's rows are streams that read the bank's disk later. */

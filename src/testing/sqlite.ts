@@ -5,6 +5,7 @@
  */
 
 import { deserialize, serialize } from 'node:v8';
+import { isBytes } from '../crypto/encoding/bytes.js';
 import { getOrInsert } from '../data/maps.js';
 import type { Database, PreparedQuery, Sqlite } from '../host/storage/sqlite.js';
 import { DiskFile, findEntry, throwSystemError } from './disk.js';
@@ -44,7 +45,7 @@ class JournalledDatabase {
   run(sql: string, values: Values): unknown {
     const result = this.query(sql).run(...values);
     // The caller may reuse its arrays before the transaction ends.
-    this.#record([sql, values.map((value) => (value instanceof Uint8Array ? new Uint8Array(value) : value))]);
+    this.#record([sql, values.map((value) => (isBytes(value) ? new Uint8Array(value) : value))]);
     return result;
   }
 

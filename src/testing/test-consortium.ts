@@ -1,3 +1,4 @@
+import { isDate } from 'node:util/types';
 import { loadSuite } from '../consortium/manifest/load-suite.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
@@ -221,7 +222,7 @@ class RunningConsortium implements TestConsortium {
         await scheduler.advance(milliseconds);
       },
       set(time) {
-        if (!(time instanceof Date && time.getTime() > 0)) optionError('time', 'is not a Date after 1970');
+        if (!(isDate(time) && time.getTime() > 0)) optionError('time', 'is not a Date after 1970');
         cluster.clockOffset = time.getTime() - scheduler.now;
         for (const { computer } of cluster.nodes.values()) computer.clockOffset = cluster.clockOffset;
       },

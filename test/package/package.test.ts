@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -201,3 +201,27 @@ it('the example of the README prints what it says, in a project of somebody else
   const { stdout } = await run(process.execPath, [project.write('readme.mjs', transpiled(example!.code))]);
   expect(stdout).toBe(/^console\.log.* \/\/ (.+\n)/m.exec(example!.code)![1]);
 });
+
+it('type-checks at every entry point with TypeScript 7, declarations of packages included', () => {
+  const program = ENTRY_POINTS.map((entry, i) => `export * as e${i} from '${entry}';`).join('\n');
+  const compiler = join(ROOT, 'node_modules/typescript-native/bin/tsc');
+  const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--skipLibCheck', 'false'];
+  const args = [compiler, ...flags, project.write('native.ts', program)];
+  const { status, stdout } = spawnSync(process.execPath, args, { cwd: project.directory, encoding: 'utf8' });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+});
+
+it('works under Jest, and with values of another realm', async () => {
+  await run(process.execPath, [join(ROOT, 'tools/install.mjs'), 'jest']);
+  project.write('jest/caller.test.js', textOf('test/package/under-jest.mjs'));
+  const config = project.write('jest/config.json', JSON.stringify({ transform: {}, testTimeout: 120_000 }));
+  const jest = join(ROOT, 'node_modules/jest/bin/jest.js');
+  const { stdout } = await run(process.execPath, [
+    '--experimental-vm-modules',
+    jest,
+    '--config',
+    config,
+    '--json',
+  ]);
+  expect(JSON.parse(stdout)).toMatchObject({ success: true, numPassedTests: 4 });
+}, 300_000);

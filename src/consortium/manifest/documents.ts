@@ -1,7 +1,7 @@
 /** The JSON file of a manifest, and the checks that all documents with canonical bytes and a summary share. */
 
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, typeName } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import type { SchemaPartition } from '../../data/schema/key-range.js';
 import type { SignatureSuite } from '../signing/suite.js';
@@ -155,7 +155,7 @@ const MAX_CANONICAL = 1 << 25;
 export function formatProblem(document: string, json: unknown): string | null {
   if (typeof json === 'string') return 'it is a string; pass the result of JSON.parse';
   if (ArrayBuffer.isView(json)) return 'it is bytes; pass the result of JSON.parse';
-  if (json instanceof Promise) return 'it is a promise; await it';
+  if (typeName(json) === 'Promise') return 'it is a promise; await it';
   if (typeof json !== 'object' || json === null) return 'not a JSON object';
   const { format } = json as Record<string, unknown>;
   if (format === `concordat-${document}`) return null;

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
+import { fromHex, isBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion, expectVersion } from '../../crypto/encoding/versions.js';
@@ -159,9 +159,7 @@ export function signatureDocument(signature: ManifestSignature): object {
 
 /** Copies an object, with its byte arrays in hexadecimal. */
 export const inHex = (value: object): object =>
-  Object.fromEntries(
-    Object.entries(value).map(([name, part]) => [name, part instanceof Uint8Array ? toHex(part) : part]),
-  );
+  Object.fromEntries(Object.entries(value).map(([name, part]) => [name, isBytes(part) ? toHex(part) : part]));
 
 /**
  * Parses a document in any of the {@link SETUP_FORMATS}. It checks only the shape, and that a proposal

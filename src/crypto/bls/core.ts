@@ -3,7 +3,7 @@
 import type { WeierstrassPoint } from '@noble/curves/abstract/weierstrass.js';
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
-import { expectAnyBytes, uint64 } from '../encoding/bytes.js';
+import { expectAnyBytes, isBytes, uint64 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 
@@ -42,9 +42,15 @@ export const POSSESSION_DST = 'BLS_POP_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_';
 
 const scheme = bls12_381.longSignatures;
 
-/** A point of G1, the group of public keys. */
+/**
+ * A point of G1, the group of public keys.
+ * @internal
+ */
 export type PublicPoint = ReturnType<typeof scheme.getPublicKey>;
-/** A point of G2, the group of signatures and hashed messages. */
+/**
+ * A point of G2, the group of signatures and hashed messages.
+ * @internal
+ */
 export type SignaturePoint = ReturnType<typeof scheme.sign>;
 
 const isFinitePoint = (point: WeierstrassPoint<unknown>): boolean => !point.is0();
@@ -55,7 +61,7 @@ const isFinitePoint = (point: WeierstrassPoint<unknown>): boolean => !point.is0(
  * @throws {@link BlsError} `BLS_SECRET_KEY_INVALID`, which does not reveal the value.
  */
 export function expectSecretKey(secretKey: Uint8Array): Uint8Array {
-  if (secretKey instanceof Uint8Array && secretKey.length === 32 && isBelowOrder(secretKey)) return secretKey;
+  if (isBytes(secretKey) && secretKey.length === 32 && isBelowOrder(secretKey)) return secretKey;
   throw new ConcordatError<BlsError>(
     { code: 'BLS_SECRET_KEY_INVALID' },
     'a BLS secret key is 32 bytes, big-endian, above zero and below the order of the group',
@@ -90,9 +96,10 @@ const keyInvalid = (reason: 'length' | 'point' | 'infinity'): ConcordatError<Bls
  * everything.
  * @param publicKey 48 bytes
  * @throws {@link BlsError} `BLS_KEY_INVALID`.
+ * @internal
  */
 export function decodePublicKey(publicKey: Uint8Array): PublicPoint {
-  if (!(publicKey instanceof Uint8Array) || publicKey.length !== 48) throw keyInvalid('length');
+  if (!isBytes(publicKey) || publicKey.length !== 48) throw keyInvalid('length');
   let point: PublicPoint;
   try {
     point = bls12_381.G1.Point.fromBytes(publicKey);
@@ -107,6 +114,7 @@ export function decodePublicKey(publicKey: Uint8Array): PublicPoint {
  * Decodes a compressed signature. Returns null unless it is on the curve, in the subgroup and not infinity.
  * No secret key produces infinity, but it would pass the pairing check for keys that cancel out.
  * @param signature 96 bytes
+ * @internal
  */
 export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
   try {
@@ -119,6 +127,7 @@ export function decodeSignature(signature: Uint8Array): SignaturePoint | null {
 
 /**
  * Hashes a message to G2 with the domain separation tag `dst` (RFC 9380, BLS12381G2_XMD:SHA-256_SSWU_RO_).
+ * @internal
  */
 export const hashToPoint = (message: Uint8Array, dst: string): SignaturePoint => scheme.hash(message, dst);
 
@@ -136,6 +145,7 @@ export function coreSign(secretKey: Uint8Array, message: Uint8Array, dst: string
 /**
  * CoreVerify (§2.7) under a key from {@link decodePublicKey}, or a sum of such keys. Returns false if the key
  * is infinity or any argument is malformed. Never throws.
+ * @internal
  */
 export function coreVerify(
   key: PublicPoint,
@@ -144,7 +154,7 @@ export function coreVerify(
   dst: string,
 ): boolean {
   const point = decodeSignature(signature);
-  if (point === null || !isFinitePoint(key) || !(message instanceof Uint8Array)) return false;
+  if (point === null || !isFinitePoint(key) || !isBytes(message)) return false;
   return scheme.verify(point, hashToPoint(message, dst), key);
 }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from '../encoding/error.js';
 import type { Bls } from './bls.js';
 import { type BlstModule, blstBls } from './blst.js';
 import { nobleBls } from './noble.js';
@@ -26,7 +27,7 @@ export async function loadBls(prefer: 'noble' | 'blst' = 'blst'): Promise<Bls> {
     );
     blst = loaded.default;
   } catch (error) {
-    return fallBack(`blst does not load: ${error instanceof Error ? error.message : String(error)}`);
+    return fallBack(`blst does not load: ${errorMessage(error)}`);
   }
   const failed = passed.has(blst) ? null : failedSelfTest(blst);
   if (failed === null) passed.add(blst);

@@ -1,5 +1,5 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
-import { fromHex, toHex } from '../encoding/bytes.js';
+import { fromHex, isBytes, toHex } from '../encoding/bytes.js';
 import { type Bls, ProvenKey } from './bls.js';
 import {
   coreSign,
@@ -92,7 +92,7 @@ export const nobleBls: Bls = {
     // The keys that signed the same message are added up, so that each message costs one pairing.
     const signers = new Map<string, PublicPoint>();
     for (const [i, message] of messages.entries()) {
-      if (!(message instanceof Uint8Array)) return false;
+      if (!isBytes(message)) return false;
       const hex = toHex(message);
       signers.set(hex, found[i]!.add(signers.get(hex) ?? G1.ZERO));
     }

@@ -1,6 +1,7 @@
 // Batch verification of proofs of possession, with the small-exponents test of Bellare, Garay and Rabin ("Fast batch verification
 // for modular exponentiation and digital signatures", 1998). The weights come from a hash of the batch (Fiat-Shamir).
 import { bls12_381 } from '@noble/curves/bls12-381.js';
+import { isBytes } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import {
   batchWeights,
@@ -22,6 +23,7 @@ export interface KeyWithProof {
 /**
  * A backend's way to compute Σ weights[i]·signatures[i], for weights below 2^128. It returns null unless every signature is a
  * compressed point of the subgroup other than infinity, and also if the sum is infinity.
+ * @internal
  */
 export type WeightedSum = (
   signatures: readonly Uint8Array[],
@@ -35,11 +37,12 @@ export type WeightedSum = (
  * Without the weights, errors in two proofs could cancel out. They have 128 bits and depend on every key and proof, so a batch
  * with an invalid proof passes with a probability of 2^-128 for each hash that an attacker computes. That bound needs groups of
  * prime order, so each key and each proof gets its own subgroup check.
+ * @internal
  */
 export function provenInBatch(batch: readonly KeyWithProof[], weightedSum: WeightedSum): Uint8Array[] | null {
   const points = unlessRefused(() => batch.map(({ publicKey }) => decodePublicKey(publicKey)));
   const proofs = batch.map(({ possession }) => possession);
-  if (points === null || !proofs.every((proof) => proof instanceof Uint8Array)) return null;
+  if (points === null || !proofs.every(isBytes)) return null;
   const keys = points.map((point) => point.toBytes());
   // A proof of possession is a signature whose message is the key itself.
   const weights = batchWeights(keys, proofs);

@@ -1,7 +1,8 @@
-import { bytesToHex, concatBytes, hexToBytes } from '@noble/hashes/utils.js';
+import { bytesToHex, concatBytes, hexToBytes, isBytes } from '@noble/hashes/utils.js';
 import { ConcordatError } from './error.js';
 
-export { concatBytes };
+// Unlike `instanceof`, `isBytes` recognises a Uint8Array of another realm, such as a frame or a test's sandbox.
+export { concatBytes, isBytes };
 
 /**
  * Concatenates a list of byte strings. Unlike `concatBytes`, it is not limited by the maximum number of
@@ -33,7 +34,7 @@ export type BytesError =
 
 /** Encodes bytes as lower-case hexadecimal. */
 export function toHex(bytes: Uint8Array): string {
-  if (!(bytes instanceof Uint8Array) || bytes.length > MAX_FLAT_HEX_BYTES) return bytesToHex(bytes);
+  if (!isBytes(bytes) || bytes.length > MAX_FLAT_HEX_BYTES) return bytesToHex(bytes);
   const codes = new Array<number>(2 * bytes.length);
   for (let i = 0; i < bytes.length; i++) {
     codes[2 * i] = HEX_DIGITS.charCodeAt(bytes[i]! >> 4);
@@ -67,7 +68,7 @@ export function fromHex(hex: string, argument = 'hex'): Uint8Array {
  * @throws {@link BytesError} `BYTES_NOT_BYTES`, naming the argument.
  */
 export function expectAnyBytes(bytes: Uint8Array, argument: string): Uint8Array {
-  if (bytes instanceof Uint8Array) return bytes;
+  if (isBytes(bytes)) return bytes;
   throw new ConcordatError<BytesError>(
     { code: 'BYTES_NOT_BYTES', argument },
     `"${argument}" is not a Uint8Array`,

@@ -123,3 +123,16 @@ export function refusalOf(action: () => unknown): ConcordatError | null {
     throw error;
   }
 }
+
+/** Returns the name of a value's type or built-in class. It also recognises objects of another realm. */
+export function typeName(value: unknown): string {
+  if (value === null) return 'null';
+  return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
+}
+
+/** Returns whether a value is an error of any realm. Under Jest, even the errors of Node.js come from another one. */
+export const isError = (value: unknown): value is Error =>
+  value instanceof Error || typeName(value) === 'Error';
+
+/** Returns the message of an error, or the text of any other thrown value. */
+export const errorMessage = (error: unknown): string => (isError(error) ? error.message : String(error));

@@ -1,4 +1,4 @@
-import { expectAnyBytes } from './bytes.js';
+import { expectAnyBytes, isBytes } from './bytes.js';
 import { ConcordatError, messageOf } from './error.js';
 
 /**
@@ -244,7 +244,7 @@ export class Reader {
    * @throws {@link EncodingError} `ENCODING_NOT_BYTES` for anything but a Uint8Array.
    */
   constructor(bytes: Uint8Array) {
-    if (!(bytes instanceof Uint8Array)) encodingError({ code: 'ENCODING_NOT_BYTES' });
+    if (!isBytes(bytes)) encodingError({ code: 'ENCODING_NOT_BYTES' });
     // Avoid reading `buffer` where possible: that makes V8 move a small array off its heap, which is slow.
     const isPlain = bytes.constructor === Uint8Array;
     this.#bytes = isPlain ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -5,7 +5,7 @@ import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { babyjubjub } from '@noble/curves/misc.js';
 import { bytesToNumberBE } from '@noble/curves/utils.js';
 import { wrongType } from '../encoding/argument.js';
-import { concatBytes, uint64, utf8 } from '../encoding/bytes.js';
+import { concatBytes, isBytes, uint64, utf8 } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { hash } from '../hashes/hash.js';
 import { isInPrimeSubgroup } from './prime-subgroup.js';
@@ -54,7 +54,7 @@ export function decodePoint(bytes: Uint8Array): GroupPoint {
       `not a group element: ${reason}`,
     );
   };
-  if (!(bytes instanceof Uint8Array) || bytes.length !== POINT_LENGTH) return refuse('not 32 bytes');
+  if (!isBytes(bytes) || bytes.length !== POINT_LENGTH) return refuse('not 32 bytes');
   let point: GroupPoint;
   try {
     point = Point.fromBytes(bytes, false);

@@ -4,6 +4,7 @@ import {
   type BytesError,
   eraseBytes,
   expectAnyBytes,
+  isBytes,
   joinBytes,
   utf8,
   writeUint64,
@@ -308,7 +309,7 @@ const prefixes = new Map<HashDomain, Uint8Array>(
 function prefixOf(domain: HashDomain, parts: readonly Uint8Array[]): Uint8Array {
   const prefix = prefixes.get(domain);
   // A string or another typed array would be copied as zeros or truncated, so different inputs would collide.
-  const invalid = parts.findIndex((part) => !(part instanceof Uint8Array));
+  const invalid = parts.findIndex((part) => !isBytes(part));
   if (!prefix || invalid >= 0)
     throw new ConcordatError<BytesError>(
       { code: 'BYTES_NOT_BYTES', argument: prefix ? `part ${invalid}` : 'domain' },

@@ -3,7 +3,15 @@ import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519, ed25519_hasher } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { concatBytes, equalBytes, eraseBytes, expectAnyBytes, expectBytes, utf8 } from '../encoding/bytes.js';
+import {
+  concatBytes,
+  equalBytes,
+  eraseBytes,
+  expectAnyBytes,
+  expectBytes,
+  isBytes,
+  utf8,
+} from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 
 /** The length of a proof `pi` in bytes: Gamma (32), c (16) and s (32). RFC 9381 §5.5, ptLen + cLen + qLen. */
@@ -93,7 +101,7 @@ function stringToPoint(string: Uint8Array): EdwardsPoint | undefined {
  * proof.
  */
 function decodeProof(pi: Uint8Array): Proof | VrfError {
-  if (!(pi instanceof Uint8Array) || pi.length !== PROOF_LENGTH)
+  if (!isBytes(pi) || pi.length !== PROOF_LENGTH)
     return { code: 'VRF_PROOF_INVALID', reason: 'not 80 bytes' };
   const gamma = stringToPoint(pi.subarray(0, 32));
   if (!gamma) return { code: 'VRF_PROOF_INVALID', reason: 'Gamma is not a point' };
@@ -165,7 +173,7 @@ export const ell2: Vrf = {
   },
 
   verify(publicKey, alpha, pi) {
-    if (!(publicKey instanceof Uint8Array) || !(alpha instanceof Uint8Array)) return null;
+    if (!isBytes(publicKey) || !isBytes(alpha)) return null;
     const y = stringToPoint(publicKey);
     // §5.4.5: under a key of small order every input could be given several outputs, or the same one for all.
     if (!y || y.isSmallOrder()) return null;

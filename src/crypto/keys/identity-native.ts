@@ -1,7 +1,7 @@
 // Ed25519 by `node:crypto`, as a fast path for identity.ts. It is used only after a self-test.
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { numberToBytesLE } from '@noble/curves/utils.js';
-import { concatBytes, equalBytes, eraseBytes, fromHex, toHex } from '../encoding/bytes.js';
+import { concatBytes, equalBytes, eraseBytes, fromHex, isBytes, toHex } from '../encoding/bytes.js';
 import { type NodeCrypto, type NodeKey, nodeCrypto } from '../hashes/node-crypto.js';
 
 /** The DER prefix of a 32-byte public key: RFC 8410 §4. */
@@ -78,7 +78,7 @@ function createBackend(node: NodeCrypto, importSecret: ImportSecret): NativeEd25
   return {
     sign: (secretKey, message) => Uint8Array.from(node.sign(null, message, importSecret(node, secretKey))),
     accepts(publicKey, message, signature) {
-      const isFormed = [publicKey, message, signature].every((bytes) => bytes instanceof Uint8Array);
+      const isFormed = [publicKey, message, signature].every(isBytes);
       if (!isFormed || publicKey.length !== 32 || signature.length !== 64) return false;
       const key = keyOf(publicKey);
       return key !== null && node.verify(null, message, key, signature);

@@ -5,7 +5,14 @@ import { deriveSeedTree } from 'micro-key-producer/bls.js';
 import { HDKey } from 'micro-key-producer/slip10.js';
 import type { Bls } from '../bls/bls.js';
 import { expectFunction, expectObject } from '../encoding/argument.js';
-import { copyBytes, type Erasable, eraseBytes, erasedError, expectBytes } from '../encoding/bytes.js';
+import {
+  copyBytes,
+  type Erasable,
+  eraseBytes,
+  erasedError,
+  expectBytes,
+  isBytes,
+} from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { expectRandom } from './entropy.js';
 import { identity } from './identity.js';
@@ -180,7 +187,7 @@ export class BankSecrets implements SecretBytes {
     eraseBytes(...Object.values(this.#bytes));
     for (const reference of this.#dependents) {
       const other = reference.deref();
-      if (other instanceof Uint8Array) eraseBytes(other);
+      if (isBytes(other)) eraseBytes(other);
       else other?.erase();
     }
     this.#dependents = [];

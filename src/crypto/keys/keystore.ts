@@ -7,7 +7,16 @@ import { scrypt } from '@noble/hashes/scrypt.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import * as v from 'valibot';
 import { expectFunction, expectObject } from '../encoding/argument.js';
-import { copyBytes, equalSecrets, eraseBytes, expectBytes, fromHex, toHex, utf8 } from '../encoding/bytes.js';
+import {
+  copyBytes,
+  equalSecrets,
+  eraseBytes,
+  expectBytes,
+  fromHex,
+  isBytes,
+  toHex,
+  utf8,
+} from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import { expectVersion } from '../encoding/versions.js';
 
@@ -192,7 +201,7 @@ export function encryptKeystore(secret: Uint8Array, options: KeystoreOptions): K
       { code: 'KEYSTORE_COST_INVALID', cost },
       `the cost is not from ${MIN_KEYSTORE_COST} to ${MAX_KEYSTORE_COST}`,
     );
-  const length = secret instanceof Uint8Array ? secret.length : -1;
+  const length = isBytes(secret) ? secret.length : -1;
   if (length < 1 || length > MAX_SECRET_BYTES)
     refuse({ code: 'KEYSTORE_SECRET_INVALID', length }, `a keystore holds 1 to ${MAX_SECRET_BYTES} bytes`);
   // Never write a file that would be rejected when read: the secret would be lost.

@@ -1,6 +1,7 @@
 import type { EdwardsPoint } from '@noble/curves/abstract/edwards.js';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
+import { isBytes } from '../encoding/bytes.js';
 
 const { Point } = ed25519;
 const { Fp } = Point;
@@ -50,7 +51,7 @@ export function edwardsKeyFault(key: Uint8Array): KeyFault | null {
  * @param key 32 bytes, untrusted; anything else is an `encoding` fault
  */
 export function montgomeryKeyFault(key: Uint8Array): KeyFault | null {
-  if (!(key instanceof Uint8Array) || key.length !== 32) return 'encoding';
+  if (!isBytes(key) || key.length !== 32) return 'encoding';
   const u = bytesToNumberLE(key);
   if (u >= Fp.ORDER) return 'encoding';
   // u = −1 is a point of order 4 of the twist, and has no y.

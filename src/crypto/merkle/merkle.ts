@@ -2,6 +2,7 @@
 // construction over the same tree. This file holds the tree and verify.ts the verifiers. Both validate all input; the
 // other files of the folder compute paths and roots from validated input.
 import { MerkleTree as Layers } from 'merkletreejs/MerkleTree';
+import { isBytes } from '../encoding/bytes.js';
 import { sha256 } from '../hashes/sha256.js';
 import { HASH_LENGTH, layerAbove, nodeHash } from './layers.js';
 import { multiproofNodes, type NodePosition } from './multiproof.js';
@@ -134,7 +135,7 @@ export class MerkleTree {
 function sourceOf(given: readonly Uint8Array[] | Uint8Array | LeafSource): LeafSource {
   const source = given as LeafSource | null;
   if (typeof source?.leaves === 'function' && source.size >>> 0 === source.size) return source;
-  const all = given instanceof Uint8Array ? expectLeaves(given).slice() : joined(given as Uint8Array[]);
+  const all = isBytes(given) ? expectLeaves(given).slice() : joined(given as Uint8Array[]);
   return {
     size: all.length / HASH_LENGTH,
     leaves: (from, count) => all.subarray(HASH_LENGTH * from, HASH_LENGTH * (from + count)),

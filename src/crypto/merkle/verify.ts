@@ -2,7 +2,7 @@
 // merkletreejs.
 
 import { expectList, expectObject } from '../encoding/argument.js';
-import { equalBytes, joinBytes } from '../encoding/bytes.js';
+import { equalBytes, isBytes, joinBytes } from '../encoding/bytes.js';
 import { ConcordatError, messageOf } from '../encoding/error.js';
 import { type Inclusion, siblingSides } from './inclusion.js';
 import { HASH_LENGTH, nodeHash, rootOfLeaves } from './layers.js';
@@ -37,7 +37,7 @@ export function merkleError(detail: MerkleError): never {
 }
 
 function expectHash(bytes: Uint8Array, what: 'leaf' | 'proof' | 'root', which = 0): Uint8Array {
-  const got = bytes instanceof Uint8Array ? bytes.length : -1;
+  const got = isBytes(bytes) ? bytes.length : -1;
   if (got !== HASH_LENGTH) merkleError({ code: 'MERKLE_HASH_WRONG_LENGTH', what, which, got });
   return bytes;
 }

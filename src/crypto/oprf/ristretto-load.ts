@@ -1,4 +1,5 @@
 import { equalBytes } from '../encoding/bytes.js';
+import { errorMessage } from '../encoding/error.js';
 import { GENERATOR, ORDER, type Ristretto } from './ristretto.js';
 import { nobleRistretto } from './ristretto-noble.js';
 import { type SodiumModule, sodiumRistretto } from './ristretto-sodium.js';
@@ -29,7 +30,7 @@ export async function sodiumOrNoble(load: () => Promise<{ default: SodiumModule 
     const group = sodiumRistretto(sodium);
     return passesSelfTest(group) ? group : { ...nobleRistretto, fallback: 'libsodium fails its self-test' };
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     return { ...nobleRistretto, fallback: `libsodium does not load: ${reason}` };
   }
 }

@@ -24,7 +24,10 @@ export const ELEMENT_LENGTH = 32;
 export const WEIGHT_LENGTH = 16;
 /** The maximum number of elements in a batch. RFC 9497 numbers a proof's elements in two bytes. */
 const MAX_ELEMENTS = 0xffff;
-/** The field of scalars. */
+/**
+ * The field of scalars.
+ * @internal
+ */
 export const Scalars = ristretto255.Point.Fn;
 /** The order of the group, a prime a little above 2^252. */
 export const ORDER: bigint = Scalars.ORDER;

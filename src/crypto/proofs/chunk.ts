@@ -1,7 +1,7 @@
 // The relation that `circuits/main.circom` proves for one chunk of 32 rows and two columns, in TypeScript.
 
 import { expectList, expectObject } from '../encoding/argument.js';
-import { equalBytes } from '../encoding/bytes.js';
+import { equalBytes, isBytes } from '../encoding/bytes.js';
 import { decodePoint, encodePoint, type GroupPoint, linearCombination, ORDER } from '../groups/babyjubjub.js';
 import { pedersen } from '../sharing/basis.js';
 import { proofError } from './error.js';
@@ -112,7 +112,10 @@ export function figuresOf(rows: readonly Pick<ChunkRow, 'values'>[], columns: nu
   }).flat();
 }
 
-/** Computes the chunk commitment for rows whose values are in range. */
+/**
+ * Computes the chunk commitment for rows whose values are in range.
+ * @internal
+ */
 export const commitRows = (rows: readonly ChunkRow[], blinding: bigint): GroupPoint =>
   linearCombination(pedersen(6), [...figuresOf(rows, 2), blinding % ORDER]);
 
@@ -151,7 +154,7 @@ export function satisfies(witness: ChunkWitness): boolean {
     isListOf(rowCommitments, rows.length, (v, i) => v === hashRow(rows[i]!)) &&
     isElement(blinding) &&
     blinding < 1n << 252n &&
-    commitment instanceof Uint8Array &&
+    isBytes(commitment) &&
     equalBytes(commitment, encodePoint(commitRows(rows, blinding)))
   );
 }

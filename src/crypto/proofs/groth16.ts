@@ -2,7 +2,7 @@ import { pippenger } from '@noble/curves/abstract/curve.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList } from '../encoding/argument.js';
-import { copyBytes, expectAnyBytes, expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
+import { copyBytes, expectAnyBytes, expectBytes, isBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { unlessRefused } from '../encoding/error.js';
 import { hash, keyedHash } from '../hashes/hash.js';
 import { decodeG1, decodeG2, type G1, type G2 } from './bn254-points.js';
@@ -142,7 +142,7 @@ export class VerificationKey {
   }
 
   #isWellFormed(claim: Claim): boolean {
-    if (!(claim?.proof instanceof Uint8Array) || claim.proof.length !== PROOF_LENGTH) return false;
+    if (!isBytes(claim?.proof) || claim.proof.length !== PROOF_LENGTH) return false;
     return isListOf(claim.signals, this.signals, isElement);
   }
 

@@ -4,7 +4,7 @@
 // (equal-openings.ts). circuits/README.md has the exact relation.
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js';
 import { expectList, expectObject, wrongType } from '../encoding/argument.js';
-import { expectBytes, joinBytes, uint64 } from '../encoding/bytes.js';
+import { expectBytes, isBytes, joinBytes, uint64 } from '../encoding/bytes.js';
 import { bytes, type Codec, fixed, list, struct } from '../encoding/encoding.js';
 import { unlessRefused } from '../encoding/error.js';
 import {
@@ -212,7 +212,7 @@ export function prepareStatistics(
   return { committed: { rows: hashes, commitments: witnesses.map((w) => w.commitment), link }, witnesses };
 }
 
-const hasLength = (length: number) => (item: unknown) => item instanceof Uint8Array && item.length === length;
+const hasLength = (length: number) => (item: unknown) => isBytes(item) && item.length === length;
 
 function isWellFormed({ columns: { length } }: ProofSubject, committed: CommittedRows): boolean {
   if (!Array.isArray(committed?.rows)) return false;

@@ -1,5 +1,5 @@
 import { expectList } from '../encoding/argument.js';
-import { equalBytes } from '../encoding/bytes.js';
+import { equalBytes, isBytes } from '../encoding/bytes.js';
 import { ConcordatError } from '../encoding/error.js';
 import {
   decodePoint,
@@ -104,7 +104,7 @@ export function commit(values: readonly bigint[], blinding: bigint): Uint8Array 
  * out-of-range input and never throws. It compares encodings, so a non-canonical commitment fails too.
  */
 export function verify(commitment: Uint8Array, values: readonly bigint[], blinding: bigint): boolean {
-  if (!(commitment instanceof Uint8Array) || !isScalar(blinding)) return false;
+  if (!isBytes(commitment) || !isScalar(blinding)) return false;
   if (!Array.isArray(values) || values.length > MAX_VALUES) return false;
   // `findIndex`, because `every` skips the holes of a sparse array.
   if (values.findIndex((value) => !isScalar(value)) >= 0) return false;

@@ -22,6 +22,7 @@ import {
   weightsAt,
 } from './shamir.js';
 
+/** @internal */
 export { type Basis, feldman, pedersen } from './basis.js';
 
 /** The errors of dealing, decoding or adding sharings. */
@@ -76,6 +77,7 @@ export interface VerifiableSharing {
  * @param options as for `shamir.split`, with the randomness for each scalar concatenated
  * @throws {@link SharingError} `SHARING_WRONG_WIDTH`, or `SHARING_DEGREE_TOO_LOW` if all leading coefficients
  * are zero, which is negligible for random bytes; `ShamirError`; `BytesError` `BYTES_WRONG_LENGTH`.
+ * @internal
  */
 export function deal(basis: Basis, secrets: readonly bigint[], options: SharingOptions): VerifiableSharing {
   const { threshold, shares } = expectObject(options, 'options');
@@ -131,7 +133,10 @@ function weightedShares(weights: readonly bigint[], shares: readonly VectorShare
  * subgroup of each point and costs far more than verifying a share, so it is done once.
  */
 export class SharingCommitments {
-  /** The generators of the commitments. */
+  /**
+   * The generators of the commitments.
+   * @internal
+   */
   readonly basis: Basis;
   readonly #points: readonly GroupPoint[];
   /** Up to `threshold` verified shares, by x-coordinate. They are secret until released. */
@@ -154,6 +159,7 @@ export class SharingCommitments {
    * x-coordinate.
    *
    * @throws {@link SharingError} `SHARING_WRONG_DEGREE`, `SHARING_POINT_INVALID`, `SHARING_DEGREE_TOO_LOW`.
+   * @internal
    */
   static decode(basis: Basis, threshold: number, encoded: readonly Uint8Array[]): SharingCommitments {
     const got = Array.isArray(encoded) ? encoded.length : 0;

@@ -1,5 +1,6 @@
 import { wrongType } from '../encoding/argument.js';
-import { expectAnyBytes } from '../encoding/bytes.js';
+import { expectAnyBytes, isBytes } from '../encoding/bytes.js';
+import { typeName } from '../encoding/error.js';
 import { erasureError, fragmentLength } from './fragments.js';
 import { fillShards } from './reed-solomon.js';
 
@@ -59,11 +60,11 @@ function lowestIndices(
   n: number,
   length: number,
 ): number[] {
-  if (!(fragments instanceof Map)) return wrongType('fragments', 'a map');
+  if (typeName(fragments) !== 'Map') return wrongType('fragments', 'a map');
   for (const [index, fragment] of fragments as ReadonlyMap<number, Uint8Array>) {
     if (!Number.isSafeInteger(index) || index < 0 || index >= n)
       erasureError({ code: 'ERASURE_INDEX_OUT_OF_RANGE', index, n });
-    const got = fragment instanceof Uint8Array ? fragment.length : -1;
+    const got = isBytes(fragment) ? fragment.length : -1;
     if (got !== length) erasureError({ code: 'ERASURE_WRONG_FRAGMENT_LENGTH', index, expected: length, got });
   }
   if (fragments.size < k)

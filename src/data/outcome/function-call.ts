@@ -5,7 +5,7 @@
 
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { type Codec, encode, list, nullable, struct, text } from '../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isError } from '../../crypto/encoding/error.js';
 import type { Base } from '../base/base.js';
 import { compareValues } from '../resolve/field-claims.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
@@ -168,7 +168,7 @@ export function functionError(
   failure: keyof typeof FAILURE_WORDS,
   [cause]: readonly unknown[] = [],
 ) {
-  const reason = cause instanceof Error ? `: ${cause.message}` : '';
+  const reason = isError(cause) ? `: ${cause.message}` : '';
   const message = `the reconcile function of epoch ${epoch} ${FAILURE_WORDS[failure]}${reason}`;
   return new ConcordatError<FunctionError>({ code: 'FUNCTION_FAILED', epoch, failure }, message, { cause });
 }

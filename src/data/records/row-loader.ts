@@ -1,13 +1,12 @@
 /** Adds rows, which are objects by field name, to a dataset under construction. */
 
-import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, typeName } from '../../crypto/encoding/error.js';
 import { optionError } from '../option-error.js';
 import {
   type IgnoredProperties,
   isRowObject,
   readField,
   type TextReader,
-  typeName,
   unknownPropertyReason,
 } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';

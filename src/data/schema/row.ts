@@ -3,6 +3,7 @@
  * between rows and the positional `Value`s of the core. No conversion rounds, or guesses a unit or a time zone.
  */
 
+import { typeName } from '../../crypto/encoding/error.js';
 import type { Field } from './field.js';
 import type { FieldValue, Flatten, Instant, Refuse, Schema } from './schema-types.js';
 import { didYouMean } from './spelling.js';
@@ -170,12 +171,6 @@ const ACCEPTED: Readonly<Record<Field['type'], string>> = {
   enum: 'text',
 };
 
-/** Returns the name of a value's type or built-in class. It also recognises objects of another realm. */
-export function typeName(value: unknown): string {
-  if (value === null) return 'null';
-  return typeof value === 'object' ? Object.prototype.toString.call(value).slice(8, -1) : typeof value;
-}
-
 /** A way to read a text: `readValue` normalises it first, and `parseValue` takes it as it is. */
 export type TextReader = (field: Field, text: string) => Value;
 
@@ -248,7 +243,7 @@ export function keyTexts(schema: Schema, row: unknown): string[] {
 /** Returns whether a value can be a row. Lists, maps and promises cannot: their contents are not properties. */
 export function isRowObject(row: unknown): row is object {
   if (typeof row !== 'object' || row === null) return false;
-  return !(Array.isArray(row) || row instanceof Map || row instanceof Promise);
+  return !['Array', 'Map', 'Promise'].includes(typeName(row));
 }
 
 /** Returns the reason for refusing a property that is not a field, phrased to follow the property's name. */

@@ -5,7 +5,7 @@
 
 import { createHash, randomBytes } from 'node:crypto';
 import { eraseBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
-import { DeviceError, isConcordatError } from '../../crypto/encoding/error.js';
+import { DeviceError, errorMessage, isConcordatError } from '../../crypto/encoding/error.js';
 import { identity } from '../../crypto/keys/identity.js';
 import { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
@@ -121,14 +121,12 @@ function fail(detail: TokenError, message: string, cause?: unknown): never {
   throw new DeviceError<TokenError>(detail, message, { cause });
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 function tokenOperation<T>(operation: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
     if (isConcordatError(error)) throw error;
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     return fail(
       { code: 'TOKEN_FAILED', operation, reason },
       `the token did not ${operation}: ${reason}`,
@@ -148,7 +146,7 @@ function loadLibrary(module: string, library: Library): Library {
   try {
     library.C_Initialize({ flags: CKF.osLocking });
   } catch (error) {
-    if (reasonOf(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error;
+    if (errorMessage(error) !== 'CKR_CRYPTOKI_ALREADY_INITIALIZED') throw error;
   }
   return library;
 }
@@ -174,7 +172,7 @@ function logIn(library: Library, slot: Handle, session: Handle, options: TokenOp
   try {
     library.C_Login(session, CKU_USER, pin);
   } catch (error) {
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     // All sessions of a process share one login.
     if (reason === 'CKR_USER_ALREADY_LOGGED_IN') return;
     if (!reason.startsWith('CKR_PIN_')) throw error;
@@ -297,7 +295,7 @@ export class Token {
     } catch (error) {
       fail(
         { code: 'TOKEN_KEYS_LEFT', id: toHex(id) },
-        `${reasonOf(cause)}; the token still has the keys with CKA_ID ${toHex(id)} (${reasonOf(error)}): delete them with the vendor's tools`,
+        `${errorMessage(cause)}; the token still has the keys with CKA_ID ${toHex(id)} (${errorMessage(error)}): delete them with the vendor's tools`,
         cause,
       );
     }

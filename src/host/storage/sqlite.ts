@@ -3,7 +3,7 @@
  */
 
 import { createRequire } from 'node:module';
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { ConcordatError, isError } from '../../crypto/encoding/error.js';
 import { facility } from '../../system/platform.js';
 
 /** The part of `node:sqlite` that is used. */
@@ -83,7 +83,7 @@ export const isDamage = (error: unknown): boolean =>
 
 /** Returns the name of SQLite's code if an error, or one of its causes, reports a full or failing disk, or else null. */
 export function diskFailureOf(error: unknown): 'SQLITE_FULL' | 'SQLITE_IOERR' | null {
-  if (!(error instanceof Error)) return null;
+  if (!isError(error)) return null;
   if (resultCodeOf(error) === SQLITE_FULL) return 'SQLITE_FULL';
   return resultCodeOf(error) === SQLITE_IOERR ? 'SQLITE_IOERR' : diskFailureOf(error.cause);
 }

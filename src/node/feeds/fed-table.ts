@@ -2,6 +2,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { scheduledTimeOf } from '../../consortium/signing/run.js';
+import { errorMessage } from '../../crypto/encoding/error.js';
 import type { Base } from '../../data/base/base.js';
 import {
   type Claims,
@@ -210,7 +211,7 @@ export class FedTable {
       this.#hasFailed = true;
       this.#watermark = null;
       this.#reset();
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       this.#report({ code: 'FEED_FAILED' }, `the feed has failed: ${reason}`, { cause });
       await sleep(delay, signal);
     }

@@ -1,5 +1,6 @@
 /** The feed behind `bank.apply`: it checks the changes that a program gives, and passes them on. */
 
+import { isDate } from 'node:util/types';
 import { numberingRows, rowValues } from '../../data/records/row-loader.js';
 import { isRowObject, type KeyInput, type RowInput, readField } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
@@ -28,7 +29,7 @@ export type TableChange<S extends Schema = Schema> = (
   readonly at?: Date | undefined;
 };
 
-const isTime = (time: unknown): time is Date => time instanceof Date && !Number.isNaN(time.getTime());
+const isTime = (time: unknown): time is Date => isDate(time) && !Number.isNaN(time.getTime());
 
 /**
  * A feed whose changes the program pushes. It outlives the node's sessions. Changes between two sessions are

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import type { FunctionTerms } from '../../consortium/manifest/parameters.js';
 import { decode } from '../../crypto/encoding/encoding.js';
+import { isError } from '../../crypto/encoding/error.js';
 import { type CallResult, callFunction, type FunctionCall } from '../../data/outcome/function-call.js';
 import { schemaCodec } from '../../data/schema/schema.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
@@ -36,7 +37,7 @@ async function answer({ module, terms, task }: FunctionRequest): Promise<CallRes
 
 /** Turns anything that was thrown into an error that can be sent to the parent. */
 const sendable = (error: unknown): Error =>
-  Object.assign(new Error(error instanceof Error ? error.message : inspect(error)), {
+  Object.assign(new Error(isError(error) ? error.message : inspect(error)), {
     stack: inspect(error),
   });
 

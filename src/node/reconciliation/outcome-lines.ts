@@ -5,7 +5,7 @@
  */
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { compareBytes, equalOrAbsent, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
+import { compareBytes, equalOrAbsent, isBytes, joinBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { Base } from '../../data/base/base.js';
 import { isBaseRowId } from '../../data/conflict/base-version.js';
 import { getOrInsert } from '../../data/maps.js';
@@ -48,7 +48,7 @@ function toJson(value: unknown): unknown {
   if (value === undefined) return { $undefined: true };
   if (typeof value === 'bigint') return { $integer: String(value) };
   if (typeof value !== 'object' || value === null) return value;
-  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') };
+  if (isBytes(value)) return { $bytes: Buffer.from(value).toString('base64') };
   if (Array.isArray(value)) return value.map(toJson);
   return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, toJson(member)]));
 }

@@ -3,6 +3,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { expectSignedSchema } from '../../consortium/manifest/manifest.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { errorMessage } from '../../crypto/encoding/error.js';
 import { Dataset } from '../../data/records/dataset.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import { usageError } from '../../system/errors.js';
@@ -64,7 +65,7 @@ export async function callRecords<T>(
       usageError('records must return an array, an iterable, an async iterable or a Dataset');
     return await load(records);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for ${unit} ${epoch}: ${reason}`, {
       cause,
     });

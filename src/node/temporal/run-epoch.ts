@@ -1,4 +1,5 @@
-import { ConcordatError } from '../../crypto/encoding/error.js';
+import { isDate } from 'node:util/types';
+import { ConcordatError, isError } from '../../crypto/encoding/error.js';
 import { usageError } from '../../system/errors.js';
 import { combinedSealFile, readPartitionedBank } from '../setup/partitions.js';
 import {
@@ -79,7 +80,7 @@ export async function runEpoch(options: RunEpochOptions): Promise<PartitionedEpo
   const { count } = bank;
   const { namespace = 'default', epoch, parallel = count } = options;
   const { timeoutMs = 3_600_000, heartbeatTimeoutMs = 20_000 } = options;
-  const cut = options.cut instanceof Date ? options.cut.getTime() : Number.NaN;
+  const cut = isDate(options.cut) ? options.cut.getTime() : Number.NaN;
   if (cut % 1000 !== 0) usageError('cut must be a Date in whole seconds');
   const request = { epoch, cut, count, parallel, timeoutMs, heartbeatTimeoutMs };
   for (const [name, value] of Object.entries(request)) {
@@ -103,7 +104,7 @@ export async function runEpoch(options: RunEpochOptions): Promise<PartitionedEpo
   } catch (error) {
     if (!(error instanceof WorkflowFailedError)) throwUnavailable(options, error);
     let cause: Error = error;
-    while (cause.cause instanceof Error) cause = cause.cause;
+    while (isError(cause.cause)) cause = cause.cause;
     throw new ConcordatError<TemporalError>(
       { code: 'TEMPORAL_EPOCH_FAILED', epoch },
       `epoch ${epoch} has no seal over seals: ${cause.message}`,

@@ -1,4 +1,4 @@
-import { utf8 } from '../../crypto/encoding/bytes.js';
+import { isBytes, utf8 } from '../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import { hash } from '../../crypto/hashes/hash.js';
 
@@ -144,7 +144,7 @@ export class Random {
  * with bytes.
  */
 function seedKey(seed: number | string | Uint8Array): Uint8Array {
-  if (seed instanceof Uint8Array) return hash('simulation', utf8('bytes'), seed);
+  if (isBytes(seed)) return hash('simulation', utf8('bytes'), seed);
   if (typeof seed === 'string') return hash('simulation', utf8('text'), utf8(seed));
   if (!Number.isSafeInteger(seed))
     throw new ConcordatError<RandomError>(

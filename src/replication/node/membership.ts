@@ -2,7 +2,7 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { toHex } from '../../crypto/encoding/bytes.js';
+import { isBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { getOrInsert } from '../../data/maps.js';
 import { optionError } from '../../data/option-error.js';
@@ -38,7 +38,7 @@ export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, trans
  * @throws `OPTION_INVALID`, `NODE_BANK_UNKNOWN`, `NODE_KEYS_MISMATCH`
  */
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
-  if (!(manifest?.consortiumId instanceof Uint8Array))
+  if (!isBytes(manifest?.consortiumId))
     optionError('manifest', 'is not a verified manifest; loadManifest creates one from JSON');
   if (typeof secrets?.use !== 'function') optionError('secrets', "is not a bank's secret keys");
   if (typeof transport?.links !== 'function')

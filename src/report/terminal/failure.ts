@@ -1,4 +1,4 @@
-import { type ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
+import { type ConcordatError, errorMessage, isConcordatError } from '../../crypto/encoding/error.js';
 import { printable } from '../text/printable.js';
 
 /** Matches the error codes that blame the caller's input rather than the run. */
@@ -20,10 +20,8 @@ export function exitCodeOf(error: unknown): 1 | 2 {
  * come from other banks, and could otherwise break the line or drive the terminal.
  */
 export function failureLine(error: unknown): string {
-  return printable(isConcordatError(error) ? describe(error) : `internal error: ${messageOf(error)}`);
+  return printable(isConcordatError(error) ? describe(error) : `internal error: ${errorMessage(error)}`);
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function describe(error: ConcordatError): string {
   const detail = error.detail as

@@ -1,6 +1,7 @@
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { type Statement, statementDigest } from '../../consortium/signing/statement.js';
 import type { Suite } from '../../consortium/signing/suite.js';
+import { isBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -253,7 +254,7 @@ export function checkedSends(
   { name }: Adversary,
   sends: readonly AdversarialSend[],
 ): readonly AdversarialSend[] {
-  const isSend = (send: AdversarialSend) => Number.isInteger(send?.to) && send.bytes instanceof Uint8Array;
+  const isSend = (send: AdversarialSend) => Number.isInteger(send?.to) && isBytes(send.bytes);
   if (!Array.isArray(sends) || !sends.every(isSend))
     invalidAdversary(
       `\`attack\` of "${name}" must return a list of { to, bytes }, where \`to\` is a bank's index`,

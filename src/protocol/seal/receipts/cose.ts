@@ -2,7 +2,7 @@ import { decode, encode } from 'cborg';
 import * as v from 'valibot';
 import type { Manifest } from '../../../consortium/manifest/manifest.js';
 import type { Suite } from '../../../consortium/signing/suite.js';
-import { concatBytes, equalBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
+import { concatBytes, equalBytes, isBytes, toHex, utf8 } from '../../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../../crypto/keys/keys.js';
 import type { Seal } from '../seal.js';
 import { resultRootOf } from '../seal.js';
@@ -112,7 +112,7 @@ export function encodeCose(
 }
 
 const bytesOf = (length: number) =>
-  v.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array && bytes.length === length);
+  v.custom<Uint8Array>((bytes) => isBytes(bytes) && bytes.length === length);
 const parts = v.object({
   size: v.number(),
   index: v.number(),

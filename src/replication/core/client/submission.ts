@@ -1,5 +1,5 @@
 import { Writer } from '../../../crypto/encoding/encoding.js';
-import { ConcordatError } from '../../../crypto/encoding/error.js';
+import { ConcordatError, isError } from '../../../crypto/encoding/error.js';
 import {
   BATCH_SIZE,
   isIdempotencyKey,
@@ -97,7 +97,7 @@ function describe(detail: SubmissionError): string {
  */
 export function submissionError(detail: SubmissionError, cause?: unknown): ConcordatError<SubmissionError> {
   if (cause === undefined) return new ConcordatError(detail, describe(detail));
-  const reason = cause instanceof Error ? ` (the replica failed: ${cause.message})` : '';
+  const reason = isError(cause) ? ` (the replica failed: ${cause.message})` : '';
   return new ConcordatError(detail, describe(detail) + reason, { cause });
 }
 

@@ -5,7 +5,7 @@
  * tasks for the `Executor`.
  */
 
-import { uint64 } from '../../../crypto/encoding/bytes.js';
+import { isBytes, uint64 } from '../../../crypto/encoding/bytes.js';
 import {
   type Checkpoint,
   type Engine,
@@ -300,7 +300,7 @@ export class Replica {
     this.#silentTicks = 0;
     const message = valueOrCode(() => decodePeerFrame(bytes));
     if (typeof message === 'string') this.#effects.refused(from, message);
-    else if (message instanceof Uint8Array) this.#stepEngine({ type: 'message', from, bytes: message });
+    else if (isBytes(message)) this.#stepEngine({ type: 'message', from, bytes: message });
     else if (message.type === 'forward') this.#admission.onForwarded(from, message.batches);
     else if (message.type === 'relay') this.#admission.onRelayed(from, message.batch);
     else if (message.type === 'parts') this.#transfer.onParts(from, message.requestId, message.parts);

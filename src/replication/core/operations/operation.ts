@@ -4,7 +4,7 @@ import {
   labelCodec,
   type RequiredPermissions,
 } from '../../../consortium/manifest/roles.js';
-import { copyBytes } from '../../../crypto/encoding/bytes.js';
+import { copyBytes, isBytes } from '../../../crypto/encoding/bytes.js';
 import {
   bool,
   bytes,
@@ -50,7 +50,7 @@ export type OperationInput = Pick<Operation, 'kind' | 'payload'> & Partial<Opera
 export function completeOperation(input: OperationInput): Operation {
   const { kind, payload, schema = 1, classification = 'internal', compliance = [], access = null } = input;
   // Anything but bytes is left to the codec, whose error names it.
-  const copy = payload instanceof Uint8Array ? copyBytes(payload) : payload;
+  const copy = isBytes(payload) ? copyBytes(payload) : payload;
   return { kind, schema, classification, compliance, access, payload: copy };
 }
 

@@ -1,5 +1,5 @@
 import { denialOf, labelCodec, MAX_LABEL, type Role } from '../../../consortium/manifest/roles.js';
-import { utf8 } from '../../../crypto/encoding/bytes.js';
+import { isBytes, utf8 } from '../../../crypto/encoding/bytes.js';
 import { bytes, decode, encode, list, struct, union } from '../../../crypto/encoding/encoding.js';
 import { bankIdOf, isConsent, type LogConfiguration } from './configuration.js';
 import { BATCH_SIZE, type Operation, type OperationBatch } from './operation.js';
@@ -116,8 +116,7 @@ function executeAtomically(
 function attempt(action: () => Uint8Array): OperationOutcome {
   try {
     const value = action();
-    if (!(value instanceof Uint8Array) || value.length > MAX_RESULT)
-      return { type: 'failed', code: 'result-out-of-bounds' };
+    if (!isBytes(value) || value.length > MAX_RESULT) return { type: 'failed', code: 'result-out-of-bounds' };
     return { type: 'done', value };
   } catch (error) {
     // At one bank the state machine may import another copy of this package than its host. The outcome must

@@ -1,3 +1,4 @@
+import { isBytes } from '../../../crypto/encoding/bytes.js';
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { utf8Length } from '../../../crypto/encoding/io.js';
 import { MAX_KEY, MAX_VALUE, type StateItem } from '../state/node.js';
@@ -183,7 +184,7 @@ export class StateTransaction implements StateAccess {
       (3 * key.length > MAX_KEY && utf8Length(key) > MAX_KEY)
     )
       failOperation('key-out-of-bounds');
-    if (!(value instanceof Uint8Array) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
+    if (!isBytes(value) || value.length > MAX_VALUE) failOperation('value-out-of-bounds');
     this.#write(key, new Uint8Array(value));
   }
 

@@ -5,6 +5,7 @@
 
 import { equalBytes, toHex } from '../../../crypto/encoding/bytes.js';
 import { decode, u53 } from '../../../crypto/encoding/encoding.js';
+import { errorMessage } from '../../../crypto/encoding/error.js';
 import { getOrInsert } from '../../../data/maps.js';
 import { decodeEntry } from '../../core/operations/entry.js';
 import {
@@ -116,7 +117,7 @@ export class ReplicationChecker {
 
   /** Records that an honest replica has stopped, which no tolerated fault may cause. */
   stopped(replica: number, failure: unknown): void {
-    this.violations.push(`error: ${replica} stops: ${failure instanceof Error ? failure.message : failure}`);
+    this.violations.push(`error: ${replica} stops: ${errorMessage(failure)}`);
   }
 
   /** Checks the state of a replica that has executed all entries. */
