@@ -369,7 +369,10 @@ export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Datase
 /** A row of the store to insert for a key, or null to remove the row that the key has. */
 type RowChange = readonly [keyDigest: Uint8Array, row: number | null];
 
-/** Returns the sorted rows of a dataset after some changes. The insertions must be in key-digest order. */
+/**
+ * Returns the sorted rows of a dataset after some changes. The insertions must be in key-digest order.
+ * @internal
+ */
 export function mergeRows({ store, rows }: Dataset, changes: readonly RowChange[]): Uint32Array {
   const isRemoved = new Uint8Array(rows.length);
   /** The new rows, and the position before which each is inserted. */
