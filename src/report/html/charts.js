@@ -177,31 +177,29 @@ function timeline({ names, marks, deltaMs, endMs, linked, steps, flows }) {
   const room = Math.min(row * 0.42, root.clientWidth < 600 ? 5 : 7);
   const dot = (bytes) => Math.max(1.2, (room * Math.log10(1 + bytes)) / largest);
   const dense = flows.length > 400;
-  const datasets = [...new Set(steps.map(({ phase }) => phase))]
-    .filter(isShown)
-    .map((phase) => {
-      const own = flows.filter(([step]) => steps[step].phase === phase);
-      const gap = { x: Number.NaN, y: Number.NaN };
-      return {
-        own,
-        data: own.flatMap(([, from, to, sent, arrived]) => [
-          { x: sent / deltaMs, y: from },
-          { x: arrived / deltaMs, y: linked ? to : from },
-          gap,
-        ]),
-        showLine: true,
-        spanGaps: false,
-        borderColor: faded(phase, linked ? (dense ? 0.35 : 0.6) : 0.32),
-        borderWidth: linked ? 1.25 : Math.max(2, row * 0.35),
-        backgroundColor: faded(phase, linked ? 1 : 0.75),
-        pointBorderWidth: 0,
-        // The dot is at the receiver, or at the sender if the chart does not show individual receivers.
-        pointRadius: ({ dataIndex: i }) => (i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) : 0),
-        pointHitRadius: 4,
-        pointHoverRadius: ({ dataIndex: i }) =>
-          i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) + 2 : 0,
-      };
-    });
+  const datasets = [...new Set(steps.map(({ phase }) => phase))].filter(isShown).map((phase) => {
+    const own = flows.filter(([step]) => steps[step].phase === phase);
+    const gap = { x: Number.NaN, y: Number.NaN };
+    return {
+      own,
+      data: own.flatMap(([, from, to, sent, arrived]) => [
+        { x: sent / deltaMs, y: from },
+        { x: arrived / deltaMs, y: linked ? to : from },
+        gap,
+      ]),
+      showLine: true,
+      spanGaps: false,
+      borderColor: faded(phase, linked ? (dense ? 0.35 : 0.6) : 0.32),
+      borderWidth: linked ? 1.25 : Math.max(2, row * 0.35),
+      backgroundColor: faded(phase, linked ? 1 : 0.75),
+      pointBorderWidth: 0,
+      // The dot is at the receiver, or at the sender if the chart does not show individual receivers.
+      pointRadius: ({ dataIndex: i }) => (i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) : 0),
+      pointHitRadius: 4,
+      pointHoverRadius: ({ dataIndex: i }) =>
+        i % 3 === (linked ? 1 : 0) ? dot(own[Math.floor(i / 3)][6]) + 2 : 0,
+    };
+  });
   const linesOf = ({ own }, i) => {
     const [step, from, to, sent, arrived, messages, bytes] = own[Math.floor(i / 3)];
     const receiver = to < 0 ? 'several banks' : names[to];
