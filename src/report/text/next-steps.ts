@@ -24,7 +24,7 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   const steps = [
     ...(differences?.closedByLimit
       ? [
-          `Raise --disclosure-rate-limit, or partition the table: that limit kept ${counted(differences.closedByLimit, 'key')} closed`,
+          `Raise --disclosure-rate-limit, or partition the table: that limit kept ${counted(differences.closedByLimit, 'key')} closed. Stay below 16 MiB of records for each bank, or it discloses none`,
         ]
       : []),
     ...(report.keys.total === 0 ? ['Check whether these are the right files: none has a row'] : []),
