@@ -52,7 +52,9 @@ interface Column {
 }
 
 const MAX_KEY_FIELDS = 4;
-const MAX_OFFERED_KEYS = 4;
+const MAX_OTHER_KEYS = 3;
+/** The names of integer fields that are never proposed in a key, because differences in them would go unnoticed. */
+const AMOUNT_NAME = /(amount|amt|balance|cents|price|quantity|qty|total)$/;
 
 /**
  * Proposes one schema for all samples. Columns of different files become one field only if their headers
@@ -90,10 +92,12 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
     if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
       mayIdentify.set(fieldKey, columns);
   }
-  const [key = [], ...others] = candidateKeys(mayIdentify);
+  const isAmount = (name: string) => fields[name]!.type === 'integer' && AMOUNT_NAME.test(name);
+  const [key = []] = candidateKeys(new Map([...mayIdentify].filter(([name]) => !isAmount(name))));
+  const others = distinct([key, ...candidateKeys(mayIdentify)]).slice(1, 1 + MAX_OTHER_KEYS);
   askAbout('key')(
     key.length === 0
-      ? 'No key was found that tells all rows apart. Which fields identify a record?'
+      ? 'No key was found that tells all rows apart, perhaps because one is repeated or empty in some file. Which fields identify a record?'
       : `No two rows of a sample have the same ${key.join(' and ')}. Is that the key at every bank, as proposed${others.map((each) => `, or ${each.join(' and ')}`).join('')}? Records that differ in their key are never compared.`,
   );
   for (const fieldKey of key.filter((each) => fields[each]!.type === 'integer'))
@@ -328,6 +332,7 @@ function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[]
       );
     });
   const leftmost = (names: string[]): string[] => {
+    if (names.length === 0 || !isUnique(names)) return [];
     let key = names.slice(0, names.findIndex((_, i) => isUnique(names.slice(0, i + 1))) + 1);
     for (const name of key.slice(0, -1).reverse()) {
       const rest = key.filter((each) => each !== name);
@@ -339,7 +344,5 @@ function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[]
   const first = leftmost(names);
   const single = names.map((name) => [name]).filter(isUnique);
   const others = first.map((omitted) => leftmost(names.filter((name) => name !== omitted)));
-  return distinct([first, ...single, ...others])
-    .filter(({ length }) => length > 0 && length <= MAX_KEY_FIELDS)
-    .slice(0, MAX_OFFERED_KEYS);
+  return [first, ...single, ...others].filter(({ length }) => length > 0 && length <= MAX_KEY_FIELDS);
 }

@@ -53,7 +53,7 @@ describe('a wide table', () => {
   it('names a limit that closed keys first, and does not blame the records', async () => {
     const files = wideTables(2, 12, () => 'x');
     const { said } = await reconcile(await infer(files), '--disclosure-rate-limit', '3', ...files);
-    expect(said).toMatch(/Next Raise --disclosure-rate-limit.*kept 4 keys closed/);
+    expect(said).toMatch(/Next Raise --disclosure-rate-limit.*kept 4 keys closed.*16 MiB/);
     expect(said).not.toContain('correct the records');
   });
 });
@@ -63,10 +63,22 @@ describe('the proposed key', () => {
     ['account,day,cents', 'A,Mon,1 A,Tue,2 B,Mon,3 B,Tue,4', 'account,day'],
     ['account,day,unit,cents', 'A,Mon,x,1 A,Mon,y,2 A,Tue,x,3 B,Mon,x,4', 'account,day,unit'],
     ['branch,id,cents', 'A,p,1 A,q,2 B,r,3', 'id'],
+    ['cents,id', '1,p 2,q', 'id'],
+    ['cents,day,id', '1,Mon,p 1,Tue,q 2,Mon,r', 'id'],
   ])('of %s is the leftmost, and the amount is only offered', async (header, rows, expected) => {
     const { key, questions } = await infer(writeTables(header, () => rows.split(' ')));
     expect(key.join()).toBe(expected);
     expect(questions.find(({ about }) => about === 'key')!.question).toContain('or cents');
+  });
+
+  it.each([
+    ['repeats the real key', 'account,day,cents', '1,Mon,7300 1,Tue,2', '1,Mon,907300'],
+    ['has a null word in the real key', 'account,ClosingBalance', '1,5 2,6', '-,11'],
+  ])('is not the amount if one bank %s', async (_, header, rows, extra) => {
+    const files = writeTables(header, (bank) => [...rows.split(' '), ...(bank === 2 ? [extra] : [])]);
+    const { key, questions } = await infer(files);
+    expect(key).toEqual([]);
+    expect(questions.find(({ about }) => about === 'key')!.question).toContain('repeated or empty');
   });
 });
 
