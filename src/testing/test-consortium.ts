@@ -4,7 +4,7 @@ import type { Manifest } from '../consortium/manifest/manifest.js';
 import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
 import { DEFAULT_PROFILE } from '../consortium/manifest/profile.js';
 import { toHex } from '../crypto/encoding/bytes.js';
-import { ConcordatError, isConcordatError } from '../crypto/encoding/error.js';
+import { ConcordatError, isConcordatError, unlessRefused } from '../crypto/encoding/error.js';
 import { expectKnownOptions, integerOption, optionError } from '../data/option-error.js';
 import { Dataset } from '../data/records/dataset.js';
 import { NO_TABLE } from '../data/schema/schema.js';
@@ -16,6 +16,7 @@ import { epochFolder } from '../node/ledger/files.js';
 import { createConsortium } from '../protocol/local/consortium.js';
 import { termsOfFunction } from '../protocol/local/find-function.js';
 import { memoisedSuite } from '../protocol/local/memoised-suite.js';
+import { fittedLimit } from '../protocol/local/options.js';
 import { Random } from '../protocol/local/random.js';
 import { OPRF_STRATEGIES, resolveAdversary } from '../sim/adversaries/adversaries.js';
 import type { Adversary } from '../sim/adversaries/adversary.js';
@@ -39,7 +40,7 @@ const POLL_MS = 50;
  * real cryptography, but it writes no file, opens no port and waits for no real timer. The same calls with the same seed
  * give the same seals, as long as the test waits for nothing else while the clock moves.
  *
- * The profile, the order of the banks and their OPRF allowances are those that `concordat node init` would choose.
+ * The profile, the order of the banks, their OPRF allowances and the disclosure rate limit are those that `concordat node init` would choose.
  * All keys follow from the seed, so the manifest is marked as a dry run. Computing takes no virtual time. There is no
  * operator's page, hardware token or proof.
  *
@@ -144,6 +145,7 @@ async function clusterOptionsOf(
     terms: {
       schema,
       parameters: {
+        disclosureRateLimit: proposedRateLimit(options),
         ...parameters,
         ...(reconcileFunction && { reconcileFunction: termsOfFunction(reconcileFunction) }),
       },
@@ -164,12 +166,25 @@ async function clusterOptionsOf(
 function proposedLimits({ records, rows = 0 }: TestConsortiumOptions, ids: string[], inForce?: Manifest) {
   const limit = inForce?.oprf ? usualLimit(inForce.oprf.allowances) : Infinity;
   const allowances = ids.map((bank) => {
-    const own = isRows(records) ? records : (records as Record<string, unknown> | undefined)?.[bank];
-    const held = own instanceof Dataset ? own.entries : own;
-    const proposed = proposedAllowance(rows || (Array.isArray(held) ? held.length : 0));
+    const own = givenRows(records, bank) ?? [];
+    const proposed = proposedAllowance(rows || (own instanceof Dataset ? own.size : own.length));
     return inForce?.oprf?.allowances[inForce.indexOf(bank)] ?? Math.min(proposed, limit);
   });
   return { allowances };
+}
+
+/** Returns the disclosure rate limit that follows from the records, or null if those of some bank are unknown or invalid. */
+function proposedRateLimit({ schema, records, banks }: TestConsortiumOptions): number | null {
+  const tables = [...new Set(banks.map((bank) => givenRows(records, bank)))];
+  if (!schema || !tables.every(isRows)) return null;
+  const load = (rows: Dataset | never[]) =>
+    rows instanceof Dataset ? rows : Dataset.fromObjects(schema, rows);
+  return unlessRefused(() => fittedLimit(schema, tables.map(load)));
+}
+
+/** Returns a bank's rows, or null if they are not known in advance. */
+function givenRows(records: TestConsortiumOptions['records'], bank: string): Dataset | never[] | null {
+  return [records, (records as Record<string, unknown> | undefined)?.[bank]].find(isRows) ?? null;
 }
 
 const isRows = (rows: unknown): rows is Dataset | never[] => Array.isArray(rows) || rows instanceof Dataset;

@@ -276,6 +276,20 @@ it('has the profile, the order of banks and the allowances of node init and node
   expect(allowances()).toContain('west 5000');
 });
 
+it('takes the disclosure rate limit from the lengths of the records, as node init does', async () => {
+  const text = { type: 'string', maxLength: 16_384 } as const;
+  const fields = { id: text, a: text, b: text, c: text };
+  const rows = Array.from({ length: 300 }, (_, id) => ({ id: `${id}`, a: 'x', b: 'x', c: 'x' }));
+  const consortium = await createTestConsortium({
+    schema: defineSchema({ name: 'notes', version: 1, key: ['id'], absence: 'abstain', fields }),
+    banks: ['north', 'south', 'east', 'west'],
+    records: { north: rows, south: rows, east: rows.slice(0, 1), west: rows.slice(0, 1) },
+    profile: 'shared',
+  });
+  onTestFinished(() => consortium.close());
+  expect((await all((await consortium.runEpoch()).rows)).length).toBe(300);
+});
+
 it('refuses wrong options and names', async () => {
   await expect(create({ records: undefined })).rejects.toThrow('records and schema must be given together');
   await expect(create({ records: { north: [] } as never })).rejects.toThrow('for south');
