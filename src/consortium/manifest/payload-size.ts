@@ -49,3 +49,13 @@ export function defaultDisclosureRateLimit(schema: Schema, recordLength?: number
  */
 export const plannedRecordLength = (dataset: Dataset): number =>
   512 * Math.ceil((2 * dataset.longestRecord()) / 512);
+
+/**
+ * Lowers a disclosure rate limit so that each record keeps its share of a payload, plus the bytes that a new schema can add to it.
+ * The result is never below what always fits, unless the limit already was.
+ */
+export function limitUnderNewSchema(limit: number, before: Schema, after: Schema): number {
+  const growth = Math.max(0, longestRecord(after) - longestRecord(before));
+  const fitting = Math.floor(limit / (1 + (limit * growth) / (MAX_PAYLOAD - PAYLOAD_OVERHEAD)));
+  return Math.min(limit, Math.max(fitting, defaultDisclosureRateLimit(after)));
+}

@@ -11,12 +11,14 @@ import {
   type Profile,
   type ProtocolParameters,
 } from '../../consortium/manifest/parameters.js';
+import { limitUnderNewSchema } from '../../consortium/manifest/payload-size.js';
 import { DEFAULT_PROFILE } from '../../consortium/manifest/profile.js';
 import {
   DEFAULT_PROOF_LIMITS,
   defaultProvingTime,
   proofsConflict,
 } from '../../consortium/manifest/proof-terms.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import type { Role } from '../../consortium/manifest/roles.js';
 import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
@@ -61,6 +63,10 @@ export function proposedTerms(settings: Settings, context: NewConsortium): Propo
     usageError('--profile shared: the manifest in force is private, and so are its successors');
   const parameters = { ...parametersOf(settings, profile, predecessor), ...functionOf(settings, context) };
   const protocol = chooseProtocol(settings.protocol, before?.protocol);
+  const limit = before?.parameters.disclosureRateLimit;
+  // Setup may have fitted the limit to the old records, and a bank whose records exceed a payload discloses none.
+  if (limit && settings.disclosureRateLimit === undefined && protocolRules(protocol).statesRecordLength)
+    parameters.disclosureRateLimit = limitUnderNewSchema(limit, before.schema, schema);
   const terms = { protocol, name, faults, schema, profile, parameters };
   const ids = banks.map(({ id }) => id);
   expectTerms({ ...terms, oprfAllowances: settings.oprfAllowances }, ids);

@@ -26,7 +26,7 @@ export interface ConsortiumSettings extends NetworkOptions {
   readonly statistics?: 'on' | 'none';
   /**
    * The most records that one bank can be made to disclose in an epoch. Disputed keys beyond the limit stay
-   * unresolved. The default is that of a real bank.
+   * unresolved. The default follows the lengths of the records in `datasets`, or else the schema.
    */
   readonly disclosureRateLimit?: number;
   /**
