@@ -37,7 +37,6 @@ export class ProofRunner {
   #generation = 0;
   #closed = false;
 
-  /** @param onRefused receives a `refused` output if the work fails */
   constructor(private readonly options: NodeOptions) {}
 
   /**
