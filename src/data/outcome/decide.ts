@@ -123,7 +123,7 @@ export function decideFields(
     keyDigest: first.keyDigest,
     ...keyElementOf(first),
     values,
-    isComposed: holders.length <= request.faults,
+    isComposed: fields.length > request.schema.key.length && holders.length <= request.faults,
     fields,
     unresolved: openFields,
   };

@@ -77,6 +77,9 @@ function stepsOfSetup({ notCompared, unfilled, disputeCause }: Differences): str
 const knownAttackers = ({ perBank }: ResultSummary): string[] =>
   perBank.filter((bank) => isAttacker(bank) || bank.state === 'faulty').map(({ id }) => id);
 
+/** A number of records that fits into one dealer's payload, however long they are. */
+const ALWAYS_FITTING = 200;
+
 /**
  * Returns the steps for unresolved, unvouched and unopened keys, which people of several banks have to
  * settle.
@@ -88,7 +91,13 @@ function stepsOfOpenKeys(
   const { keys } = report;
   const attackers = knownAttackers(report);
   const unresolved = keys.unresolved - (differences?.closedByLimit ?? 0);
+  const unopened = (differences?.unopened ?? []).filter(({ bank }) => !attackers.includes(bank));
+  const overfull = unopened.filter((each) => each.keys > ALWAYS_FITTING).map(({ bank }) => bank);
   const steps: string[] = [];
+  if (overfull.length > 0)
+    steps.push(
+      `Check whether the disputed records of ${fewNames(overfull)} exceed 16 MiB, above which a bank discloses none; if so, lower --disclosure-rate-limit`,
+    );
   if (report.resolution?.isCertified === false)
     steps.push(
       `Find out why no output of the reconcile function was certified, which left ${counted(unresolved, 'key')} unresolved`,
@@ -112,7 +121,6 @@ function stepsOfOpenKeys(
     const whom = fewNames(asked.map(({ name }) => name)) || 'the holders';
     steps.push(`Ask ${whom} about ${which} that the others lack, in ${breaksLocation}`);
   }
-  const unopened = (differences?.unopened ?? []).filter(({ bank }) => !attackers.includes(bank));
   for (const { bank, keys: claimed } of unopened)
     steps.push(
       `Ask ${quotedName(bank)} for its records of ${counted(claimed, 'disputed key')}: it claims them, and they were not opened`,

@@ -262,6 +262,11 @@ describe('a row is marked as composed', () => {
     });
   });
 
+  it('only if more than its key is decided', () => {
+    const result = run(schemaOf({ owner: TEXT }), [['a'], ['b'], ['c'], ['d']], { withheld: [1, 2, 3] });
+    expect(result).toMatchObject({ values: [undefined], composedKeys: [] });
+  });
+
   it('if a function decided it', () => {
     const schema = schemaOf({ owner: TEXT });
     const { request } = run(schema, [...times(2, 'Ada'), ...times(2, 'Eve')]);

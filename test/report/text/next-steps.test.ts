@@ -82,6 +82,16 @@ describe('what to do next', () => {
     expect(nextSteps(open, found()).join()).not.toContain('not opened');
   });
 
+  it('first suggests a lower limit if a bank’s unopened records could exceed one payload', () => {
+    const firstStep = (keys: number) =>
+      nextSteps(
+        report({ keys: counts({ disputed: keys, unresolved: keys }) }),
+        found({ differences: differences({ unopened: [{ bank: 'b', keys }] }) }),
+      )[0];
+    expect(firstStep(1100)).toMatch(/of b exceed 16 MiB.*lower --disclosure-rate-limit/);
+    expect(firstStep(3)).not.toContain('16 MiB');
+  });
+
   it('puts what may have been misread before who differs by it', () => {
     const warnings = [{ field: 'city', banks: ['c'], text: 'Check whether city is read as it is meant' }];
     const [first, second] = nextSteps(report(), found({ differences: mostly, parseWarnings: warnings }));
