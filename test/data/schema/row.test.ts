@@ -56,6 +56,8 @@ const REFUSED: [string, unknown, string][] = [
   ['a list for a row', [1], 'of type Array'],
   ['a map for a row', new Map([['id', 1]]), 'of type Map'],
   ['a promise for a row', Promise.resolve({ id: 1 }), 'of type Promise'],
+  ['a map of another realm', runInNewContext('new Map([["id", 1]])'), 'of type Map'],
+  ['a promise of another realm', runInNewContext('Promise.resolve({ id: 1 })'), 'of type Promise'],
 ];
 
 describe('Dataset.fromObjects', () => {
