@@ -24,6 +24,8 @@ type Heads = readonly (BankStatementHead | null)[];
 export interface ExportedBook extends TableFindings {
   /** The rows in file order. Equal rows are all kept. */
   readonly rows: ExportedRow[];
+  /** The ids of the rows that are marked as cancelled, or that `where` excludes. */
+  readonly excludedIds: ReadonlySet<string>;
   /** Returns a digest of the rows, as 32 hexadecimal digits. */
   digest(): string;
   /** The statement of each page, in the terms of the rows, if the source has bank statements. */
@@ -58,14 +60,19 @@ export async function readBook(
     const marks = filterOf(where);
     if (where.length > 0) book.isCancelled = (row) => marks.keeps(row);
     for await (const rows of source.batches(new Set([...table.wanted, ...marks.columns]))) {
-      table.add(rows);
+      table.add(rows, (row) => {
+        // Without its id, an excluded row counts as absent, and a book then asks before it cancels it.
+        if (book.excludedIds.size < MAX_ROWS)
+          unlessRefused(() => book.exclude((field) => table.peekField(field, row)));
+      });
       if (book.rows.length > MAX_ROWS)
         sourceError('SOURCE_TOO_LARGE', source.name, `more than ${MAX_ROWS} rows cannot be matched at once`);
     }
     const findings = table.endBook(book);
     const accounts = filterOf(dialect.where.filter((text) => /^\s*(account|currency)\b/i.test(text)));
     const statements = convertHeads(rules, source, book.rows, table, accounts);
-    return { ...findings, rows: book.rows, digest: digestOf.bind(null, book.rows, statements), statements };
+    const { rows, excludedIds } = book;
+    return { ...findings, rows, excludedIds, digest: digestOf.bind(null, rows, statements), statements };
   } finally {
     await source.close();
   }

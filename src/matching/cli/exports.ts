@@ -118,14 +118,13 @@ function closingBalances(book: Book, { name, closing, exported }: PartyFile): Cl
 export function importFile(book: Book, party: PartyFile, day: number, flags: ExportFlags): ImportSummary {
   const { kind, exported, file } = party;
   const isStateless = !flags.state;
-  const { statements } = exported;
   const balances = closingBalances(book, party);
   // Nothing in the only table of a book needs confirmation, so hashing its rows would be wasted.
-  const digest = isStateless && !statements ? '' : exported.digest();
+  const digest = isStateless && !exported.statements ? '' : exported.digest();
   const isConfirmed = flags.confirm?.includes(digest);
   try {
     const rows = exported.rows.splice(0);
-    return book.import({ kind, rows, balances, statements, digest, day, isConfirmed, isStateless });
+    return book.import({ ...exported, kind, rows, balances, digest, day, isConfirmed, isStateless });
   } catch (cause) {
     if (isConcordatError(cause, 'EXPORT_UNCONFIRMED'))
       inputError(file, `${cause.message}; if that is right, add --confirm ${digest}`, {}, { cause });

@@ -25,7 +25,8 @@ export interface BalanceProof extends ReconciledTotal {
 /** Rows of this bank, rows of its counterparty, and rows that each of them has. */
 type RowsByParty = Partial<Record<'ours' | 'theirs' | 'both', readonly SharedRow[]>>;
 
-const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
+/** Returns the amount of a row. A payer's is negative. */
+export const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
   signedAmount(rules, row) ?? (row[rules.amount] as bigint);
 
 const textOf = (row: SharedRow, field: number | null): string | null =>

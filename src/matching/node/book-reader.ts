@@ -42,7 +42,7 @@ export async function readExport(
   const kind = data.export ?? inputError('node.json', 'it has no "data.export"');
   const source = await openSource(table.file, { dialect: table.dialect, schema });
   const counterparty = onlyCounterparty(manifest, settings.bank);
-  const { rows, badRows, statements, notices, digest } = await readBook(schema, source, {
+  const { badRows, notices, digest, ...read } = await readBook(schema, source, {
     skipBadRows: true,
     counterparty,
     cancelledWhere: data.cancelledWhere,
@@ -52,7 +52,7 @@ export async function readExport(
   const [bad] = badRows;
   if (bad && !data.skipBadRows)
     inputError(bad.file, `${bad.reason}; data.skipBadRows leaves such rows out`, { line: bad.line });
-  return { source: { kind, rows, statements, digest: digest() }, notices, skipped: badRows.length };
+  return { source: { ...read, kind, digest: digest() }, notices, skipped: badRows.length };
 }
 
 /**

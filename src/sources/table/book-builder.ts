@@ -15,12 +15,19 @@ export interface ExportedRow {
   readonly isCancelled: boolean;
 }
 
+/** Returns the text of the values of a row's id fields, or null if they are all empty. */
+function idOf(parts: readonly Value[]): string | null {
+  if (parts.every((part) => part === null)) return null;
+  return parts.length === 1 ? `${parts[0]}` : JSON.stringify(parts.map((part) => `${part ?? ''}`));
+}
+
 /**
  * Collects a party's rows for matching, in file order. Unlike a dataset, it keeps equal rows, because a double
  * booking is a break.
  */
 export class BookBuilder {
   readonly rows: ExportedRow[] = [];
+  readonly excludedIds = new Set<string>();
   isCancelled = (_row: SourceRow): boolean => false;
   readonly #lineOfId = new Map<string, number>();
 
@@ -34,7 +41,7 @@ export class BookBuilder {
   add(row: SourceRow, values: Value[]): string | null {
     const { rules } = this;
     const { line, page, isReversal } = row;
-    const id = this.#idOf(values);
+    const id = idOf(rules.id.map((field) => values[field]!));
     if (id !== null) {
       const earlier = this.#lineOfId.get(id);
       if (earlier !== undefined) {
@@ -45,15 +52,15 @@ export class BookBuilder {
     }
     const counterparty =
       rules.counterparty === null ? this.counterparty : (values[rules.counterparty] as string);
-    this.rows.push({ id, counterparty, values, line, page, isReversal, isCancelled: this.isCancelled(row) });
+    const isCancelled = this.isCancelled(row);
+    if (isCancelled && id !== null) this.excludedIds.add(id);
+    this.rows.push({ id, counterparty, values, line, page, isReversal, isCancelled });
     return null;
   }
 
-  #idOf(values: readonly Value[]): string | null {
-    const { id } = this.rules;
-    if (id.every((field) => values[field] === null)) return null;
-    return id.length === 1
-      ? `${values[id[0]!]}`
-      : JSON.stringify(id.map((field) => `${values[field] ?? ''}`));
+  /** Notes the id of a row that `where` excludes. Its other fields need not be readable. */
+  exclude(read: (field: number) => Value): void {
+    const id = idOf(this.rules.id.map(read));
+    if (id !== null) this.excludedIds.add(id);
   }
 }

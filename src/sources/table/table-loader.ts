@@ -123,11 +123,14 @@ export class TableLoader<S extends Schema = Schema> {
     return columnOf[field]! < 0 ? (constants[field] ?? null) : this.#rows.peek(field, row);
   }
 
-  add(rows: Iterable<SourceRow>): void {
+  add(rows: Iterable<SourceRow>, onExcluded?: (row: SourceRow) => void): void {
     for (const row of rows) {
       if (this.#layout.passesOver(row)) continue;
       if (this.#filter.keeps(row)) this.#rows.add(row);
-      else this.#rows.exclude(row);
+      else {
+        this.#rows.exclude(row);
+        onExcluded?.(row);
+      }
       this.#expectGood();
     }
   }

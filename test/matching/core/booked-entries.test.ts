@@ -18,6 +18,13 @@ const table = (entries: readonly Entry[], sign = 1): string =>
     ...entries.map(([amount, day, more]) => `X,EUR,${dateOf(day)},${sign * amount},${more?.reference ?? ''}`),
   ].join('\n');
 
+/** Writes a table whose ids are the places of its rows. */
+const numbered = (entries: readonly Entry[]): string =>
+  table(entries)
+    .split('\n')
+    .map((line, at) => `${at || 'id'},${line}`)
+    .join('\n');
+
 class Account {
   readonly bank = new FedBook('bank', 'ledger');
   readonly ledger = new FedBook('ledger', 'bank');
@@ -81,6 +88,10 @@ describe('the verdict', () => {
     ['join over a weekend', [camt053(4, 0, [TEN], 353), camt053(7, 10, [], 356)], [TEN], 'reconciled'],
     ['join within one file', [mt940(1, 0, [TEN], 35001) + mt940(2, 10, [], 35101)], [TEN], 'reconciled'],
     ['need confirmation if a weekday is missing', [mt940(1, 0, [TEN], 35001), mt940(3, 10, [], 35201)], [], 'none is missing'],
+    ['join after a second run', [mt940(1, 0, [TEN], 35002), mt940(2, 10, [], 35101)], [TEN], 'reconciled'],
+    ['need confirmation if a first run is missing', [mt940(1, 0, [TEN], 35001), mt940(2, 10, [], 35102)], [], 'none is missing'],
+    ['do not excuse a missing serial number', [mt940(1, 0, [TEN], 5), mt940(2, 10, [], 7)], [], 'none is missing'],
+    ['do not excuse a missing Saturday', [mt940(4, 0, [TEN], 5), mt940(7, 10, [], 7)], [], 'none is missing'],
   ])('statements that are numbered by day %s', check);
 
   it.each<Case>([
@@ -95,7 +106,9 @@ describe('the verdict', () => {
   it.each<Case>([
     ['is the next month’s statement', [mt940(2, 0, [TEN, DEBIT]), mt940(30, -8990, [paid(20, 30)], 3)], [], 'cancel booked entries', 'full'],
     ['lacks the last statement', [mt940(1, 0, [TEN]) + mt940(2, 10, [DEBIT]), FIRST], [], 'cancel booked entries', 'full'],
-    ['is the next month’s table', [table([TEN, DEBIT]), table([paid(20, 30)])], [], 'none of the known rows', 'full'],
+    ['is the next month’s table', [table([TEN, DEBIT]), table([paid(20, 30)])], [], 'cancel booked entries', 'full'],
+    ['overlaps the last table, but lacks an open row', [table([DEBIT, TEN]), table([TEN])], [TEN], 'cancel booked entries', 'full'],
+    ['gives an open row’s id to another payment', [numbered([DEBIT]), numbered([TEN])], [TEN], 'id of a known row', 'full'],
   ])('a full export needs confirmation if it %s', check);
 
   it.each<Case>([
@@ -104,6 +117,24 @@ describe('the verdict', () => {
     ['does not end at another separator', withText('020~20INV-2077~211'), [INVOICE], 'has-breaks'],
     ['is found across subfields', withText('166?20INV-20?2177?3012345678'), [INVOICE], 'reconciled'],
   ])('a reference in field 86 %s', check);
+});
+
+it('lets a full table drop a matched row, or an open one that it shows and `where` excludes', async () => {
+  const account = new Account();
+  const take = async (entries: Entry[], where: string[] = []) =>
+    (await account.bank.read(numbered(entries), { kind: 'full' }, { where }))()?.code;
+  await take([TEN, DEBIT, INVOICE]);
+  await account.verdicts([TEN, INVOICE]);
+  const where = ['owner_reference != PAY-9000'];
+  expect(await take([TEN], where)).toBe('EXPORT_UNCONFIRMED');
+  expect(await take([TEN, DEBIT], where)).toBeUndefined();
+});
+
+it('asks before a full export drops even a matched entry of a statement', async () => {
+  const account = new Account();
+  for (const text of [FIRST, mt940(2, 10, [DEBIT])]) (await account.bank.read(text))();
+  await account.verdicts([TEN, DEBIT]);
+  expect((await account.bank.read(FIRST, { kind: 'full' }))()?.code).toBe('EXPORT_UNCONFIRMED');
 });
 
 it('is reconciled only if every booked entry of every accepted file is accounted for', async () => {

@@ -134,7 +134,7 @@ describe('readings', () => {
     await banks.wait(10);
     banks.node('a').computer.clockOffset -= 4000;
     await banks.read('a');
-    banks.books = { a: [paid('A'), paid('C')], b: [received('C')] };
+    banks.books = { a: [paid('A'), paid('B'), paid('C')], b: [received('C')] };
     expect(matchedRefs(await banks.resultOf('b', 1))).toEqual(['C']);
     await banks.resultOf('a', 2);
     await banks.node('a').start();
@@ -147,7 +147,7 @@ describe('readings', () => {
     await banks.bank('a').periods.request();
     await banks.wait(1);
     for (const bank of 'ab') banks.node(bank).computer.clockOffset += 86_400_000;
-    banks.books = { a: [paid('A'), paid('C')], b: [received('C')] };
+    banks.books = { a: [paid('A'), paid('B'), paid('C')], b: [received('C')] };
     await banks.node('a').start();
     expect((await banks.read()).map(matchedRefs)).toEqual([['C'], ['C']]);
   });

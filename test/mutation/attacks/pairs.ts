@@ -54,8 +54,10 @@ function isHeldBack(before: number, after: number): boolean {
   const rows = (length: number) => Array.from({ length }, (_, i) => `n${i},1`).join(';');
   const { north } = new TwoBanks();
   north.read(rows(before));
+  // The export shows the rows that it cancels, so only their number can hold it back.
+  const excludedIds = new Set(north.pair.openRows.map(({ id }) => id));
   try {
-    north.read(rows(after), { isConfirmed: false });
+    north.read(rows(after), { isConfirmed: false, excludedIds });
     return false;
   } catch (error) {
     return isConcordatError(error, 'EXPORT_UNCONFIRMED') && [...north.pair.open.values()].length === before;

@@ -181,13 +181,13 @@ export class Book {
     const before = this.#head.arrived;
     const closed = this.#closed;
     const open = new Map<string, Item>();
-    for (const pair of this.pairs) for (const item of pair.open.values()) open.set(item.id, item);
+    for (const pair of this.pairs) for (const item of pair.openRows) open.set(item.id, item);
     const get = (id: string) => (before === 0 ? undefined : (open.get(id) ?? closed.get(id)?.item));
     function* all(): Generator<Item> {
       yield* open.values();
       for (const { item } of closed.values()) yield item;
     }
-    const contents = { store, isEmpty: before === 0, get, all };
+    const contents = { store, isEmpty: before === 0, open, get, all };
     const doubts = isRestarting && source.kind === 'additions' ? [PARTIAL_RESTART] : [];
     const { rows, cancelled, sources } = acceptExport(rules, source, contents, doubts);
     const changed: Item[] = [];

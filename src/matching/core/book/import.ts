@@ -4,7 +4,7 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { countOccurrences } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
-import { addReconciled, totalOf } from '../balance-proof.js';
+import { addReconciled, amountOf } from '../balance-proof.js';
 import { append, rowText, sharedRow, valuesOf } from '../rows.js';
 import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
@@ -41,11 +41,15 @@ export const isSameRow = ({ shared }: MatchingRules, a: UnnamedRow, b: UnnamedRo
   a.counterparty === b.counterparty &&
   (a.values === b.values || shared.every((field) => a.values[field] === b.values[field]));
 
+/** Orders rows by their arrival. */
+export const byOrder = (a: Item, b: Item): number => a.order - b.order;
+
 /** The contents of a book before an export. */
 interface KnownRows {
   readonly store: BookStore;
   /** Whether no row has ever arrived. */
   readonly isEmpty: boolean;
+  readonly open: ReadonlyMap<string, Item>;
   /** Returns the live row with an id. */
   get(id: string): Item | undefined;
   all(): Iterable<Item>;
@@ -72,7 +76,7 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
   };
   // In a full export, such a row may be any known one. Reading them all is wasted if every row has an id.
   const mayBeKnown = isFull && (source.statements || source.rows.some(({ id }) => id === null));
-  const before = mayBeKnown ? [...known.all()].sort((a, b) => a.order - b.order) : [];
+  const before = mayBeKnown ? [...known.all()].sort(byOrder) : [];
   const spare = new SpareIds(before);
   const identify = (entries: readonly Entry[]): string[] =>
     spare.take(entries).map((id, at) => id ?? createId(entries[at]!.content));
@@ -154,20 +158,28 @@ const isDue = ({ account, date }: MatchingRules, { statements }: BookExport, { v
 export function acceptExport(rules: MatchingRules, source: BookExport, known: KnownRows, doubts: string[]) {
   const { rows, chains, notified } = identifyRows(rules, source, known);
   const sources = checkSources(rules, source, known);
+  const isFull = source.kind === 'full';
   const cancelled: Item[] = [];
-  if (source.kind === 'full') {
-    for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
-    if (cancelled.length > 0 && ![...rows.keys()].some(known.get))
-      doubts.push(rows.size === 0 ? 'it is empty' : 'it has none of the known rows, and would cancel them');
-  } else
-    for (const [id, row] of rows) {
-      const item = known.get(id);
-      if (item && !row) cancelled.push(item);
-      if (item && row && totalOf(rules, [item.values]) !== totalOf(rules, [row.values]))
-        doubts.push(
-          `${placeOf(row.line)} has the id of a known row with another amount or sign and would replace it, so give it an id of its own if it is another payment`,
-        );
-    }
+  if (isFull) for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
+  if (rows.size === 0 && cancelled.length > 0) doubts.push('it is empty');
+  // Leaving a row out explains no break. Nor does it take back an entry of a statement, which alone has a reversal mark.
+  const lost = cancelled.find(
+    ({ id, isReversal }) => isReversal !== undefined || (known.open.has(id) && !source.excludedIds?.has(id)),
+  );
+  if (lost)
+    doubts.push(
+      `read as full and not as additions, it would cancel booked entries, such as ${placeOf(lost.line)} of an earlier file`,
+    );
+  for (const [id, row] of rows) {
+    const item = (isFull ? known.open : known).get(id);
+    if (item && !row && !isFull) cancelled.push(item);
+    if (!item || !row || amountOf(rules, item.values) === amountOf(rules, row.values)) continue;
+    // A full export may correct the amount of an open row, if all else shows that it is the same payment.
+    if (!isFull || rules.shared.some((at) => at !== rules.amount && item.values[at] !== row.values[at]))
+      doubts.push(
+        `${placeOf(row.line)} has the id of a known row with another amount or sign and would replace it, so give it an id of its own if it is another payment`,
+      );
+  }
   const waiting = notifiedOf(known.store);
   const settled = [...waiting.values()].filter((row) => rows.get(row.id) || isDue(rules, source, row));
   if (settled.some(({ id }) => !rows.get(id)))

@@ -29,7 +29,7 @@ import type {
   Restrictions,
   Withdrawal,
 } from '../types.js';
-import { isSameRow } from './import.js';
+import { byOrder, isSameRow } from './import.js';
 import type { BookStore, Table } from './store.js';
 import type {
   Approval,
@@ -84,7 +84,6 @@ const NO_RESTART: Restart = { approval: null, isComplete: false, isNeeded: false
 const keyOf = ({ period, leaf }: MatchName): string => `${period}/${leaf}`;
 const nameOf = ({ period, leaf }: MatchName): MatchName => ({ period, leaf });
 const byName = (a: MatchName, b: MatchName): number => a.period - b.period || a.leaf - b.leaf;
-const byOrder = (a: Item, b: Item): number => a.order - b.order;
 
 function* standingMatches(rules: MatchingRules, outcome: PairOutcome): Generator<[string, StandingMatch]> {
   const { period, days, side } = outcome;
@@ -141,6 +140,11 @@ export class PairBook {
     return this.#results.get(this.counterparty) ?? NO_RESULT;
   }
 
+  /** A new list of the open rows, in no particular order. */
+  get openRows(): Item[] {
+    return [...this.open.values()];
+  }
+
   get restart(): Restart {
     return this.#restarts.get(this.counterparty) ?? NO_RESTART;
   }
@@ -165,7 +169,7 @@ export class PairBook {
 
   /** Closes each open booking with its open reversal. */
   offset(day: number): void {
-    for (const items of this.#offsetsAmong([...this.open.values()])) this.#clear('offset', items, day);
+    for (const items of this.#offsetsAmong(this.openRows)) this.#clear('offset', items, day);
   }
 
   #offsetsAmong(rows: readonly Item[]): Item[][] {
@@ -214,7 +218,7 @@ export class PairBook {
     const ending = new Set(freed.map(keyOf));
     const remaining = [...this.#due.values()].filter((each) => !ending.has(keyOf(each)));
     const waiting = remaining.flatMap((each) => this.match(each)!.ours);
-    const open = [...this.open.values()].concat(freed.flatMap((match) => this.#liveRowsOf(match)));
+    const open = this.openRows.concat(freed.flatMap((match) => this.#liveRowsOf(match)));
     // `apply` offsets these rows. If they were offered, the counterparty would keep them as breaks.
     const offsetting = freed.length > 0 ? this.#offsetsAmong(open).flat() : [];
     const held = new Set([...waiting, ...offsetting].map(({ id }) => id));
@@ -284,7 +288,7 @@ export class PairBook {
     };
     for (const name of [...this.#due.values()].sort(byName)) addMatch('withdrawing', name);
     for (const name of requested) if (!this.#due.get(keyOf(name))) addMatch('withdrawal-requested', name);
-    const unlisted = new Map([...this.open.values()].sort(byOrder).map((item) => [item.id, item]));
+    const unlisted = new Map(this.openRows.sort(byOrder).map((item) => [item.id, item]));
     for (const { seen, ...finding } of isMember ? findings : []) {
       const ours = this.#stillOpen(finding.ours, unlisted);
       if (ours.length + finding.theirs.length === 0) continue;
@@ -322,7 +326,7 @@ export class PairBook {
     );
     const parts = {
       matched: this.#matched(this.#last),
-      open: totalsOf([...this.open.values()]),
+      open: totalsOf(this.openRows),
       offset: cleared('offset'),
       writtenOff: cleared('writtenOff'),
       outdated: totalsOf(outdated),
@@ -342,11 +346,10 @@ export class PairBook {
   proofs(): BalanceProof[] | null {
     const last = this.#results.get(this.counterparty);
     if (!last) return null;
-    const open = {
-      ours: valuesOf([...this.open.values()]),
+    return proveBalances(this.rules, this.#matched(last), {
+      ours: valuesOf(this.openRows),
       theirs: last.findings.flatMap(({ theirs }) => theirs),
-    };
-    return proveBalances(this.rules, this.#matched(last), open);
+    });
   }
 
   /** Returns the totals of the standing matches in this bank's orientation. */
@@ -388,14 +391,8 @@ export class PairBook {
       isDisputed ||= by !== 'both' && (isOldTo.us || isOldTo.them);
       const byHand = [ours, theirs].some((list) => list.get(key)?.byHand);
       const { kind, pass } = match;
-      withdrawn.push({
-        ...nameOf(match),
-        ...actionRows(this.rules, this.side, match),
-        kind,
-        pass,
-        by,
-        byHand,
-      });
+      const rows = actionRows(this.rules, this.side, match);
+      withdrawn.push({ ...nameOf(match), ...rows, kind, pass, by, byHand });
     }
     return { withdrawn: withdrawn.sort(byName), requested, unknown, isDisputed };
   }
@@ -482,7 +479,7 @@ export class PairBook {
     const decisions = [...this.#decisions.values()];
     if (decisions.length === 0) return;
     const done = manual.map(contentsOf);
-    const open = { ours: [...this.open.values()], theirs: findings.flatMap(({ theirs }) => theirs) };
+    const open = { ours: this.openRows, theirs: findings.flatMap(({ theirs }) => theirs) };
     const locator = new RowLocator(actionRows(this.rules, this.side, open));
     for (const { id, type, rows } of decisions) {
       const at = type === 'match' ? done.indexOf(contentsOf(rows)) : -1;

@@ -1,6 +1,6 @@
 /**
  * The chain of bank statements of each account. Each statement must open with the balance at which the one before closed.
- * Where the bank numbers them, it must have the next number or the next day, unless a person confirms it. A statement is
+ * Where the bank numbers them, it must have the next number or that of the next day, unless a person confirms it. A statement is
  * identified by its account, period and number, because balances alone do not tell the days of a swept account apart.
  *
  * A new statement is inserted, or takes the place of known ones. If it has all their entries, it repeats or extends them.
@@ -78,12 +78,17 @@ const isNamesake = (link: Link, { day, number, format }: BankStatementHead): boo
 const MONDAY = 4n;
 
 /**
- * Returns whether no number, or no weekday, is missing between two statements. Numbers may restart at 1, always be the
- * same, or be derived from the date.
+ * Returns whether no number is missing between two statements. Numbers may restart at 1, or always be the same. Up to the
+ * next weekday they may also count the days, alone or followed by a run number of two digits.
  */
-const isConsecutive = (before: Link, { numbers, day }: Link): boolean =>
-  numbers.some((next) => next === 1 || before.numbers.some((last) => [0, 1].includes(next - last))) ||
-  (day > before.day && day - before.day <= (day % 7n === MONDAY ? 3n : 1n));
+function isConsecutive(before: Link, { numbers, day }: Link): boolean {
+  const days = Number(day - before.day);
+  const isNextDay = days <= (day % 7n === MONDAY ? 3 : 1);
+  return before.numbers.some((last) => {
+    const byDay = isNextDay ? [last + days, last - (last % 100) + 100 * days + 1] : [];
+    return numbers.some((next) => [1, last, last + 1, ...byDay].includes(next));
+  });
+}
 
 /** Returns the statements whose numbers jump although the balances join. Only a person knows whether one is missing. */
 function jumpsOf(links: readonly Link[]): Link[] {
@@ -155,12 +160,6 @@ export class ChainChanges {
       // A gap is a break either way, so the first file of an account needs no confirmation for it.
       if (stored.length > 0) doubtNew(gapsOf, AFTER_GAP);
     }
-    // A bank takes no entry back by leaving it out: the next month's opening balance still includes it.
-    for (const link of this.source.kind === 'full' ? [...chainsOf(this.store).values()].flat() : [])
-      if (link.key && this.#storedEntries.get(link.key)!.some((id) => !this.rows.get(id)))
-        this.doubts.push(
-          `read as full and not as additions, it would cancel booked entries of ${nameOf(link)}`,
-        );
   }
 
   commit(): void {

@@ -40,6 +40,8 @@ export interface BookExport {
   /** `full`: all live rows, so that a known row that is absent is cancelled. `additions`: new and amended rows. */
   readonly kind: 'full' | 'additions';
   readonly rows: readonly ExportRow[];
+  /** The ids of the rows that the source shows, but marks as cancelled or excludes with `where`. */
+  readonly excludedIds?: ReadonlySet<string>;
   /** A digest of the source. Additions from a table with a digest that was already imported are skipped. */
   readonly digest: string;
   readonly isConfirmed?: boolean | undefined;

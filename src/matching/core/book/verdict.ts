@@ -199,10 +199,10 @@ function openingRow(own: CheckedAccount, other: CheckedAccount, reasons: Verdict
   const fits = ({ values, order }: Item): boolean =>
     (opening !== null || order === 0) &&
     addReconciled(book.rules, [], { ours: [values] }).some((row) => row.ours === amount && isSame(row, own));
-  const { open, clearings } = book.pairWith(other.book.bank);
+  const { openRows, clearings } = book.pairWith(other.book.bank);
   const writtenOff = [...clearings.values()].flatMap(({ kind, ours }) => (kind === 'writtenOff' ? ours : []));
   if (writtenOff.some(fits)) return amount;
-  if (![...open.values()].some(fits)) return 0n;
+  if (!openRows.some(fits)) return 0n;
   reasons.push({ kind: 'opening-row', party: book.bank, account, currency, amount });
   return amount;
 }
