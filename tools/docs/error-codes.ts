@@ -15,7 +15,7 @@ const ONE_WORD_CODE = /^[A-Z]{2,}$/;
 const NOT_CODES = [
   /^(ERR|CONCORDAT|CK[A-Z]?)_/,
   /^SQLITE_(FULL|IOERR)$/,
-  /^(USE_EXISTING|READ_ONLY|LZ4_RAW|DICTIONARY_PAGE|TIMESTAMP_(MILLIS|MICROS))$/,
+  /^(USE_EXISTING|READ_ONLY|LZ4_RAW|DICTIONARY_PAGE|FIXED_LEN_BYTE_ARRAY|TIMESTAMP_(MILLIS|MICROS))$/,
 ];
 
 /** Returns the text of every TypeScript file in `src`, by its path. */
