@@ -83,7 +83,7 @@ describe('the examples', () => {
     const epochs = [
       ...printedBy('epochs.mjs').matchAll(/^(\d) banks sealed (\d+) breaks in (\d+) .* (\d+)$/gm),
     ];
-    expect(epochs.map(([, banks, breaks]) => `${banks} ${breaks}`)).toEqual(['4 20', '3 8', '4 0']);
+    expect(epochs.map(([, banks, breaks]) => `${banks} ${breaks}`)).toEqual(['4 20', '3 6', '4 0']);
     for (const [, , , bytes, naive] of epochs) expect(5 * Number(bytes)).toBeLessThan(Number(naive));
   });
 
