@@ -16,6 +16,7 @@ import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
+import { kindOf } from '../jobs/registry.js';
 import { folderWithSeal, sealedEpochs } from '../ledger/files.js';
 import { hasLog, storeFolder } from '../service/config.js';
 import type { NodeSetup } from '../service/job.js';
@@ -78,7 +79,7 @@ export function expectRecoverable({ config, consortium: { manifest } }: StoppedN
     usageError(
       'matching has no chain of epochs to recover: restart the affected pairs, as docs/guides/run-matching.md describes',
     );
-  if (!manifest.hasTable)
+  if (!kindOf(manifest.schema).takesRecords)
     usageError(
       'a consortium without a table has no chain of epochs to recover: a bank that has lost its state starts once with --log lost; if the log can never go on, create a new consortium with `concordat node init`',
     );
