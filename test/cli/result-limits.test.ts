@@ -11,7 +11,7 @@ import { writeConsortium } from './small-consortium.js';
 
 const keys = { total: 200, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
 const aBreak = (id: string, state: string, field = 'f') =>
-  ({ id, key: id, state, field, holders: [], dissenters: [], sides: [] }) as never;
+  ({ id, key: id, state, field, reason: '', holders: [], dissenters: [], sides: [] }) as never;
 const three = [
   aBreak('1', 'divergent'),
   aBreak('1', 'divergent', 'g'),
