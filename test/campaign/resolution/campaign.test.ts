@@ -30,6 +30,10 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(900261)).violations).toEqual([]);
   });
 
+  it('may split the honest executors evenly while the Byzantine bank is no executor', () => {
+    expect(campaign.run(campaign.draw(2000270)).violations).toEqual([]);
+  });
+
   it.each(Array.from({ length: sweep(4, 60) }, (_, i) => i + 1))('violate nothing in seed %i', (seed) => {
     expect(campaign.run(campaign.draw(seed)).violations).toEqual([]);
   });

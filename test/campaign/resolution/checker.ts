@@ -138,13 +138,16 @@ export class ResolutionChecker {
     const { epoch } = record;
     const { votes, sealed, returned } = this.#factsOf(epoch);
     const { faults, byzantine } = this.scenario;
+    const seal = sealed[0]?.output.seal;
+    // Only executors count in a certificate. Without a seal, any bank may be one.
+    const executors = seal && executorsOf(seal.header, 3 * faults + 1);
+    const attackers = byzantine.filter(({ bank }) => executors?.includes(bank) ?? true);
     const certifiable = [...votes.values()].filter(
-      ({ signers }) => signers.size + byzantine.length > 2 * faults,
+      ({ signers }) => signers.size + attackers.length > 2 * faults,
     );
     // An outage may come with one Byzantine bank too many, which signs like an honest one.
     if (certifiable.length > 1 && byzantine.length <= faults)
       this.#alarm('agreement', epoch, 'two resolutions can be certified');
-    const seal = sealed[0]?.output.seal;
     if (!seal || seal.totals.disputed === 0) return;
     const isCertified = sealed.some(({ output }) => output.seal.resolution);
     this.seen.add(isCertified ? 'a certified output' : 'an epoch without a certificate');
