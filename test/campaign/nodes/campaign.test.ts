@@ -37,3 +37,7 @@ it('nodes hold the output of a reconcile function that throws at one bank', asyn
 it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', async (seed) => {
   expect((await runNodes(drawFullScenario(seed), await loadCryptography())).violations).toEqual([]);
 });
+
+it('a silent bank under the private profile stays up, and the others seal', async () => {
+  expect((await runNodes(drawFullScenario(2000296), await loadCryptography())).violations).toEqual([]);
+});

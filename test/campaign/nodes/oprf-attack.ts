@@ -52,6 +52,8 @@ export function attackAnswers(
           received: requests.get(toHex(body.batch)) ?? null,
           sign: (reply) => signOprfMessage({ manifest, secrets: secrets[index]!, identity }, reply),
           later: (deltas, action) => void process.after(deltas * DELTA, () => sendAll(action())),
+          // Only answers pass through the strategy, so the node goes on with its own requests.
+          cancel() {},
         };
         const honest = { to, bytes: decodeFrame(frame).message };
         const sends = attack([honest], context as OprfAttackContext);
