@@ -100,7 +100,7 @@ describe('the verdict', () => {
     ['is not checked if it doubles a known one', [FIRST, notification(1, 0, [TEN, TEN])], [TEN], 'not-checked'],
     ['is dropped only after confirmation', [FIRST, notification(2, 10, [DEBIT]), camt053(2, 10, [])], [], 'never booked'],
     ['is matched once its statement comes', [FIRST, notification(2, 10, [DEBIT]), mt940(2, 10, [DEBIT])], [TEN, DEBIT], 'reconciled'],
-    ['changes nothing after its statement', [FIRST, notification(1, 0, [TEN])], [TEN], 'reconciled'],
+    ['needs confirmation if it equals a known one', [FIRST, notification(2, 10, [TEN])], [TEN], 'count as known ones'],
   ])('an entry without balances %s', check);
 
   it.each<Case>([
@@ -109,6 +109,7 @@ describe('the verdict', () => {
     ['is the next month’s table', [table([TEN, DEBIT]), table([paid(20, 30)])], [], 'cancel booked entries', 'full'],
     ['overlaps the last table, but lacks an open row', [table([DEBIT, TEN]), table([TEN])], [TEN], 'cancel booked entries', 'full'],
     ['gives an open row’s id to another payment', [numbered([DEBIT]), numbered([TEN])], [TEN], 'id of a known row', 'full'],
+    ['gives that id to a payment of the same amount', [numbered([TEN]), numbered([paid(10, 30)])], [], 'id of a known row', 'full'],
   ])('a full export needs confirmation if it %s', check);
 
   it.each<Case>([
@@ -204,5 +205,34 @@ it('is reconciled only if every booked entry of every accepted file is accounted
     }
   }
   expect(violations).toEqual([]);
+  for (const count of Object.values(counts)) expect(count).toBeGreaterThan(SEEDS / 4);
+});
+
+it('is reconciled only if every payment of every accepted table is matched, however the tables number their rows', async () => {
+  const counts = { reconciled: 0, refused: 0 };
+  for (let seed = 0; seed < SEEDS; seed++) {
+    const random = new Random(seed);
+    const account = new Account();
+    const write = random.pick([table, numbered]);
+    /** The payments that the ledger never books. */
+    const unbooked = new Set<Entry>();
+    let accepted: Entry[] = [];
+    let hasUnbooked = false;
+    for (let day = 0; day < 4; day++) {
+      // Amounts repeat, so a reused id often meets the same amount.
+      const payment: Entry = [random.pick([10, 20]), day, { reference: `PAY${day}` }];
+      if (random.chance(0.3)) unbooked.add(payment);
+      const entries = [...accepted.filter(() => random.chance(0.6)), payment];
+      if ((await account.bank.read(write(entries), { kind: random.pick(['full', 'additions']) }))()) {
+        counts.refused++;
+        continue;
+      }
+      accepted = entries;
+      hasUnbooked ||= unbooked.has(payment);
+      const verdicts = await account.verdicts(entries.filter((entry) => !unbooked.has(entry)));
+      if (hasUnbooked) expect(verdicts, `seed ${seed}`).not.toContain('reconciled');
+      if (verdicts.includes('reconciled')) counts.reconciled++;
+    }
+  }
   for (const count of Object.values(counts)) expect(count).toBeGreaterThan(SEEDS / 4);
 });

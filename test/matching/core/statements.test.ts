@@ -132,7 +132,7 @@ describe('a book with state', () => {
     ['skips a notification', [FIRST, notification(2, 103, [9000]), confirmed('never booked', SECOND)], [1, 2, 4]],
     ['skips BAI2 without balances', [short('intradayBai2')(1, 0, [9000]), confirmed('never booked', FIRST)], [1, 2]],
     ['skips a report without balances', [FIRST, report(2, 103, [9000]).replace(/<Bal>.*<\/Bal>/, '')], [1, 2]],
-    ['asks about an id with another amount', [csv('a -7000'), confirmed('another amount or sign', csv('a 5'))], [5]],
+    ['asks about an id with another amount', [csv('a -7000'), confirmed('with other values', csv('a 5'))], [5]],
     ['asks about an id with another sign', [csv('a -7', 'b 1'), confirmed('line 3 has the id', csv('b 1', 'a 7'))], [7, 1]],
     ['amends an amount in a full export', [csv('a -7000'), full(csv('a 5'))], [5]],
     ['refuses downloads without ids', [csv('_ 1', '_ 2'), refused('give each row an id', csv('_ 2', '_ 3')), csv('_ 1', '_ 2')], [1, 2]],

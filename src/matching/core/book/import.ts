@@ -4,7 +4,7 @@ import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { countOccurrences } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
-import { addReconciled, amountOf } from '../balance-proof.js';
+import { addReconciled } from '../balance-proof.js';
 import { append, rowText, sharedRow, valuesOf } from '../rows.js';
 import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
@@ -105,7 +105,9 @@ function identifyRows(rules: MatchingRules, source: BookExport, known: KnownRows
   for (const [at, id] of identify(unnamed).entries()) rows.set(id, unnamed[at]!);
   const chains = new ChainChanges(known.store, source, rows, known.get, identify);
   chains.add(statements);
-  return { rows, chains, notified };
+  // A book that has the last of several equal entries has them all.
+  const last = [...notified].map(([content, equal]) => ({ ...equal[0]!, id: `${content}#${equal.length}` }));
+  return { rows, chains, notified: last };
 }
 
 const kindOf = ({ id }: ExportRow) => (id === null ? 'rows without ids' : 'rows with ids');
@@ -173,25 +175,25 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
   for (const [id, row] of rows) {
     const item = (isFull ? known.open : known).get(id);
     if (item && !row && !isFull) cancelled.push(item);
-    if (!item || !row || amountOf(rules, item.values) === amountOf(rules, row.values)) continue;
-    // A full export may correct the amount of an open row, if all else shows that it is the same payment.
-    if (!isFull || rules.shared.some((at) => at !== rules.amount && item.values[at] !== row.values[at]))
+    if (!item || !row) continue;
+    const changed = rules.shared.filter((at) => item.values[at] !== row.values[at]);
+    // A full export may correct an amount if all else shows the same payment. A change to a matched row shows as a withdrawal.
+    if (changed.some((at) => (at === rules.amount ? !isFull : known.open.has(id))))
       doubts.push(
-        `${placeOf(row.line)} has the id of a known row with another amount or sign and would replace it, so give it an id of its own if it is another payment`,
+        `${placeOf(row.line)} has the id of a known row with other values and would replace it, so give it an id of its own if it is another payment`,
       );
   }
   const waiting = notifiedOf(known.store);
   const settled = [...waiting.values()].filter((row) => rows.get(row.id) || isDue(rules, source, row));
   if (settled.some(({ id }) => !rows.get(id)))
     doubts.push('it lacks entries that the bank has notified, which would count as never booked');
+  const unknown = notified.filter(({ id }) => !rows.get(id) && !known.get(id));
+  // Nothing tells a late notification from a second, equal payment.
+  if (unknown.length < notified.length) doubts.push('it notifies entries that would count as known ones');
   expectConfirmed(source, [...doubts, ...chains.doubts, ...largeLosses(rules, cancelled, known)]);
   chains.commit();
   for (const { id } of settled) waiting.delete(id);
-  for (const [content, copies] of notified) {
-    // A book that has the last of several equal entries has them all.
-    const id = `${content}#${copies.length}`;
-    if (!rows.get(id) && !known.get(id)) waiting.set(id, { ...copies[0]!, id });
-  }
+  for (const row of unknown) waiting.set(row.id, row);
   return { rows, cancelled, sources };
 }
 
