@@ -11,6 +11,9 @@ import type { Schema } from '../../data/schema/schema.js';
  */
 export const MAX_PAYLOAD = 1 << 24;
 
+/** A number of records that fits into a payload, however long they are. See {@link defaultDisclosureRateLimit}. */
+export const ALWAYS_FITTING = 200;
+
 /**
  * The most hashes that a Merkle multiproof needs for one leaf: the length of a path in a tree of 2^53 leaves.
  */

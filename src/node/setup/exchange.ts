@@ -125,6 +125,11 @@ export async function runSetupExchange(
     bls,
   );
   if (oprf) among.onStatus(allowanceNotice(proposal));
+  const unstated = banks.filter(({ recordLength }) => !recordLength).map(({ id }) => id);
+  if (own.recordLength && proposal.parameters.disclosureRateLimit === null)
+    among.onStatus(
+      `${unstated.join(', ')} stated no record length, so the disclosure rate limit assumes the longest records of the schema: set "disclosureRateLimit" if keys stay closed`,
+    );
   const dkg = dkgOf(proposal);
   const open = (contribution?: DkgContribution) => revealShare(proposal, own, bls, secrets, contribution);
   // A dealing cannot be repeated once its one-time secret is erased, so an existing one is reused.

@@ -1,3 +1,4 @@
+import { ALWAYS_FITTING } from '../../consortium/manifest/payload-size.js';
 import { listedNames, quotedName } from '../../data/resolve/bank-names.js';
 import type { BankTotal, Differences } from '../model/differences.js';
 import { isAttacker } from './bank-words.js';
@@ -76,9 +77,6 @@ function stepsOfSetup({ notCompared, unfilled, disputeCause }: Differences): str
 /** Returns the names of the banks that are known to have attacked: those that an adversary ran, and those proven faulty. */
 const knownAttackers = ({ perBank }: ResultSummary): string[] =>
   perBank.filter((bank) => isAttacker(bank) || bank.state === 'faulty').map(({ id }) => id);
-
-/** A number of records that fits into one dealer's payload, however long they are. */
-const ALWAYS_FITTING = 200;
 
 /**
  * Returns the steps for unresolved, unvouched and unopened keys, which people of several banks have to

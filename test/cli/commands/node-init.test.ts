@@ -63,4 +63,5 @@ it.each([
   const manifestOf = (bank: string) => readFileSync(folder.at(`${bank}/manifest.json`), 'utf8');
   expect(manifestOf('a')).toBe(manifestOf('b'));
   expect(said.join('').match(/disclosureRateLimit\s+(\d+)/)?.[1]).toBe(String(limit));
+  expect(said.join('').includes('b stated no record length')).toBe(b === '');
 });
