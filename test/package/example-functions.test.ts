@@ -76,7 +76,7 @@ async function decide(
   const plain = requestOf(schema, 1, tables, {
     opened: ({ column }, version) => column.some((own, bank) => own === version && !late.includes(bank)),
   });
-  const request = { ...plain, hasFunction: true, hasMajorityFallback: true };
+  const request = { ...plain, hasFunction: true };
   const computed = { request, outcome: reconcileOutcome(request) };
   const call = callOf(0, computed);
   if (call.keys.length === 0) return [];
@@ -129,6 +129,23 @@ it('finds functions in the documents, the docstrings and the examples', () => {
 it.each(found)('the function of $place withstands a Byzantine bank', async ({ code }) => {
   await attack(await exampleOf(code));
 });
+
+it.each(found.filter(({ code }) => /\bper(Key|Field)\(/.test(code)))(
+  'the function of $place loses only the key whose record makes it throw',
+  async ({ code }) => {
+    const example = await exampleOf(code);
+    const unreadable = new Proxy({}, { get: () => expect.unreachable('this record cannot be read') });
+    const run: concordat.ReconcileFunction['run'] = async (input) => {
+      const hostile = { ...input.disputes[0]!, sorted: unreadable, claims: unreadable as never };
+      const disputes = [hostile, ...input.disputes];
+      const [lost, ...output] = await example.reconcileFunction.run({ ...input, disputes });
+      expect(lost).toMatchObject({ unresolved: 'it failed for this key' });
+      expect(output).toEqual(await example.reconcileFunction.run(input));
+      return output;
+    };
+    await attack({ ...example, reconcileFunction: { ...example.reconcileFunction, run } });
+  },
+);
 
 it('catches a function that trusts a sum or too few values, or on which one record makes the whole call throw', async () => {
   const books = await exampleOf(found.find(({ place }) => place.includes('evaluation.md'))!.code);
