@@ -263,7 +263,9 @@ function claimsOf({ request: { schema }, row, open }: Dispute, [f, ...others]: G
  * Resolves a key field, on which all holders agree. There are more than f holders, because the key is agreed
  * to exist.
  */
-function resolveKeyField({ faults, banks }: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
+function resolveKeyField(request: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
+  const { faults, banks, hasMajorityFallback } = request;
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
-  return majority([{ value, banks: holders }], { faults, bankIds: banks, withheld: 0, tolerance: null });
+  const context = { faults, hasMajorityFallback, bankIds: banks, withheld: 0, tolerance: null };
+  return majority([{ value, banks: holders }], context);
 }

@@ -25,7 +25,7 @@ export interface CheckerFacts {
   /** The disclosure rate limit: the most records that one bank can be made to disclose in an epoch. */
   readonly rateLimit: number;
   /** Whether an honest majority must also get a decision under the median and the trimmed mean. */
-  readonly hasMajorityFallback?: boolean;
+  readonly hasMajorityFallback: boolean;
   /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;
   /** The maximum number of rows that a bank proves, if proofs are required. */

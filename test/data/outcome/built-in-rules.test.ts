@@ -146,7 +146,8 @@ describe('a group', () => {
     const schema = grouped({ resolve: 'median' });
     const held = [10n, 11n, 12n, 13n, 14n].map((amount) => [amount, 'EUR', 1n]);
     expect(run(schema, [...held, ...times(2, 1n, 'GBP', 1n)]).values).toEqual([12n, 'EUR', 1n]);
-    expect(run(schema, converted).values).toEqual([undefined, undefined, 1n]);
+    // Too few of them for a median remain here, so their exact majority decides.
+    expect(run(schema, converted).values).toEqual([1000n, 'BGN', 1n]);
   });
 
   it('is unresolved if only its single fields have majorities', () => {

@@ -5,6 +5,7 @@ import { claim } from './resolve-fixture.js';
 describe('a field', () => {
   const environment = {
     faults: 1,
+    hasMajorityFallback: true,
     withheld: 0,
     bankIds: ['bank-0', 'bank-1', 'bank-2'],
     tolerance: null,
@@ -33,7 +34,7 @@ describe('a field', () => {
     const by = (resolve: Parameters<typeof resolveField>[0]) =>
       resolveField(resolve, open, { ...environment, ...withheld });
     expect(by('majority')).toMatchObject({ value: 5n, margin: 0 });
-    expect(by('median')).toMatchObject({ reason: 'median needs 3 numbers, 2 are claimed' });
+    expect(by('median')).toMatchObject({ rule: 'majority', value: 5n, margin: 0 });
     expect(by({ latest: 'updated' })).toMatchObject({ value: 5n });
     expect(by({ authority: ['bank-0', 'bank-1'] }).state).toBe('unresolved');
     expect(by({ authority: ['bank-1'] })).toMatchObject({ value: 5n });

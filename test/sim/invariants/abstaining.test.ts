@@ -82,7 +82,15 @@ describe('sources that each know a part', () => {
 
 describe('the invariant checker', () => {
   const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-  const facts = { ids, faults: 1, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4, 5], timely: true };
+  const facts = {
+    ids,
+    faults: 1,
+    hasMajorityFallback: true,
+    schema,
+    rateLimit: 100,
+    honest: [0, 1, 2, 3, 4, 5],
+    timely: true,
+  };
   /**
    * Returns the violations for a decided phone number, given the numbers of six honest banks. The Byzantine
    * bank's number is unknown.

@@ -20,7 +20,15 @@ const datasets = [10, 20].map((size) =>
 
 function alarmsAt(messages: readonly Message[], baseRows = 0): string[] {
   const alarms: string[] = [];
-  const facts = { ids: ['a', 'b'], faults: 0, schema, rateLimit: 16, honest: [0, 1], timely: true };
+  const facts = {
+    ids: ['a', 'b'],
+    faults: 0,
+    hasMajorityFallback: true,
+    schema,
+    rateLimit: 16,
+    honest: [0, 1],
+    timely: true,
+  };
   const alarm = (guarantee: string, what: string) => alarms.push(`${guarantee}: ${what}`);
   const checker = new MessageSizeChecker(facts, datasets, alarm, baseRows);
   for (const message of messages) checker.onMessage(0, 1, message);

@@ -23,7 +23,15 @@ const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count 
 function checker(oprfElementBytes = 0) {
   const alarms: string[] = [];
   const subChecker = new PrivacyChecker(
-    { ids, faults: 2, schema, rateLimit: 100, honest: [0, 1, 2, 3, 4], timely: true },
+    {
+      ids,
+      faults: 2,
+      hasMajorityFallback: true,
+      schema,
+      rateLimit: 100,
+      honest: [0, 1, 2, 3, 4],
+      timely: true,
+    },
     { opensStatistics: false, oprfElementBytes, viewKey: () => new Uint8Array(32) },
     (_, what) => alarms.push(what),
   );
