@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
-import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { periodsPanel } from '../../src/matching/node/periods-panel.js';
@@ -12,6 +11,7 @@ import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
 import { twoDesks } from '../matching/node/ledger-fixture.js';
+import { launchChromium } from './chromium.js';
 
 /** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
 async function openPage(ledger: Ledger, at: (name: string) => string) {
@@ -40,11 +40,7 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     results: at('results'),
     requestEpoch: () => ({ epoch: 5 }),
   });
-  const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM!,
-    chromiumSandbox: process.getuid?.() !== 0,
-    args: ['--disable-gpu'],
-  });
+  const browser = await launchChromium();
   onTestFinished(async () => {
     await browser.close();
     await server.close();

@@ -1,8 +1,9 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HOSTILE, served, TOKEN } from '../node/operator/served.js';
+import { launchChromium } from './chromium.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let bank: Awaited<ReturnType<typeof served>>;
@@ -25,11 +26,7 @@ beforeAll(async () => {
   for (let epoch = 1; epoch < 12; epoch++) addEpoch(epoch);
   bank.folder.alter('000010/seal.json', { evidence: [{ accused: 'bank-1', kind: 'two-commits' }] });
   bank.monitor.output({ type: 'suspected', epoch: 11, bank: 1, reason: HOSTILE });
-  browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM!,
-    chromiumSandbox: process.getuid?.() !== 0,
-    args: ['--disable-gpu'],
-  });
+  browser = await launchChromium();
   const context = await browser.newContext();
   context.on('request', (request) => {
     if (!request.url().startsWith(bank.url) || request.url().includes(TOKEN)) troubles.push(request.url());

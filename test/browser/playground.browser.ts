@@ -2,8 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { launchChromium } from './chromium.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let command: ChildProcess;
@@ -19,11 +20,7 @@ beforeAll(async () => {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const { url } = JSON.parse(String(await once(command.stdout!, 'data'))) as { url: string };
-  browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM!,
-    chromiumSandbox: process.getuid?.() !== 0,
-    args: ['--disable-gpu'],
-  });
+  browser = await launchChromium();
   page = await browser.newPage({ reducedMotion: 'reduce' });
   page.setDefaultTimeout(100_000);
   page.on(

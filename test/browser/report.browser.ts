@@ -2,10 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ReportPage, reportPage } from '../../src/report/html/report-page.js';
 import { sampleBank, sampleReport, sampleTimeline } from '../report/html/sample-report.js';
+import { launchChromium } from './chromium.js';
 
 const HOSTILE = `</script><img src=x onerror="window.hacked = true"><script>window.hacked = true</script>`;
 const sides = [
@@ -86,12 +87,7 @@ describe('in a browser the page', () => {
     directory = mkdtempSync(join(tmpdir(), 'concordat-page-'));
     writeFileSync(join(directory, 'report.html'), reportPage(contents));
     writeFileSync(join(directory, 'many.html'), reportPage(many));
-    browser = await chromium.launch({
-      executablePath: process.env.CHROMIUM!,
-      // Chromium refuses to run as root with its sandbox, as containers have it.
-      chromiumSandbox: process.getuid?.() !== 0,
-      args: ['--disable-gpu'],
-    });
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser?.close();

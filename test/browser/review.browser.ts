@@ -1,19 +1,15 @@
 import { join } from 'node:path';
 import axe from 'axe-core';
-import { chromium } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
 import { linesOf, startReview, threeDays } from '../cli/review-fixture.js';
+import { launchChromium } from './chromium.js';
 
 it('one person works through the tutorial’s third day by keyboard alone', async () => {
   const folder = await threeDays();
   onTestFinished(() => folder.remove());
   folder.write('ledger.csv', folder.text('ledger.csv').replace('Baker', '<b>Baker</b>'));
   const { url, exited } = await startReview(folder);
-  const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM!,
-    chromiumSandbox: process.getuid?.() !== 0,
-    args: ['--disable-gpu'],
-  });
+  const browser = await launchChromium();
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1200, height: 950 } });
   const errors: string[] = [];

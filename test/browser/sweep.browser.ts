@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import axe from 'axe-core';
-import { type Browser, chromium } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sweepPage } from '../../src/report/sweep/page.js';
 import { sampleSweep } from '../report/sample-sweep.js';
+import { launchChromium } from './chromium.js';
 
 const VIOLATIONS = `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`;
 /** Counts the points of the first line of each plot, which is the protocol's. */
@@ -18,12 +19,7 @@ describe('the page of a sweep', () => {
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'concordat-sweep-'));
     writeFileSync(join(directory, 'sweep.html'), sweepPage(sampleSweep(), 'npx concordat sweep'));
-    browser = await chromium.launch({
-      executablePath: process.env.CHROMIUM!,
-      // Chromium refuses to run as root with its sandbox, as in a container.
-      chromiumSandbox: process.getuid?.() !== 0,
-      args: ['--disable-gpu'],
-    });
+    browser = await launchChromium();
   });
   afterAll(async () => {
     await browser?.close();

@@ -1,17 +1,13 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { chromium } from 'playwright-core';
 import { afterAll, expect, it } from 'vitest';
 import { bundle, gzippedSize } from '../package/bundler.js';
 import { Installed } from '../package/installed.js';
 import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
+import { launchChromium } from './chromium.js';
 
 const project = new Installed();
-const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM!,
-  // Chromium's sandbox does not work as root, which is the usual user in containers.
-  chromiumSandbox: process.getuid?.() !== 0,
-});
+const browser = await launchChromium();
 afterAll(async () => {
   await browser.close();
   project.remove();
