@@ -1,5 +1,5 @@
-/** Whether this is `npm run test:long`. */
-export const IS_LONG = process.env.npm_lifecycle_event === 'test:long';
+/** Whether vitest was started with `--mode long`, in which tests that sample their cases draw many more. */
+export const IS_LONG = process.env.CONCORDAT_TEST_MODE === 'long';
 
-/** Returns the number of cases in a sweep: `long` under `npm run test:long`, and `short` otherwise. */
+/** Returns the number of cases in a sweep: `long` under `--mode long`, and `short` otherwise. */
 export const sweep = (short: number, long: number): number => (IS_LONG ? long : short);

@@ -10,7 +10,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/safety.ts': ['Safety'] },
       tests: {
         'test/consortium/consensus/safety.test.ts': [],
-        'test/model/removals.test.ts': ['without one rule of consensus'],
+        'test/model/removals.slow.test.ts': ['without one rule of consensus'],
       },
       mutations: [
         'lock-bypassed',
@@ -46,7 +46,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A quorum has ⌈(n + f + 1)/2⌉ banks.',
       attack: 'Two quorums share only Byzantine banks.',
       code: { 'src/consortium/manifest/quorum.ts': ['quorum'] },
-      tests: { 'test/consortium/manifest/quorum.test.ts': [], 'test/model/removals.test.ts': [] },
+      tests: { 'test/consortium/manifest/quorum.test.ts': [], 'test/model/removals.slow.test.ts': [] },
       mutations: ['quorum-of-2f'],
     },
     {
@@ -96,7 +96,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A peer gives a returning bank a false history.',
       code: { 'src/protocol/seal/sealed-epoch.ts': ['extendChain'] },
       tests: {
-        'test/protocol/sync/history-sync.test.ts': [
+        'test/protocol/sync/history-sync.slow.test.ts': [
           'is refused with any part of it altered, left out or exchanged',
         ],
         'test/campaign/epochs/campaign-unverified.test.ts': [],
@@ -113,7 +113,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'of a reconfiguration is the last one from its epoch on',
           'of a reconfiguration is made again only after the epochs for which one may have been lost with a log',
         ],
-        'test/campaign/epochs/recovery-campaign.test.ts': ['another manifest'],
+        'test/campaign/epochs/recovery-campaign.slow.test.ts': ['another manifest'],
       },
       mutations: ['reconfiguration-ignored'],
     },
@@ -125,7 +125,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/proposal/view.ts': ['View'],
       },
       tests: {
-        'test/protocol/attacks/attacks.test.ts': [
+        'test/protocol/attacks/attacks.slow.test.ts': [
           'cannot have contents agreed that no input attested, by calling them a repetition',
         ],
       },
@@ -178,14 +178,14 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/matching/core/receipt.ts': ['expectInBody'],
         'src/matching/core/pair/document.ts': ['checkSigners'],
       },
-      tests: { 'test/matching/core/receipt.test.ts': ['a forged receipt', 'after a succession'] },
+      tests: { 'test/matching/core/receipt.slow.test.ts': ['a forged receipt', 'after a succession'] },
       mutations: ['match-receipt-unsigned', 'match-receipt-outside-body'],
     },
     {
       rule: 'On a node, a decision on matched or open rows counts only while a second person approves it.',
       attack: 'One person writes off a row, or a revoked match takes effect.',
       code: { 'src/matching/node/period-ledger.ts': ['PeriodLedger.approvals'] },
-      tests: { 'test/matching/node/period-breaks.test.ts': ['a manual match'] },
+      tests: { 'test/matching/node/period-breaks.slow.test.ts': ['a manual match'] },
       mutations: ['decision-without-checker'],
     },
     {
@@ -205,8 +205,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A dealer is accused with parts from elsewhere.',
       code: { 'src/protocol/evidence/slice-evidence.ts': ['sliceRefusal'] },
       tests: {
-        'test/protocol/evidence/slice-evidence-honest.test.ts': ['an honest dealer'],
-        'test/sim/adversaries/evidence-forged.test.ts': [],
+        'test/protocol/evidence/slice-evidence-honest.slow.test.ts': ['an honest dealer'],
+        'test/sim/adversaries/evidence-forged.slow.test.ts': [],
       },
       mutations: ['accusation-by-foreign-commitment'],
     },
@@ -253,7 +253,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/sync/history-sync.ts': ['recoveryQuorum'],
       },
       tests: {
-        'test/protocol/sync/history-sync.test.ts': [
+        'test/protocol/sync/history-sync.slow.test.ts': [
           'begins nothing and answers nobody until enough others have told all they know',
         ],
       },
@@ -298,7 +298,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/draft-checks.test.ts': [
           'is not attested by the banks whose column or commitment it misstates',
         ],
-        'test/data/conflict/conflict.test.ts': ['an input that checks its column'],
+        'test/data/conflict/conflict.slow.test.ts': ['an input that checks its column'],
       },
       mutations: ['column-unchecked'],
     },
@@ -318,7 +318,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A holder sends another record.',
       code: { 'src/protocol/finalize/record-exchange.ts': ['RecordExchange.onRecords'] },
       tests: {
-        'test/protocol/finalize/record-exchange.test.ts': [
+        'test/protocol/finalize/record-exchange.slow.test.ts': [
           'takes none but the winner, and asks the next holder',
         ],
       },
@@ -329,7 +329,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'An input sends it other records.',
       code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync.#finish'] },
       tests: {
-        'test/protocol/finalize/common-records-sync.test.ts': [
+        'test/protocol/finalize/common-records-sync.slow.test.ts': [
           'asks the next input when one gives it other records, garbage, or none',
         ],
       },
@@ -351,7 +351,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A dispersal opens to different payloads at different banks.',
       code: { 'src/crypto/slices/open.ts': ['open'] },
       tests: {
-        'test/protocol/slices/slice-check.test.ts': ['of no codeword open to nothing, whichever are used'],
+        'test/protocol/slices/slice-check.slow.test.ts': [
+          'of no codeword open to nothing, whichever are used',
+        ],
       },
       mutations: ['code-not-checked-again'],
     },
@@ -359,7 +361,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: "A dispersal's shape, degree and statistics commitment are checked.",
       attack: "A dealer's slices open to fewer banks, or share other statistics than it committed to.",
       code: { 'src/protocol/slices/slice-check.ts': ['acceptSlices'] },
-      tests: { 'test/protocol/slices/slice-check.test.ts': ['a header'] },
+      tests: { 'test/protocol/slices/slice-check.slow.test.ts': ['a header'] },
       mutations: ['share-unchecked'],
     },
     {
@@ -367,7 +369,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A dealer opens other versions than its column lists.',
       code: { 'src/protocol/slices/slice-payload.ts': ['checkPayload'] },
       tests: {
-        'test/protocol/slices/slice-check.test.ts': [
+        'test/protocol/slices/slice-check.slow.test.ts': [
           'show a record in another version than claimed as the contradiction it is',
         ],
       },
@@ -399,14 +401,14 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: "A draft lists each input's own commitment, and a dealer's with its signature.",
       attack: "A leader alters an honest bank's Pedersen commitment to fit false totals.",
       code: { 'src/protocol/draft/draft.ts': ['listsCommitment', 'inputsListedSigned'] },
-      tests: { 'test/sim/adversaries/openings.test.ts': [] },
+      tests: { 'test/sim/adversaries/openings.slow.test.ts': [] },
       mutations: ['own-commitment-unchecked', 'non-attester-commitment-unchecked'],
     },
     {
       rule: 'Totals must be possible for the agreed data.',
       attack: 'A bank has a negative sum of squares sealed.',
       code: { 'src/protocol/statistics/feasibility.ts': ['areTotalsFeasible', 'areFiguresFeasible'] },
-      tests: { 'test/protocol/statistics/feasibility.test.ts': [], 'test/model/totals.test.ts': [] },
+      tests: { 'test/protocol/statistics/feasibility.slow.test.ts': [], 'test/model/totals.test.ts': [] },
       mutations: [],
     },
     {
@@ -426,7 +428,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'Released slices must match the root and the commitments.',
       attack: 'Forged fragments displace true ones.',
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
-      tests: { 'test/protocol/dispersal/slice-reconstructor.test.ts': ['are passed over'] },
+      tests: { 'test/protocol/dispersal/slice-reconstructor.slow.test.ts': ['are passed over'] },
       mutations: ['sum-unchecked'],
     },
     {
@@ -436,7 +438,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/consortium/reconfiguration/inheritance.ts': ['emptyStartReason'],
         'src/data/base/base-store.ts': ['getForPeer'],
       },
-      tests: { 'test/mutation/attacks/inheritance.test.ts': [], 'test/model/base.test.ts': [] },
+      tests: { 'test/mutation/attacks/inheritance.test.ts': [], 'test/model/base.slow.test.ts': [] },
       mutations: ['table-kept-under-other-key', 'table-kept-although-f-grows', 'older-bases-served'],
     },
     {
@@ -447,8 +449,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/seal/sealed-epoch.ts': ['baseAfter'],
       },
       tests: {
-        'test/protocol/incremental-epochs.test.ts': ['if its commitment names another base'],
-        'test/model/base.test.ts': [],
+        'test/protocol/incremental-epochs.slow.test.ts': ['if its commitment names another base'],
+        'test/model/base.slow.test.ts': [],
       },
       mutations: ['commitment-to-other-base', 'claims-against-other-base'],
     },
@@ -459,21 +461,24 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/data/base/claims.ts': ['claimsOf', 'rebase'],
         'src/node/feeds/fed-table.ts': ['FedTable'],
       },
-      tests: { 'test/protocol/incremental-histories.test.ts': [], 'test/node/feeds/fed-table.test.ts': [] },
+      tests: {
+        'test/protocol/incremental-histories.slow.test.ts': [],
+        'test/node/feeds/fed-table.isolated.test.ts': [],
+      },
       mutations: ['removals-not-claimed', 'rebase-adopts-changes', 'watermark-not-awaited'],
     },
     {
       rule: "A claim names a live row of the base, and opens to another record with that row's key.",
       attack: 'A record enters the table under another key, or twice.',
       code: { 'src/data/sketch/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
-      tests: { 'test/protocol/incremental-epochs.test.ts': ['take no key of the base for a new one'] },
+      tests: { 'test/protocol/incremental-epochs.slow.test.ts': ['take no key of the base for a new one'] },
       mutations: ['other-key-on-row', 'base-key-as-new-key'],
     },
     {
       rule: 'A row that an epoch does not decide is suspended in its leaf.',
       attack: 'A stale row gets a receipt.',
       code: { 'src/data/outcome/next-base.ts': ['BaseChanges'], 'src/data/base/opening.ts': ['opensRow'] },
-      tests: { 'test/protocol/seal/receipts/history.test.ts': [] },
+      tests: { 'test/protocol/seal/receipts/history.slow.test.ts': [] },
       mutations: [
         'undecided-row-not-suspended',
         'suspension-not-hashed',
@@ -489,21 +494,21 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/seal/seal.ts': ['checkResult'],
         'src/protocol/seal/resolution.ts': ['resolutionStatement'],
       },
-      tests: { 'test/protocol/finalize/resolver.test.ts': [], 'test/model/resolution.test.ts': [] },
+      tests: { 'test/protocol/finalize/resolver.test.ts': [], 'test/model/resolution.slow.test.ts': [] },
       mutations: ['resolution-vote-of-anybody', 'resolution-signers-not-counted', 'resolution-of-any-root'],
     },
     {
       rule: "An executor signs another's output only if f + 1 have signed its digest.",
       attack: 'A Byzantine bank invents the output.',
       code: { 'src/protocol/finalize/resolver.ts': ['Resolver.onVote', 'Resolver.onOutput'] },
-      tests: { 'test/model/resolution.test.ts': ['certifies only an honest output'] },
+      tests: { 'test/model/resolution.slow.test.ts': ['certifies only an honest output'] },
       mutations: ['output-adopted-from-f', 'fetched-output-unchecked'],
     },
     {
       rule: 'An executor logs its call before it calls, and an output before it votes.',
       attack: 'A crash repeats the call, or loses a certified output.',
       code: { 'src/protocol/finalize/resolver.ts': ['Resolver.onComputed', 'Resolver.#storeAndVote'] },
-      tests: { 'test/model/resolution.test.ts': ['which f + 1 honest banks store'] },
+      tests: { 'test/model/resolution.slow.test.ts': ['which f + 1 honest banks store'] },
       mutations: ['call-not-logged', 'output-not-logged'],
     },
     {
@@ -524,7 +529,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A bank requests records that it must not have.',
       code: { 'src/protocol/finalize/record-exchange.ts': ['RecordExchange.onFetch'] },
       tests: {
-        'test/protocol/finalize/record-exchange.test.ts': [
+        'test/protocol/finalize/record-exchange.slow.test.ts': [
           'hands out nothing disputed, nothing unvouched, and nothing it does not hold as the result has it',
         ],
         'test/protocol/dispersal/closed-rows.test.ts': [],
@@ -537,7 +542,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/data/conflict/disclosure.ts': ['planDisclosures'] },
       tests: {
         'test/data/conflict/disclosure.test.ts': ['closes a settled or disputed key with fewer holders'],
-        'test/sim/confidentiality/private-profile.test.ts': [
+        'test/sim/confidentiality/private-profile.slow.test.ts': [
           'reach nobody under private',
           'stay hidden from the other two under private',
         ],
@@ -549,7 +554,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Each member runs a dictionary attack when it leads.',
       code: { 'src/data/oprf/element-cache.ts': ['oprfDataset'] },
       tests: {
-        'test/sim/confidentiality/private-profile.test.ts': ['recover no record of the others under private'],
+        'test/sim/confidentiality/private-profile.slow.test.ts': [
+          'recover no record of the others under private',
+        ],
       },
       mutations: ['private-plain-digests'],
     },
@@ -567,7 +574,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A member subtracts totals to isolate a bank or a value.',
       code: { 'src/consortium/manifest/parameters.ts': ['defaultStatistics'] },
       tests: {
-        'test/sim/confidentiality/private-profile.test.ts': [
+        'test/sim/confidentiality/private-profile.slow.test.ts': [
           'to a member that subtracts two epochs',
           'to a leader that leaves one bank out',
         ],
@@ -578,7 +585,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A leader that is proven Byzantine gets no symbols.',
       attack: 'A leader collects sketches in an abandoned view.',
       code: { 'src/protocol/proposal/view.ts': ['View'] },
-      tests: { 'test/protocol/runs.test.ts': ['keep every guarantee'] },
+      tests: { 'test/protocol/runs.slow.test.ts': ['keep every guarantee'] },
       mutations: ['sketch-to-proven-leader'],
     },
     {
@@ -634,10 +641,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: "Byzantine banks read undecided records or one bank's statistics.",
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor'] },
       tests: {
-        'test/protocol/dispersal/slice-reconstructor.test.ts': [
+        'test/protocol/dispersal/slice-reconstructor.slow.test.ts': [
           'are given back by nobody before the inputs are agreed, whoever asks',
         ],
-        'test/sim/confidentiality/confidentiality.test.ts': ['what any f banks can read'],
+        'test/sim/confidentiality/confidentiality.slow.test.ts': ['what any f banks can read'],
       },
       mutations: ['release-before-commit', 'slices-of-others'],
     },
@@ -659,7 +666,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'refuses, once, a partial draft that wrongly leaves a bank out, and shows the leader why',
         ],
         'test/protocol/proposal/inclusion.test.ts': ['a bank that a partial draft leaves out'],
-        'test/model/removals.test.ts': ['two honest banks among Byzantine ones'],
+        'test/model/removals.slow.test.ts': ['two honest banks among Byzantine ones'],
       },
       mutations: [],
     },
@@ -817,7 +824,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'test/protocol/proposal/non-attesters.test.ts': [
           'count the list of a non-attesting bank as it signed that',
         ],
-        'test/model/removals.test.ts': [],
+        'test/model/removals.slow.test.ts': [],
       },
       mutations: [],
     },
@@ -837,7 +844,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'In matching, a bank signs only a result that the other has stored, and keeps one that the other may have signed.',
       attack: 'A crash or a deadline stops an honest pair for good.',
       code: { 'src/matching/core/pair/chain.ts': ['PairChain.#advance', 'PairChain.#begin'] },
-      tests: { 'test/matching/core/bank.test.ts': [] },
+      tests: { 'test/matching/core/bank.slow.test.ts': [] },
       mutations: [],
     },
   ],
@@ -848,7 +855,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
       tests: {
         'test/consortium/consensus/timeouts.test.ts': ['the times of a view'],
-        'test/sim/adversaries/slow-leaders.test.ts': [],
+        'test/sim/adversaries/slow-leaders.slow.test.ts': [],
       },
       mutations: [],
     },
@@ -891,7 +898,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/proposal/waits.ts': ['AcknowledgementTracker.inTime'],
       },
       tests: {
-        'test/protocol/attacks/attacks-inclusion.test.ts': [
+        'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
           'costs an honest leader no more time than the others do together, on links that all but break Δ',
         ],
       },
@@ -902,7 +909,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A Byzantine bank withholds the latest seal from a returning bank.',
       code: { 'src/protocol/sync/epoch-sync.ts': ['EpochSync.onTimer'] },
       tests: {
-        'test/protocol/sync/epoch-sync.test.ts': [
+        'test/protocol/sync/epoch-sync.slow.test.ts': [
           'a bank that went on with the seal alone asks what else was sealed',
         ],
       },
@@ -913,7 +920,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Honest banks are split between two proposals of an honest leader.',
       code: { 'src/consortium/consensus/consensus.ts': ['Consensus.propose', 'Consensus.certified'] },
       tests: {
-        'test/protocol/attacks/attacks-inclusion.test.ts': [
+        'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
           'a Byzantine bank that has an honest leader propose two things at once',
         ],
       },
@@ -924,7 +931,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Byzantine banks force one new proposal after another.',
       code: { 'src/protocol/proposal/proposer.ts': ['Proposer'] },
       tests: {
-        'test/protocol/attacks/attacks-inclusion.test.ts': [
+        'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
           'have the agreed slices proposed again for as long as honest banks may refuse it',
         ],
       },
@@ -935,7 +942,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Reordering costs the last proposal a vote.',
       code: { 'src/protocol/proposal/attester.ts': ['Attester.onProposal'] },
       tests: {
-        'test/protocol/attacks/attacks-inclusion.test.ts': ['do not lose a vote for the last agreed slices'],
+        'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
+          'do not lose a vote for the last agreed slices',
+        ],
       },
       mutations: [],
     },
@@ -944,7 +953,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'An input sends symbols so slowly that the others move on.',
       code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync'] },
       tests: {
-        'test/protocol/finalize/common-records-sync.test.ts': [
+        'test/protocol/finalize/common-records-sync.slow.test.ts': [
           'listens to one input for 12 Δ and four rounds',
         ],
       },
@@ -967,7 +976,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onTimer'] },
       tests: {
         'test/consortium/consensus/restart-view.test.ts': [],
-        'test/protocol/attacks/attacks.test.ts': [
+        'test/protocol/attacks/attacks.slow.test.ts': [
           'does not part views for good: who says a timeout again shows how it came into its view',
         ],
       },
@@ -978,7 +987,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'An invented high slot spoils every timeout certificate.',
       code: { 'src/consortium/consensus/consensus.ts': ['Consensus.onTimeout'] },
       tests: {
-        'test/protocol/attacks/attacks.test.ts': [
+        'test/protocol/attacks/attacks.slow.test.ts': [
           'cannot spoil timeout certificates with a high slot it has no certificate of',
         ],
       },
@@ -1002,7 +1011,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'Any q − f fragments rebuild a dispersal.',
       attack: 'Byzantine banks list a dispersal and then withhold their slices.',
       code: { 'src/protocol/slices/slice-check.ts': ['acceptSlices'] },
-      tests: { 'test/protocol/slices/slice-check.test.ts': ['the shape of a dispersal'] },
+      tests: { 'test/protocol/slices/slice-check.slow.test.ts': ['the shape of a dispersal'] },
       mutations: [],
     },
     {
@@ -1020,7 +1029,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A leader uses consecutive slots.',
       attack: 'A view runs out of slots.',
       code: { 'src/protocol/proposal/proposer.ts': ['Proposer.#nextSlot'] },
-      tests: { 'test/mutation/scenarios.test.ts': ['stingy-hoarder'] },
+      tests: { 'test/mutation/scenarios.slow.test.ts': ['stingy-hoarder'] },
       mutations: [],
     },
     {
@@ -1041,7 +1050,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/finalize/seal-builder.ts': ['SealBuilder'],
         'src/protocol/sync/base-fetcher.ts': ['BaseFetcher'],
       },
-      tests: { 'test/protocol/sync/base-fetcher.test.ts': [], 'test/model/base.test.ts': [] },
+      tests: { 'test/protocol/sync/base-fetcher.test.ts': [], 'test/model/base.slow.test.ts': [] },
       mutations: ['base-parts-unverified'],
     },
     {

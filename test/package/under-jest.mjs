@@ -1,4 +1,4 @@
-// A user's tests, which package.test.ts runs with Jest against the packed package. Jest links modules itself, and runs
+// A user's tests, which package.slow.test.ts runs with Jest against the packed package. Jest links modules itself, and runs
 // them in a realm other than that of Node's own modules.
 import { runInNewContext } from 'node:vm';
 import { defineSchema, reconcile } from 'concordat';

@@ -1,5 +1,5 @@
 // Bundles the built command line for the tests that start it dozens of times. Such a process would spend most of its time on
-// compiling 800 modules, and on the arithmetic that cached-crypto.ts caches. test/cli/main.test.ts, the tests of the guides in
+// compiling 800 modules, and on the arithmetic that cached-crypto.ts caches. test/cli/main.slow.test.ts, the tests of the guides in
 // test/package and tools/harness run dist/ as it is shipped.
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';

@@ -8,12 +8,12 @@ import type { TestProject } from 'vitest/node';
 const PARENT = resolve(import.meta.dirname, '../../node_modules/.cache');
 
 /** Creates the run's folder, and returns the function that removes it. */
-export default function setup(project: TestProject): (() => void) | undefined {
-  if (!project.isRootProject()) return undefined;
+export default function setup(project: TestProject): () => void {
   mkdirSync(PARENT, { recursive: true });
   const folder = mkdtempSync(join(PARENT, 'test-run-'));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   process.env.CONCORDAT_TEST_RUN = folder;
+  process.env.CONCORDAT_TEST_MODE = project.vite.config.mode;
   // Tests connect only to loopback, and every process that they start would parse these certificates.
   delete process.env.NODE_EXTRA_CA_CERTS;
   project.onTestsRerun(() => {

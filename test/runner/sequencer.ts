@@ -1,7 +1,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Short files that run for a long time. If one started last, the other workers would be idle meanwhile. */
-const LONGEST = ['test/matching/sim/interchange.test.ts', 'test/package/figures.test.ts'];
+const LONGEST = ['test/matching/sim/interchange.slow.test.ts', 'test/package/figures.slow.test.ts'];
 
 const rankOf = ({ moduleId }: TestSpecification): number =>
   LONGEST.some((file) => moduleId.endsWith(file)) ? 0 : 1;
@@ -10,6 +10,7 @@ const rankOf = ({ moduleId }: TestSpecification): number =>
 export class LongestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    return sorted.sort((a, b) => a.project.name.localeCompare(b.project.name) || rankOf(a) - rankOf(b));
+    // In descending order each isolated project comes before its shared one, whose many short files end the run evenly.
+    return sorted.sort((a, b) => b.project.name.localeCompare(a.project.name) || rankOf(a) - rankOf(b));
   }
 }

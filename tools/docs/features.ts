@@ -18,11 +18,13 @@ interface TestReport {
 
 type Row = readonly [reconciliation: Cell, log: Cell, decisions: Cell, matching: Cell];
 
-const matchingStep = (title: string): Cell => [{ file: 'test/matching/node/features.test.ts', title }];
+const matchingStep = (title: string): Cell => [
+  { file: 'test/matching/node/features.isolated.slow.test.ts', title },
+];
 
 /** Returns the cells of a step that two stories have: that of the first three jobs, and that of matching. */
 function step(title: string): Row {
-  const tests = [{ file: 'test/node/features.test.ts', title }];
+  const tests = [{ file: 'test/node/features.isolated.slow.test.ts', title }];
   return [tests, tests, tests, matchingStep(title)];
 }
 
@@ -39,14 +41,14 @@ const FEATURES: Readonly<Record<string, Row>> = {
     'Does not apply: reconciliation needs a table.',
     [
       {
-        file: 'test/node/service/log-reconfiguration.test.ts',
+        file: 'test/node/service/log-reconfiguration.slow.test.ts',
         title:
           'replace a member through the log alone if there is no table, and bring along a bank that was away',
       },
     ],
     [
       {
-        file: 'test/node/service/replication.test.ts',
+        file: 'test/node/service/replication.slow.test.ts',
         title:
           'without a table refuses data, serves its page, and changes its manifest although it has only decisions',
       },
@@ -85,7 +87,7 @@ export function featuresPage(): string {
     '# Jobs and features',
     '',
     'Each cell names a test on real nodes. `.ci/run` fails if one of them is missing, skipped or failing.',
-    "Every step of `features.test.ts` runs over TLS, under the `shared` profile, and checks the jobs and each bank's page.",
+    "Every step of `features.isolated.slow.test.ts` runs over TLS, under the `shared` profile, and checks the jobs and each bank's page.",
     '',
     '| Feature | Reconciliation | Replicated log | Decisions | Matching |',
     '|---|---|---|---|---|',

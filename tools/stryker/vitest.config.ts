@@ -1,11 +1,11 @@
 // Stryker runs tests in a thread, which cannot take the V8 settings of the project's own configuration.
 import { defineConfig } from 'vitest/config';
-import base from '../../vitest.config.js';
+import { cachedCrypto } from '../../vitest.config.js';
 import { reusedThread } from './reused-thread.js';
 
 export default defineConfig({
   plugins: [
-    base.plugins,
+    cachedCrypto,
     {
       name: 'reused-thread',
       // Stryker overrides the option `pool`, so the pool is set after the options are resolved.

@@ -1,6 +1,6 @@
 /**
  * The steps that the functions of `concordat/verify` share. An ordinary seal or receipt needs only signatures, so everything else
- * is imported on demand. test/package/bundles.test.ts limits the size of what this file imports.
+ * is imported on demand. test/package/bundles.slow.test.ts limits the size of what this file imports.
  */
 
 import { readManifest } from '../../consortium/manifest/documents.js';

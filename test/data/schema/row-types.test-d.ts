@@ -1,4 +1,4 @@
-// Tests of types. The compiler checks this file in `npm run typecheck`, and `test/package/package.test.ts` checks it
+// Tests of types. The compiler checks this file in `npm run typecheck`, and `test/package/package.slow.test.ts` checks it
 // again against the packed declarations. Nothing here is run.
 import type { StandardSchemaV1 } from '@standard-schema/spec';
 import { expectTypeOf } from 'vitest';

@@ -29,7 +29,7 @@ export interface RankedResult {
  *
  * Any run can be sorted this way. A bank signs in the order of ranks, because the rules refuse anything
  * lower. It is only shown certificates of lower ranks, and no bank's step disables another's. The rules read
- * nothing of earlier ranks except the lock, so only the lock stays in the log. consensus.test.ts checks both
+ * nothing of earlier ranks except the lock, so only the lock stays in the log. consensus.slow.test.ts checks both
  * claims: against a search of every order of steps, and by calling the rules with the whole log and with the
  * lock alone.
  *

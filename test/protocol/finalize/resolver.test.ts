@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { resolverAttacks } from './resolver-attacks.js';
 
-// test/model/resolution.test.ts runs the search.
+// test/model/resolution.slow.test.ts runs the search.
 const { 'anything happens among four executors': _, ...attacks } = await resolverAttacks();
 
 it.each(Object.entries(attacks))('no rule of the resolution is broken if %s', (_, attack) => {

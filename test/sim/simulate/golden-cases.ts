@@ -293,7 +293,7 @@ export const goldenText = (golden: GoldenCase, lines: string): string =>
 
 ${wrapped(`Why it is interesting: ${golden.interesting}`)}
 
-To run it: npx vitest run test/sim/simulate/golden.test.ts -t ${golden.name}
+To run it: npx vitest run test/sim/simulate/golden.slow.test.ts -t ${golden.name}
 Time is in Δ, a message takes a tenth of it. A leads view 0, B view 1, and so on. × is a message that is lost.
 
 ${lines}

@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { describeWithExternalData, externalPath } from '../../external-data.js';
-import { IS_LONG } from '../../sweep.js';
 import { concordat } from '../built.js';
 import { Folder } from '../folder.js';
 
@@ -20,7 +19,7 @@ const SCHEMA = {
 const TIMEOUT_MS = 900_000;
 
 describeWithExternalData('match on the hourly flows between 62 grid operators', () => {
-  it.runIf(IS_LONG)('gives the known counts', { timeout: TIMEOUT_MS }, async () => {
+  it('gives the known counts', { timeout: TIMEOUT_MS }, async () => {
     const folder = new Folder();
     onTestFinished(() => folder.remove());
     const text = gunzipSync(readFileSync(externalPath('data/interchange/flows.csv.gz'))).toString();

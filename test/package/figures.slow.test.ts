@@ -35,7 +35,7 @@ const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree|
 
 const sections = ['README.md', 'docs/evaluation.md', 'docs/tutorials/message-sizes.md'].flatMap((file) =>
   textOf(file)
-    // test/tools/bad-days.test.ts checks the table that a measurement writes.
+    // test/tools/bad-days.slow.test.ts checks the table that a measurement writes.
     .replace(/^<!-- Written by `npm run measure .*\n\n(\|.*\n)+/m, '')
     .split(/^## /m)
     .map((text) => ({

@@ -11,7 +11,7 @@ import { sweep } from '../../sweep.js';
 import type { ReplicasSaid } from './replicas-process.js';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
-/** Kills at random moments; 200 on each engine in `npm run test:long`. */
+/** Kills at random moments; 200 on each engine in `vitest --mode long`. */
 const KILLS = sweep(2, 200);
 
 let folder: string;

@@ -56,7 +56,7 @@ const CHANGES = Object.entries<(mutant: Mutant, k: bigint) => Partial<Mutant>>({
   'a signal missing': ({ signals }, k) => ({ signals: signals.toSpliced(Number(k % 12n), 1) }),
 });
 
-/** `npm run test:long` takes 1,000 mutants of real proofs; otherwise one of each kind, of proofs by the trapdoor. */
+/** `vitest --mode long` takes 1,000 mutants of real proofs; otherwise one of each kind, of proofs by the trapdoor. */
 const IS_THOROUGH = IS_LONG;
 const COUNT = IS_THOROUGH ? 1000 : CHANGES.length;
 
