@@ -43,7 +43,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([browser?.close(), bank?.close()]));
 
 describe('the operator’s page, in one visit by keyboard', () => {
-  it('opens to the token alone', async () => {
+  it('opens only with the correct token', async () => {
     await page.locator('#token:focus').waitFor();
     await page.keyboard.type('wrong\n');
     await shows('[role=alert]', 'rejected this token');
@@ -105,7 +105,7 @@ describe('the operator’s page, in one visit by keyboard', () => {
       });
   });
 
-  it('shows evidence, and hostile words as words', async () => {
+  it('shows evidence, and renders hostile markup as plain text', async () => {
     await shows('#evidence', 'signed two different');
     await shows('#notices', HOSTILE);
   });
@@ -144,13 +144,13 @@ describe('the operator’s page, in one visit by keyboard', () => {
     expect((await page.locator('[role=alert]').allTextContents()).join('')).toBe('');
   });
 
-  it('has asked nobody else and broken no policy, which stops a script that is put in', async () => {
+  it('makes no outside request, and obeys a content security policy that blocks an injected script', async () => {
     expect(troubles).toEqual([]);
     const inject = `document.body.append(Object.assign(document.createElement('script'), { text: 'window.ran = 1' })), window.ran`;
     expect(await page.evaluate(inject)).toBeUndefined();
   });
 
-  it('forgets all on signing out', async () => {
+  it('clears the page and the browser’s storage on signing out', async () => {
     await button('Sign out').press('Enter');
     expect(await page.content()).not.toContain('bank-3');
     expect(await page.evaluate('sessionStorage.length + localStorage.length + document.cookie.length')).toBe(

@@ -43,7 +43,7 @@ describe('the playground, in one visit by keyboard', () => {
     expect(page.workers()).toEqual([]);
   });
 
-  it('writes a number in digits, however it was typed and whenever it came within bounds', async () => {
+  it('writes numbers into the link as plain digits, even if they were out of bounds when typed', async () => {
     await page.fill('[name=byzantine]', '4.0');
     await page.fill('[name=banks]', '1e1');
     await page.press('#share', 'Enter');
@@ -62,7 +62,7 @@ describe('the playground, in one visit by keyboard', () => {
     await shows('#shared', /#banks=31$/);
   });
 
-  it('runs an attack in a worker, and stands still for who wants less motion', async () => {
+  it('runs an attack in a worker, and does not autoplay if the user prefers reduced motion', async () => {
     await page.getByRole('link', { name: 'Equivocation' }).press('Enter');
     await shows('#status', 'All four');
     // The one that was stopped is given time to end.

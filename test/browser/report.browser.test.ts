@@ -135,7 +135,7 @@ describe('in a browser the page', () => {
       return new Set(new Uint32Array(data.buffer)).size;
     }, name);
 
-  it('draws every figure, asks for nothing and runs nothing of what others wrote', async () => {
+  it('draws every figure, makes no request and runs no injected script', async () => {
     const complaints = await withPage({ width: 1280, height: 900 }, 'light', async (page) => {
       for (const name of ['timeline', 'keys', 'steps', 'banks'])
         expect(await coloursOf(page, name), name).toBeGreaterThan(10);
@@ -237,7 +237,7 @@ describe('in a browser the page', () => {
     });
   });
 
-  it('sorts figures as figures, keys as numbers and ids as text, after all keys', async () => {
+  it('sorts amounts and keys numerically, and ids as text after all keys', async () => {
     await withPage({ width: 1280, height: 900 }, 'light', async (page) => {
       expect(await page.locator('#breaks th', { hasText: 'State' }).getAttribute('aria-sort')).toBe(
         'ascending',
@@ -292,7 +292,7 @@ describe('in a browser the page', () => {
       );
   });
 
-  it('keeps a line for every power of ten, also where there is no room for its name', async () => {
+  it('keeps an axis tick for every power of ten, even if its label does not fit', async () => {
     await withPage(
       { width: 390, height: 900 },
       'light',
@@ -310,7 +310,7 @@ describe('in a browser the page', () => {
     );
   });
 
-  it('keeps what a cell holds together beside its title on a card', async () => {
+  it('keeps the content of a cell in one element in the card layout', async () => {
     await withPage({ width: 390, height: 844 }, 'light', async (page) => {
       const cell = page.locator('#breaks tbody td').first();
       expect(
@@ -320,7 +320,7 @@ describe('in a browser the page', () => {
     });
   });
 
-  it('shows each break as a card on a telephone, and links that a finger hits', async () => {
+  it('shows each break as a card on a phone, with links large enough to tap', async () => {
     await withPage({ width: 390, height: 844 }, 'light', async (page) => {
       const cell = page.locator('#breaks tbody tr').first().locator('td').nth(4);
       const { x, width } = (await cell.boundingBox())!;

@@ -285,7 +285,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/data/conflict/withheld-digests.ts': ['areMinimalPrefixes'] },
       tests: {
         'test/data/conflict/withheld-digests.test.ts': [
-          'is taken apart and closed as one in dispute in no table',
+          'cannot be closed as disputed in a table that they attest',
         ],
       },
       mutations: ['closed-versions-hidden-whole'],

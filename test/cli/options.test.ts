@@ -109,7 +109,7 @@ describe('a command to paste', () => {
     );
   });
 
-  it('shows what cannot be seen, in the quotes of bash, and holds it once that has read it', () => {
+  it('escapes invisible characters in bash quotes that decode to the original word', () => {
     expect(shellQuoted("a\u202fb\n'c\\")).toBe("$'a\\u202fb\\u000a\\'c\\\\'");
     const read = (quoted: string): string =>
       quoted
@@ -127,7 +127,7 @@ describe('a command to paste', () => {
     );
   });
 
-  it('names flags as they are typed, and keeps files that begin with a dash files', () => {
+  it('spells flags as they are typed, and puts -- before files that begin with a dash', () => {
     const flags = { actualFaults: 2, json: undefined, skipBadRows: true, adversary: ['a=b', 'c=d'] };
     expect(commandLine('reconcile', flags, ['-x.csv', 'a b.csv'])).toBe(
       "npx concordat reconcile --actual-faults 2 --skip-bad-rows --adversary a=b --adversary c=d -- -x.csv 'a b.csv'",

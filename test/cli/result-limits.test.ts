@@ -27,7 +27,7 @@ const found = (limits: Limits, breaks = three, skipped = 0, rows = 1): string[] 
   );
 
 describe('a limit of breaks', () => {
-  it('counts keys, not the fields in which they break, and is kept by as many as it says', () => {
+  it('counts keys rather than fields, and allows exactly the given number', () => {
     expect(found({ maxBreaks: shareLimit('3') })).toEqual([]);
     expect(found({ maxBreaks: shareLimit('2') })).toEqual([
       '3 keys of 200 have breaks, more than --max-breaks 2',
@@ -36,7 +36,7 @@ describe('a limit of breaks', () => {
     expect(found({ maxBreaks: shareLimit('0') }, three.slice(0, 2))).toHaveLength(1);
   });
 
-  it('that is a share is one of all keys', () => {
+  it('given as a percentage refers to all keys', () => {
     expect(found({ maxBreaks: shareLimit('1.5%') })).toEqual([]);
     expect(found({ maxBreaks: shareLimit('1.49%') })).toEqual([
       '3 keys of 200 have breaks, more than --max-breaks 1.49%',
@@ -111,7 +111,7 @@ describe('the command', () => {
     expect(refusal(await run(`${option}=${value}`), 2)).toContain(option);
   });
 
-  it('does not let an empty table pass without a word', async () => {
+  it('warns of an empty table, and fails on it with --fail-on empty', async () => {
     for (const file of files) writeFileSync(join(cwd, file), 'id,owner,balance\n');
     const { code, stderr, stdout } = await run();
     expect([code, stderr]).toEqual([0, 'concordat: the agreed table is empty\n']);

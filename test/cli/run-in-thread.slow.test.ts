@@ -17,7 +17,7 @@ describe('a command that is computing', () => {
   it.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],
-  ] as const)('is stopped by %s at once, says that it wrote nothing, and has not', async (signal, code) => {
+  ] as const)('stops at once on %s, writes no file, and says so', async (signal, code) => {
     // The signal comes when the command's thread first tells of its progress.
     const sender = `process.on('worker', (thread) => thread.once('message', () => process.kill(process.pid, '${signal}')))`;
     const child = spawn(
@@ -48,15 +48,15 @@ describe('a command that is computing', () => {
   });
 });
 
-describe('whether a signal or the writing comes first', () => {
-  it('is decided once: what writes is not stopped', () => {
+describe('the race between a stop signal and the writing of output', () => {
+  it('refuses a stop once writing has begun', () => {
     const phase = new StopGate();
     phase.beginWriting();
     phase.beginWriting();
     expect(phase.tryStop()).toBe(false);
   });
 
-  it('and what is stopped stays so', () => {
+  it('accepts repeated stops before writing has begun', () => {
     const phase = new StopGate();
     expect([phase.tryStop(), phase.tryStop()]).toEqual([true, true]);
   });

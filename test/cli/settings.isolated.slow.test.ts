@@ -181,7 +181,7 @@ describe('creation never falls back to shared', () => {
   it('manifest stops with three banks', async () =>
     expect(refusal(await manifest(...KEYS.slice(1)), 2)).toMatch(/protects nothing.*the shared profile/));
 
-  it('nor does a dry run', async () =>
+  it('simulate refuses the private profile with three banks', async () =>
     expect(
       refusal(await concordat(folder.path, 'simulate', '--banks', '3', '--profile', 'private'), 2),
     ).toMatch(/protects nothing.*the shared profile/));

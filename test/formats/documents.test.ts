@@ -98,7 +98,7 @@ describe('a document of an unknown version', () => {
   });
 
   it.each(['shared/seal.json', 'private/decision.json', 'matching/pair-1.json', 'matching/receipt.json'])(
-    'is foreign, and not damaged, if only its own manifest tells its version: %s',
+    'is reported as belonging to another manifest if only that manifest gives its version: %s',
     async (name) => {
       const { code, stderr } = await verifyWith(name, {
         ...readJson(release, name),

@@ -13,13 +13,13 @@ function connected(peers: number) {
 }
 
 describe('an inbox', () => {
-  it('takes the longest message of a bank and small ones beside it while a step takes long, and not a second of that length', () => {
+  it('queues one very large message and small ones from a bank, but not a second large one', () => {
     const { receive } = connected(4);
     const longest = new Uint8Array(96 << 20);
     expect([longest, longest, EMPTY].map((bytes) => receive(1, bytes))).toEqual(['taken', 'full', 'taken']);
   });
 
-  it('gives banks turns: one that floods keeps the others waiting for a message of it at a time', () => {
+  it('serves banks round-robin, so a flooding bank delays the others by one message per turn', () => {
     const { inbox, receive } = connected(4);
     for (let i = 0; i < 5000; i++) receive(1, Uint8Array.of(i));
     for (const from of [2, 3, 2]) receive(from, EMPTY);
@@ -28,7 +28,7 @@ describe('an inbox', () => {
     expect(taken(inbox.take())).toContain(3);
   });
 
-  it('gives few messages of one bank at a time, so that timers and links come in between', () => {
+  it('returns small batches from each bank, so that timers and link events are not starved', () => {
     const { inbox, receive } = connected(4);
     for (let i = 0; i < 5000; i++) receive(1, EMPTY);
     expect(inbox.take().length).toBe(8);
@@ -36,7 +36,7 @@ describe('an inbox', () => {
     expect(inbox.take().length).toBe(32);
   });
 
-  it('puts what this bank’s own host and timers say before what others send', () => {
+  it('returns local events before messages from peers', () => {
     const { inbox, receive } = connected(4);
     for (let i = 0; i < 5000; i++) receive(1, EMPTY);
     inbox.take();
@@ -83,7 +83,7 @@ describe('an inbox', () => {
     expect(receive(3, new Uint8Array(MAX_QUEUED_BYTES))).toBe('full');
   });
 
-  it('takes the longest message that can be read of whoever has nothing waiting', () => {
+  it('accepts a message of the maximum size from a bank whose queue is empty', () => {
     const longest = (1 << 26) + (1 << 25) + (1 << 20);
     expect(connected(2).receive(1, new Uint8Array(longest))).toBe('taken');
   });

@@ -11,7 +11,7 @@ import { EIP_2335 } from '../vectors/known-answers.js';
 
 const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
-describe('a keystore that threads of Node open', () => {
+describe('a keystore opened on Node.js threads', () => {
   it.each(['scrypt', 'pbkdf2'] as const)(
     'gives the secret of the standard’s %s case, and leaves the process free',
     async (kdf) => {
@@ -28,7 +28,7 @@ describe('a keystore that threads of Node open', () => {
     },
   );
 
-  it('is that of a bank, with the right password only', async () => {
+  it('gives a bank’s secrets only with the right password', async () => {
     const mnemonic = generateMnemonic(randomness('entropy', 32));
     const random = (length: number) => randomness('random', length);
     const keystore = createBankKeystore(mnemonic, nobleBls, { password: 'correct horse', random, cost: 10 });

@@ -60,7 +60,7 @@ describe('a bank that is exactly one epoch behind', () => {
     },
   };
   for (const [what, happens] of Object.entries(cases))
-    it(`ends it, and the next epoch too, where those who sealed it ${what}`, async () => {
+    it(`finishes that epoch and the next if the banks that sealed it ${what}`, async () => {
       const cluster = await sealedWithoutIt();
       await happens(cluster);
       await cluster.open(BEHIND);

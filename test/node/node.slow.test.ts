@@ -60,7 +60,7 @@ afterEach(async () => {
 });
 
 describe('nodes with files', () => {
-  it('agree epoch after epoch, keep their files to themselves, and a log no longer than an epoch', async () => {
+  it('agree over several epochs, keep their files private and locked, and log only one epoch', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'concordat-'));
     folders.push(folder);
     const cluster = new Cluster(fixture, (bank) => ({ directory: join(folder, `bank-${bank}`) }));
@@ -98,7 +98,7 @@ describe('nodes with files', () => {
 });
 
 describe('a node', () => {
-  it('is not opened without a log unless told why there is none, nor with the secrets of another bank', async () => {
+  it('refuses to open with an unexplained missing log, or with another bank’s secrets', async () => {
     const { manifest, secrets, suite } = fixture;
     const transport = { start: () => {}, send: () => {}, stop: () => {} };
     const options = { directory: '/bank', fileSystem: new Disk(), manifest, suite, transport };
@@ -206,7 +206,7 @@ describe('a node', () => {
     }
   });
 
-  it('that leads and was restarted with other records refuses them, and takes the ones it had', async () => {
+  it('that restarts as the leader refuses different records, and accepts its original ones', async () => {
     const { cluster } = await inMemory();
     const leader = cluster.nodes[0]!.next.schedule[0]!;
     const others = ALL.filter((each) => each !== leader);

@@ -25,7 +25,7 @@ const endOf = (wait: Promise<{ readonly epoch: number }>): Promise<unknown> =>
   );
 const datasetOf = (bank: number) => sampleDataset({ [bank]: 7 });
 
-it('a node stays up for a message longer than a bank waits that learns that the epoch is sealed', () => {
+it('a node lingers after the seal for 58Δ with f = 1, and for 88Δ with f = 3', () => {
   const { manifest } = fixture;
   expect(lingerMs(manifest)).toBe(58 * manifest.parameters.delta);
   const ten = { faults: 3, parameters: manifest.parameters };
@@ -33,7 +33,7 @@ it('a node stays up for a message longer than a bank waits that learns that the 
 });
 
 describe('a wait for an epoch', () => {
-  it('lasts while too few take part, and ends with the seal when they do', async () => {
+  it('continues while too few banks take part, and ends with the seal once enough do', async () => {
     const cluster = await opened();
     const node = cluster.nodes[0]!;
     const end = endOf(node.reconcile(datasetOf(0)));

@@ -45,7 +45,7 @@ describe('CONTRIBUTING.md', () => {
   const whereverKnown = (knows: (content: string) => boolean): string[] =>
     [...filesIn('src', '.ts'), ...filesIn('docs', '.md'), 'README.md'].filter((file) => knows(textOf(file)));
 
-  it('names every file that knows the rules of a field by name, for a new one', () => {
+  it('names every file that must change for a new resolve rule', () => {
     // Other pages only mention rules as examples.
     const known = whereverKnown((content) => content.includes('trimmed-mean')).filter((file) =>
       /^(src|docs.reference)/.test(file),
@@ -57,7 +57,7 @@ describe('CONTRIBUTING.md', () => {
     expect(known.filter((file) => !named(file))).toEqual([]);
   });
 
-  it('names every file that lists all messages, for a new one', () => {
+  it('names every file that must change for a new message type', () => {
     const declared = /export type MessageTypes = \{([\s\S]*?)\n\};/.exec(
       textOf('src/protocol/wire/messages.ts'),
     )![1]!;

@@ -52,7 +52,7 @@ describe('docs/reference/dependencies.md', () => {
     );
   });
 
-  it('has the sizes as they are', () => {
+  it('states the current sizes', () => {
     expect(text).toContain('they take less than 15 MB');
     expect(installed.reduce((sum, [place]) => sum + kilobytes(place), 0)).toBeLessThan(15_000);
     expect(text).toContain(`a WebAssembly module of ${Math.round(reedSolomonModule().length / 1000)} kB`);

@@ -31,7 +31,7 @@ describe('the reference', () => {
     expect(entryPoints).toEqual(expect.arrayContaining(sources));
   });
 
-  it('is made under both checks, whose warnings fail it', () => {
+  it('is built with the property and link checks, and treats warnings as errors', () => {
     expect(JSON.parse(textOf('typedoc.json'))).toMatchObject({
       plugin: expect.arrayContaining(['./tools/site/check-properties.mjs', './tools/site/check-links.mjs']),
       treatWarningsAsErrors: true,
@@ -75,7 +75,7 @@ export function read(options: { deep: boolean }): { found: number } {
 `;
 
 describe('the check of properties', () => {
-  it('finds each that is not explained, and none that is, itself or by what it is written in', async () => {
+  it('reports exactly the properties that neither have a docstring nor are covered by an enclosing one', async () => {
     const entryPoint = write('declarations.ts', DECLARATIONS);
     write('package.json', '{ "name": "declarations", "type": "module" }');
     write('tsconfig.json', '{ "compilerOptions": { "noLib": true, "types": [] }, "include": ["*.ts"] }');
@@ -189,7 +189,7 @@ describe('the check of anchors', () => {
     return brokenLinks(join(folder, 'site'));
   };
 
-  it('finds links to no page, to no anchor of another page and to none of their own', async () => {
+  it('finds links to missing pages, and to missing anchors on the same or another page', async () => {
     write(
       'site/index.html',
       page(['here'], ['#here', 'a/b.html#there', 'style.css', 'https://example.org/#x']),

@@ -53,7 +53,7 @@ describe('the files of a node’s outcome', () => {
     for (const name of bankFiles(other).keys()) expect(textOf(other, name)).not.toMatch(/987.?654/);
   });
 
-  it('have a page that says whose it is, who had what part, and of no costs that nobody knows', () => {
+  it('include a page that names the bank and each bank’s part, and omits costs that a node cannot measure', () => {
     const page = textOf(own, 'report.html');
     for (const part of [
       'The report of bank-3',

@@ -88,7 +88,7 @@ describe('a sweep over epochs', () => {
     }
   });
 
-  it('does not call a lead paid for that the later epochs use up', () => {
+  it('says so if a lead is shrinking in later epochs', () => {
     const ahead = sweepResult(SETTINGS, run.slice(0, 2));
     expect(sweepPage(ahead, '')).toContain('ahead of a broadcast of changed rows, but its lead is shrinking');
   });

@@ -88,19 +88,22 @@ it.each([
   ['csv', 'Total', /^$/],
   ['csv', '2', /line 3 reads as a record/],
   ['xlsx', '2', /line 3 reads as a record/],
-])('no record is taken for a footer in silence: %s that ends in %s', async (form, last, notice) => {
-  const sample = {
-    types: { id: 'text', amount: 'text' },
-    rows: [
-      ['1', '5'],
-      [last, null],
-    ],
-  };
-  const source = await openSource(await writeTable(folder.at(`cut.${form}`), sample), {
-    dialect: defineDialect({ footerRows: 1 }),
-  });
-  expect((await readSource(schema, source)).notices.join()).toMatch(notice);
-});
+])(
+  'a skipped footer gets a notice if it looks like a record: %s that ends in %s',
+  async (form, last, notice) => {
+    const sample = {
+      types: { id: 'text', amount: 'text' },
+      rows: [
+        ['1', '5'],
+        [last, null],
+      ],
+    };
+    const source = await openSource(await writeTable(folder.at(`cut.${form}`), sample), {
+      dialect: defineDialect({ footerRows: 1 }),
+    });
+    expect((await readSource(schema, source)).notices.join()).toMatch(notice);
+  },
+);
 
 describe('a workbook', () => {
   it('of another writer is read with its days from 1904, formats, runs, gaps, title and footer', async () => {
@@ -118,7 +121,7 @@ describe('a workbook', () => {
     expect(source.notices.join()).toMatch(/hidden rows.*merged cells/);
   });
 
-  it('has numbers that no dialect multiplies, and errors that are no empty cells', async () => {
+  it('does not apply a dialect’s separators to numeric cells, or read error cells as empty', async () => {
     const amounts = [
       cellOf('decimal', '1.234'),
       cellOf('text', '1.234'),
@@ -142,7 +145,7 @@ describe('a workbook', () => {
     ).toThrow(/would change it/);
   });
 
-  it('gives back every decimal of 15 digits, with however many its double is written', () => {
+  it('reads every 15-digit decimal exactly, however many digits its double is written with', () => {
     const most = 10n ** 15n - 1n;
     fc.assert(
       fc.property(
@@ -268,7 +271,7 @@ describe('a DuckDB file', () => {
     await expect(decoded(duckdb, path, { query })).rejects.toThrow(reason);
   });
 
-  it('that needs more memory than DuckDB grants is too large, as one that the watch ends', async () => {
+  it('that exceeds DuckDB’s own memory limit is reported as too large', async () => {
     await expect(
       rowsOf(path, { query: 'SELECT len(list(range)) FROM range(1000000000)', memoryMiB: 600 }),
     ).rejects.toMatchObject({

@@ -155,7 +155,7 @@ describe('one dataset', () => {
     expect(rootOf((await readSource(schema, source)).dataset)).toEqual(root);
   });
 
-  it('is reconciled without a break by banks that each keep it otherwise', async () => {
+  it('is reconciled without a break by banks that each store it in a different format', async () => {
     const names = await Promise.all(FORMS.map((form) => written(form, `bank_${form}`, sampleOf(5))));
     folder.write('bank_xlsx.dialect.json', { zone: 'Z' });
     const run = await concordat(
@@ -326,7 +326,7 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
     ).toHaveLength(2);
   });
 
-  it('fetches no more than is asked for, and takes a lost connection for no end', async () => {
+  it('fetches rows on demand, and reports a lost connection as an error', async () => {
     const source = await open('SELECT pg_backend_pid(), generate_series(1, 1e12)');
     const batches = source.batches()[Symbol.asyncIterator]();
     await server.client.query('SELECT pg_terminate_backend($1)', [(await batches.next()).value[0].cells[0]]);

@@ -62,7 +62,7 @@ describe('an output directory', () => {
     expect(readdirSync(root)).toEqual(['out']);
   });
 
-  it('has nothing made beside it, where it may be a mount point, or all that we may write', () => {
+  it('gets no temporary files beside it, since it may be a mount point or the only writable place', () => {
     mkdirSync(join(root, 'out'));
     let beside: string[] = [];
     function* looking(): Generator<string> {
@@ -145,7 +145,7 @@ describe('an output directory', () => {
     expect(readdirSync(root).sort()).toEqual(['out', 'real']);
   });
 
-  it('is refused beforehand where a file is, and below one', () => {
+  it('is refused if its path or a parent is a file', () => {
     writeFileSync(join(root, 'out'), 'mine');
     expect(() => expectDirectory(join(root, 'out'))).toThrow('not a directory');
     expect(() => writeDirectory(join(root, 'out'), new Map([['a', 'b']]))).toThrow('not a directory');
@@ -154,7 +154,7 @@ describe('an output directory', () => {
     expect(() => expectDirectory(join(root, 'absent'))).not.toThrow();
   });
 
-  it('is refused where it has a file that is read, by whatever name', () => {
+  it('is refused if an input file would be overwritten, even through a symbolic link', () => {
     mkdirSync(join(root, 'out'));
     writeFileSync(join(root, 'out/result.csv'), 'mine');
     symlinkSync(join(root, 'out/result.csv'), join(root, 'bank.csv'));
@@ -172,7 +172,7 @@ describe('an output directory', () => {
     expect(expectNone('out/notes.csv', 'absent.csv')).not.toThrow();
   });
 
-  it('does not swallow a bug of whoever makes its content', () => {
+  it('passes on an error from the code that generates its content, and leaves nothing behind', () => {
     function* broken(): Generator<string> {
       yield (undefined as unknown as string[])[0]!;
     }
@@ -200,7 +200,7 @@ describe('an output file', () => {
     expect(readdirSync(join(root, 'out'))).toEqual(['a.csv']);
   });
 
-  it('is refused where a directory is, and without a directory around it', () => {
+  it('is refused if its path is a directory, or if its directory does not exist', () => {
     mkdirSync(join(root, 'report.html'));
     expect(() => expectFile(join(root, 'report.html'))).toThrow('it is a directory');
     expect(() => expectFile(join(root, 'absent/report.html'))).toThrow('its directory does not exist');

@@ -44,7 +44,7 @@ describe('the table of features', () => {
       expect(readFileSync(file, 'utf8'), file).toContain(`('${title}'`);
   });
 
-  it('is not proven by a run that skipped one step, or by none', () => {
+  it('reports a named test as unproven if it was skipped or did not run', () => {
     const skipped = FEATURE_TESTS.filter(({ title }) => title === 'work with a bank on a token');
     const testResults = FEATURE_TESTS.map((test) => ({
       name: `/project/${test.file}`,

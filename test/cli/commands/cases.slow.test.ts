@@ -134,12 +134,12 @@ it('surplus zeros are noted with an example, and are thousands where that is dec
   expect(rows[0]).toEqual(['A1', '1000.00']);
 });
 
-it('one byte that is no UTF-8 does not turn the letters of the whole file, and its place is named', async () =>
+it('one invalid UTF-8 byte is reported with its position, and does not switch the file’s encoding', async () =>
   expect(refusal(await reconcile(enter('stray-byte')), 2)).toBe(
     'bank-d.csv:4: byte 0xe9 at offset 44 is not UTF-8: fix it, or declare the "encoding" in a dialect',
   ));
 
-it('what cannot be seen is written out where it makes a break, and a step takes it out', async () => {
+it('invisible characters are escaped in breaks, and normalisation steps remove them', async () => {
   const { breaks } = await reconciled('invisible-characters');
   expect(breaks.map(({ key_text, sides }) => `${key_text} ${sides}`).join('\n')).toMatch(
     /^AB12<U\+200B> .*\nCD34 .*"Cafe<U\+200B> Nero": bank-d/,

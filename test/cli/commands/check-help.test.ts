@@ -10,7 +10,7 @@ describe('the help of check', () => {
     for (const member of members) expect(CHECK_HELP).toContain(`  "${member}": `);
   });
 
-  it('shows a schema and members of dialects that are taken as they stand there', () => {
+  it('shows an example schema and dialect members that are valid as printed', () => {
     const schema = /\{ "name"[\s\S]*?\} \} \}/.exec(CHECK_HELP)![0];
     expect(defineSchema(JSON.parse(schema)).name).toBe('payments');
     const shown = [...CHECK_HELP.matchAll(/^ {2}"(\w+)": (.*?)(?: {2,}|$)/gm)];

@@ -154,7 +154,7 @@ describe('check', () => {
     expect([code, stdout]).toEqual([2, expect.stringContaining('bank-a.csv: it is not a regular file')]);
   });
 
-  it('shows what cannot be seen', async () => {
+  it('shows invisible characters as code points', async () => {
     put('schema.json', { ...SCHEMA, key: ['id'], fields: { id: { type: 'string' } } });
     put('bank-a.csv', 'id\nAB\u200b12\n');
     expect((await check('bank-a.csv')).stdout).toContain('AB<U+200B>12');
@@ -162,7 +162,7 @@ describe('check', () => {
 });
 
 describe('reconcile', () => {
-  it('tells all faults of all files at once: the first, how many more, and what lists them', async () => {
+  it('reports the first fault, the number of others in all files, and the command that lists them', async () => {
     put('schema.json', SCHEMA);
     good('bank-a.csv', 'bank-d.csv');
     put('bank-b.csv', 'id,day,amount\nx,2024-12-16,10.00\ny,2024-12-16,10.00\n');
@@ -206,7 +206,7 @@ describe('reconcile', () => {
   });
 
   it.each(['', '-1', '1.5', '101%', '1e3', '%', '5 %'])(
-    'takes no limit of rows left out %j',
+    'refuses the invalid --max-bad-rows value %j',
     async (limit) => {
       put('schema.json', SCHEMA);
       good(...BANKS);
@@ -223,7 +223,7 @@ describe('reconcile', () => {
     );
   });
 
-  it('refuses a bank whose name has what cannot be seen', async () => {
+  it('refuses a bank name with an invisible character', async () => {
     put('schema.json', SCHEMA);
     good('bank-a.csv', 'bank-\u200ba.csv');
     expect(refusal(await check('bank-a.csv', 'bank-\u200ba.csv'), 2)).toContain(

@@ -32,7 +32,7 @@ describe('concordat compare', () => {
     expect(comparison.reconciliation).toHaveLength(6);
   });
 
-  it('has Raft fail under every Byzantine fault, and nothing else fail at all', () => {
+  it('reports a violation for Raft under every Byzantine fault, and no other violation', () => {
     const failed = comparison.operations.filter(({ violations }) => violations.length > 0);
     expect(
       failed.map((each) => [each.protocol, each.fault, each.agreement, each.violations[0]!.split(':')[0]]),
@@ -54,13 +54,13 @@ describe('concordat compare', () => {
     ]);
   });
 
-  it('has faults that bite: the leader is replaced', () => {
+  it('injects faults that force a change of leader', () => {
     for (const engine of ['linear', 'pbft'])
       for (const fault of ['leader-down', 'partition', 'censorship', 'forgery'])
         expect(row(engine, fault).viewChanges, `${engine} ${fault}`).toBeGreaterThan(0);
   });
 
-  it('fits a terminal, and writes a page that asks for nothing', () => {
+  it('fits a terminal, and writes a page that loads no external resource', () => {
     const lines = comparisonLines(comparison, FAULTS, paintFor({}, {}));
     expect(lines.filter((line) => [...line].length > 80)).toEqual([]);
     for (const text of [lines.join(), folder.text('page.html')])

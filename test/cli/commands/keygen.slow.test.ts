@@ -54,7 +54,7 @@ describe('the built `concordat keygen`', () => {
 });
 
 describe('keygen', () => {
-  it('gives the keys of the mnemonic it is given, however its words are spaced', async () => {
+  it('derives the keys from a given mnemonic, whatever the white space between its words', async () => {
     const file = folder.write('words.txt', `\n${mnemonic.replaceAll(' ', '\n  ')}\r\n`);
     const ran = await keygen('--mnemonic-file', file, '--json');
     expect(ran).toMatchObject({ code: 0, stderr: '' });
@@ -115,7 +115,7 @@ describe('keygen', () => {
     expect(decryptKeystore(folder.json('bank-a.keystore.json'), 'from a file').secret).toHaveLength(32);
   });
 
-  it('opens no keystore that asks for more than is allowed, nor works on it', async () => {
+  it('refuses a keystore whose scrypt cost exceeds the limit', async () => {
     expect((await keygen()).code).toBe(0);
     const keystore = folder.json('bank-a.keystore.json') as unknown as {
       crypto: { kdf: { params: { n: number } } };
@@ -212,7 +212,7 @@ describe('new files', () => {
   });
 });
 
-describe('a hidden question', () => {
+describe('a password prompt', () => {
   function terminal() {
     const modes: boolean[] = [];
     const input = Object.assign(new PassThrough(), { setRawMode: (isRaw: boolean) => modes.push(isRaw) });
@@ -224,7 +224,7 @@ describe('a hidden question', () => {
     };
   }
 
-  it('shows nothing of what is typed, takes corrections and characters in pieces', async () => {
+  it('echoes nothing, and handles backspace and characters split across chunks', async () => {
     const { input, modes, type, isAsking } = terminal();
     const shown: string[] = [];
     const answer = askHidden('Password: ', input, { write: (text) => shown.push(text) });

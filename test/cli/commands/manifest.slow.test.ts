@@ -34,20 +34,20 @@ const joins = (pieces: readonly string[] = [...all('reveal'), ...all('signature'
 
 withConsortium();
 
-describe('what a proposal lays down', () => {
+describe('the parameters of a proposal', () => {
   const parametersWith = async (...options: string[]) => {
     const made = await proposes(...options, ...at(all('pub')));
     expect(made.code, made.stderr).toBe(0);
     return { parameters: folder.json('new.proposal.json').parameters, stdout: made.stdout };
   };
 
-  it('are the defaults, the rate limit that follows the schema among them, unless options say otherwise', async () => {
+  it('have their defaults without options, including the rate limit derived from the schema', async () => {
     const { parameters, stdout } = await parametersWith();
     expect(parameters).toEqual(DEFAULT_PARAMETERS);
     expect(stdout.replace(/\s+/g, ' ')).toMatch(/disclosureRateLimit \d{4}/);
   });
 
-  it('is every parameter that an option sets', async () => {
+  it('can be set by options', async () => {
     const options = '--delta 250 --statistics none --max-differences 1000 --disclosure-rate-limit 0';
     const { parameters, stdout } = await parametersWith(...options.split(' '));
     expect(parameters).toEqual({
@@ -59,14 +59,14 @@ describe('what a proposal lays down', () => {
     expect(stdout).toContain('disclosureRateLimit 0');
   });
 
-  it('takes roles by the names of banks, and refuses those of banks that there are not', async () => {
+  it('include roles by bank name, and an unknown bank is refused', async () => {
     const roles = (bank: string): string => folder.write('roles.json', [{ name: 'payer', banks: [bank] }]);
     const { code, stderr } = await proposes('--roles', roles('bank-b'), ...at(all('pub')));
     expect(code, stderr).toBe(0);
     expectRefusal(await proposes('--roles', roles('bank-z'), ...at(all('pub'))), 2, /no bank bank-z/);
   });
 
-  it('is nothing that no manifest can have', async () => {
+  it('are refused if they are out of range', async () => {
     const wrong = (...options: string[]) => proposes(...options, ...at(all('pub')));
     expectRefusal(await wrong('--statistics', 'some'), 2, /--statistics/);
     expectRefusal(await wrong('--max-differences', '262145'), 2, /--max-differences.*to 262144/);
@@ -154,7 +154,7 @@ describe('four banks with the built command line', () => {
   });
 });
 
-describe('a manifest that is there', () => {
+describe('an existing manifest', () => {
   it('is written over itself, and never over that of another consortium', async () => {
     const [text, pieces] = [folder.text('manifest.json'), [...all('reveal'), ...all('signature')]];
     folder.write('new.json', text);
@@ -202,7 +202,7 @@ describe('a proposal is refused', () => {
     expectRefusal(await proposes(...at(all('pub'))), 1, /BLS key of bank-d is refused/);
   });
 
-  it('when a key is infinity or no point', async () => {
+  it('when a key is the point at infinity or not a valid point', async () => {
     for (const bls of [`c0${'00'.repeat(47)}`, 'ff'.repeat(48), '00'.repeat(48)]) {
       folder.alter('bank-d.pub.json', { bls });
       expectRefusal(await proposes(...at(all('pub'))), 1, /BLS key of bank-d is refused/);
@@ -251,7 +251,7 @@ describe('a proposal is refused', () => {
     expectRefusal(await proposes(...at(all('pub'))), 2, new RegExp(`bank-b\\.pub\\.json: "${field}"`));
   });
 
-  it('when a file is no document of ours, or no JSON', async () => {
+  it('when a file is missing, is not JSON or has the wrong format', async () => {
     folder.write('x.json', [1]);
     expectRefusal(await proposes(folder.at('x.json')), 2, /x\.json: "format" is none of/);
     folder.write('x.json', '{"format": ');
@@ -345,7 +345,7 @@ describe('a manifest is refused', () => {
     expect(JSON.parse(ran.stdout)).toMatchObject({ valid: false, code: 'SETUP_OTHER_MANIFEST' });
   });
 
-  it('and what was there before stays as it was', async () => {
+  it('without changing the existing manifest file', async () => {
     const before = folder.text('manifest.json');
     const pieces = at(['manifest.proposal.json', ...all('reveal')]);
     expect((await concordat('manifest', '--out', folder.at('manifest.json'), ...pieces)).code).toBe(1);

@@ -89,7 +89,7 @@ describe('the setup in the guide', () => {
   it('tells a bank how many guesses Byzantine banks can test before it signs', () =>
     expect(shown).toContain(/^1 Byzantine bank can test .*/m.exec(guide)![0]));
 
-  it('leaves each bank its share alone, encrypted and guarded, and can be signed again', async () => {
+  it('stores each bank’s share encrypted and for its owner only, and allows signing again', async () => {
     const [manifest, own, other] = [manifestAt(), await secretsOf('bank-a'), await secretsOf('bank-b')];
     const [shares, terms] = [folder.at('shares'), manifest.oprf!];
     const read = (secrets = own) => readShare(shares, manifest, 'bank-a', secrets);
@@ -151,7 +151,7 @@ describe('the setup in the guide', () => {
     expect(await all(SETUP[1])).toContain('1 Byzantine bank can test 408,000 guesses in 30 days');
   });
 
-  it('ends at a bad dealing with evidence, and at a damaged one without', async () => {
+  it('stops with evidence at a signed invalid dealing, and without evidence at a damaged one', async () => {
     folder = copyOf(revealed);
     const [reveal, complaint] = ['bank-d.reveal.json', 'against-bank-d.complaint.json'];
     const altered = alterShare(folder.json(reveal).dealing!, 0);
@@ -191,7 +191,7 @@ describe('a successor', { timeout: 240_000 }, () => {
     expect(named('', 'shares')).toHaveLength(3 + 4);
   });
 
-  it('with a new key is not dealt for twice, to a last mover who has changed its part', async () => {
+  it('with a new key gets no second dealing after the last bank has changed its approval', async () => {
     const ask = `${REFRESH[0]} --new-key`;
     expect(await all(ask)).toContain('version 2, a new one (on demand)');
     await all(REFRESH[1], ['bank-a']);
@@ -212,7 +212,7 @@ describe('a successor', { timeout: 240_000 }, () => {
     expect(versionOf(NEXT)).toBe(1);
   });
 
-  it('in force erases the old share and abandoned ones, and none that is or will be needed', async () => {
+  it('in force erases old and abandoned shares, and keeps current and future ones', async () => {
     const [old, shares, secrets] = [manifestAt().oprf!, folder.at('shares'), await secretsOf('bank-a')];
     const signed = (before: typeof old, mark: number) => {
       const terms = { ...old, commitments: [Uint8Array.of(mark)] };

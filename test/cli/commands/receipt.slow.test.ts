@@ -48,7 +48,7 @@ describe('receipt', () => {
     ['C', { claim: { row: { note: 'y' } } }],
     ['U', { claim: { state: 'undecided', class: 'unvouched' } }],
     ['Z', { claim: { state: 'absent' } }],
-  ])('proves what an epoch made of %s', async (id, said) => {
+  ])('proves the state of key %s in the result', async (id, said) => {
     expect(await receipt(id, '--absent')).toMatchObject({ code: 0, stderr: '' });
     const { stdout } = await verify('--receipt', 'receipt.json', '--json');
     expect(JSON.parse(stdout)).toMatchObject({
@@ -66,7 +66,7 @@ describe('receipt', () => {
     refusal(await receipt('A', '--out', 'out/tree.bin'), 2);
   });
 
-  it('passes neither for a seal nor with another value', async () => {
+  it('is not accepted as a seal, or with an altered value', async () => {
     await receipt('A');
     expect((await verify('--receipt', 'receipt.json')).stdout).toMatch(
       /its key is present.*Dry run.*amount: "\*\*\*"/s,

@@ -202,7 +202,7 @@ describe('account statements', () => {
     expect(error.detail.reason).not.toMatch(/1234|1099|Harbour/);
   });
 
-  it.each(FILES.slice(0, 2))('are refused with a layout that they would not heed', async (file) => {
+  it.each(FILES.slice(0, 2))('are refused with a layout option that does not apply to them', async (file) => {
     await expect(openSource(file, { dialect: defineDialect({ footerRows: 1 }) })).rejects.toThrow(
       /does not apply/,
     );

@@ -26,7 +26,7 @@ const breaks = (file = 'out/breaks.csv'): Record<string, string>[] => {
 };
 
 describe('the report of a bank', () => {
-  it('tells its own values and keys, and hides from others what they may not know', async () => {
+  it('shows the bank its own values and keys, and hides them from other banks', async () => {
     expect((await run('--for', 'bank-4')).code).toBe(0);
     expect(breaks()).toContainEqual(
       expect.objectContaining({ field: 'owner', bank: 'bank-4', mine: "'=Else", mine_is: 'other' }),
@@ -53,7 +53,7 @@ describe('the report of a bank', () => {
     }
   });
 
-  it('is none unless asked for: then all datasets are shown, and that is said', async () => {
+  it('needs --for; otherwise the report shows all datasets and says so', async () => {
     const { code, stdout } = await run('--json');
     expect(code).toBe(0);
     const { reportOf, differences } = JSON.parse(stdout);
@@ -64,7 +64,7 @@ describe('the report of a bank', () => {
     expect(read('out/report.html')).toContain('this run has the datasets of all banks');
   });
 
-  it('is refused to who is none, and to who lies, before anything is written', async () => {
+  it('is refused for an unknown or Byzantine bank before anything is written', async () => {
     expect(refusal(await run('--for', 'bank-9'), 2)).toContain('--for: no bank is called "bank-9"');
     const lies = await run('--for', 'bank-2', '--adversary', 'bank-2=silent');
     expect(refusal(lies, 2)).toContain('--for: bank "bank-2" is controlled by an adversary');
@@ -86,8 +86,8 @@ describe('cells that a spreadsheet would run', () => {
   });
 });
 
-describe('a tick', () => {
-  it('stands neither over rows left out, nor over open keys, in a run or its seal', async () => {
+describe('the success mark ✔', () => {
+  it('is not shown for skipped rows or open keys, by reconcile or by verify', async () => {
     writeFileSync(join(cwd, 'bank-4.csv'), table({ 2: ['3', 'Owner 3', 'bad'] }));
     const skipped = await run('--skip-bad-rows');
     expect(skipped.stdout).toContain('! agreed, 1 row left out');
@@ -108,7 +108,7 @@ describe('a tick', () => {
 });
 
 describe('values within tolerance', () => {
-  it('are told in the terminal, on the page and beside a break, and are none themselves', async () => {
+  it('are reported in the terminal, on the page and beside a break, but do not count as breaks', async () => {
     const schema = JSON.parse(read('schema.json'));
     schema.fields.balance.tolerance = '0.05';
     writeFileSync(join(cwd, 'schema.json'), JSON.stringify(schema));
@@ -128,7 +128,7 @@ describe('values within tolerance', () => {
 });
 
 describe('names of banks', () => {
-  it('that hold what separates names are told apart in all that is written', async () => {
+  it('are quoted in every output if they contain a separator', async () => {
     files[3] = 'a, b;c.csv';
     writeFileSync(join(cwd, files[3]!), table({ 2: ['3', 'Else', '9.00'] }));
     const { code, stdout } = await run('--verbose');
@@ -142,7 +142,7 @@ describe('names of banks', () => {
 });
 
 describe('the breaks of a simulation', () => {
-  it('are written where they are asked for, all of them', async () => {
+  it('are all written to the file given by --breaks', async () => {
     const args = ['simulate', '--banks', '4', '--records', '40', '--divergence', '0.2', '--json'];
     const { code, stdout } = await concordat(cwd, ...args, '--breaks', 'all.csv');
     expect(code).toBe(0);

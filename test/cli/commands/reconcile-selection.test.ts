@@ -71,7 +71,7 @@ describe('rows are chosen', () => {
     ['fee = 10.50|100', '24'],
     ['fee =', '3'],
     ['fee != NULL', '124'],
-  ])('by %s, whatever the scale of a number and the word for nothing', (condition, expected) => {
+  ])('by %s, whatever the scale of a number or the spelling of null', (condition, expected) => {
     const head = { name: 'a', header: { line: 1, cells: ['fee', 'k', 'day', 'Name'] }, notices: [] };
     const table = new TableLoader(
       schema,
@@ -95,7 +95,7 @@ describe('rows are chosen', () => {
     ).toBe(expected);
   });
 
-  it('as of a field that the schema binds', () => {
+  it('by an asOf field that is part of the schema’s digest', () => {
     expect(decode(schemaCodec, encode(schemaCodec, schema))).toEqual(schema);
     expect(parseSchema({ ...json, asOf: undefined }).digest).not.toEqual(schema.digest);
     for (const asOf of ['sum', 'k', 'nothing']) expect(() => parseSchema({ ...json, asOf })).toThrow('asOf');

@@ -54,7 +54,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     put('bank-2.csv', table({ 3: ['4', 'Owner 4', '1,5'.replace(',', '.555')] }));
     expect(await refused()).toMatch(/^bank-2\.csv:5:balance: /);
   });
-  it('a value that drives a terminal', async () => {
+  it('a value with a terminal escape sequence', async () => {
     put('bank-2.csv', table({ 3: ['\u001b[2J', 'Owner 4', '1.00'] }));
     expect(await refused()).toMatch(/^bank-2\.csv:5:id: /);
   });
@@ -80,7 +80,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     put('schema.json', Buffer.from('{"name": "Zürich"}', 'latin1'));
     expect(await refused()).toBe('schema.json: the file is not UTF-8');
   });
-  it('a schema that does not hold, with the path', async () => {
+  it('an invalid schema, with the path of the mistake', async () => {
     put('schema.json', JSON.stringify({ ...SCHEMA, key: ['nothing'] }));
     expect(await refused()).toBe('schema.json:1:59: schema at key[0]: "nothing" is not a field');
   });
@@ -102,7 +102,7 @@ describe('an input that cannot be read ends with 2, one line, and no output', ()
     else expect(line).toMatch(reason);
     expect(line).toMatch(/^schema\.json:\d+:\d+: schema/);
   });
-  it('an unknown adversary, with those there are', async () =>
+  it('an unknown adversary, with the list of known ones', async () =>
     expect(await refused('--adversary', 'bank-2=gremlin')).toMatch(/"gremlin".*falsify/));
   it('more faults than the number of files tolerates', async () =>
     expect(await refused('--faults', '2')).toBe(

@@ -41,7 +41,7 @@ const OUTPUTS = [
 ];
 
 describe('reconcile', () => {
-  it('with a state, of which one file is damaged, reports and seals what it does without', async () => {
+  it('gives the same result with a damaged --state file as without any state', async () => {
     put(files[1]!, table({ 3: ['4', 'Four', '9.00'] }));
     await run('--state', 'kept');
     const states = readdirSync(join(cwd, 'kept'));
@@ -55,7 +55,7 @@ describe('reconcile', () => {
     expect(read(`kept/${states[0]}`)).not.toBe('torn');
   });
 
-  it('tells of a state folder that cannot be made once, and blames no file of a bank', async () => {
+  it('reports once that the state folder cannot be created, and blames no bank’s file', async () => {
     put('no-folder', '');
     const { code, stderr } = await run('--state', 'no-folder');
     expect([code, stderr]).toEqual([2, 'concordat: no-folder: records cannot be kept there (EEXIST)\n']);
@@ -156,7 +156,7 @@ describe('reconcile', () => {
     expect(JSON.parse(read('elsewhere/seal.json')).resultRoot).toBe(report.resultRoot);
   });
 
-  it('decides a disputed key by the schema’s rules, shows how in all files, and what stays open', async () => {
+  it('decides a disputed key by the schema’s rules, and reports the decisions and the unresolved fields', async () => {
     // Record 3 is in no two files alike: one owner has three voices of four, no balance has more than one.
     const versions = ['Owner 3,3.00', 'Owner 3,3.10', 'Owner 3,3.20', 'Else,9.00'];
     versions.forEach((version, i) => {
@@ -216,7 +216,7 @@ describe('reconcile', () => {
       expect(read(`again/${name}`)).toBe(readFileSync(join(earlier, 'out', name), 'utf8'));
   });
 
-  it('has keys of its own where no seed is given, and is a dry run in all that it writes', async () => {
+  it('generates fresh keys without a seed, and marks its output as a dry run', async () => {
     const keys: string[] = [];
     for (const folder of ['once', 'twice']) {
       const { stdout } = await unseeded('--json', '--out', folder);
@@ -236,7 +236,7 @@ describe('reconcile', () => {
     for (const key of keys) expect(known).not.toContain(key);
   });
 
-  it('lets a bank lie and still finds what the others hold', async () => {
+  it('finds the honest banks’ rows although one bank falsifies its records', async () => {
     const { code, stdout } = await run('--adversary', 'bank-2=falsify', '--json');
     expect(code).toBe(0);
     const { perBank } = JSON.parse(stdout);
@@ -297,7 +297,7 @@ describe('reconcile', () => {
 describe('old output', () => {
   beforeEach(() => cpSync(join(earlier, 'out'), join(cwd, 'out'), { recursive: true }));
 
-  it('stays as it was when a run fails, without debris', async () => {
+  it('is unchanged after a failed run, which leaves no temporary files', async () => {
     const before = OUTPUTS.map((name) => read(`out/${name}`));
     put('bank-2.csv', '');
     refusal(await run(), 2);
@@ -322,7 +322,7 @@ describe('old output', () => {
     expect(readdirSync(cwd).sort()).toEqual([...files, 'out', 'schema.json'].sort());
   });
 
-  it('is replaced by name, next to what others put there', async () => {
+  it('is replaced file by file, and unrelated files are kept', async () => {
     put('out/notes.txt', 'mine');
     put('out/reconciled.csv', 'stale');
     expect((await run()).code).toBe(0);
@@ -353,7 +353,7 @@ describe('old output', () => {
     },
   );
 
-  it('is not a file: that is refused before anything runs', async () => {
+  it('is refused and left unchanged if it is a file instead of a directory', async () => {
     rmSync(join(cwd, 'out'), { recursive: true });
     put('out', 'mine');
     expect(refusal(await run(), 2)).toBe('out: it exists and is not a directory');

@@ -72,7 +72,7 @@ describe('a share is not opened', () => {
     expectRefusal(await reveals('bank-a'), 2, /bank-a\.pub\.json does not exist/);
   });
 
-  it('from a file that is no keystore, which is named before those beside it', async () => {
+  it('from a file that is not a keystore, and the error names that file', async () => {
     folder.write('bank-a.csv', 'id,city\n');
     const from = (name: string) =>
       concordat('reveal', '--keystore', folder.at(name), folder.at('manifest.proposal.json'));

@@ -45,7 +45,7 @@ describe('a rotation', () => {
     expect(codeOf(() => altered({ [key]: b![key] }))).toBe('ROTATION_ENDORSEMENT_INVALID'),
   );
 
-  it('takes no key that was chosen after the approvals, and no share but a bank’s own', () => {
+  it('refuses a key chosen after the approvals, and a missing or duplicated approval', () => {
     const late = altered({ endorsement: null, identity: request.vrf });
     expect(() => late.successor(approvals.with(0, late.approve(secrets)))).toThrow('b has not approved');
     for (const given of [approvals.slice(0, 3), approvals.with(3, approvals[2]!)])
@@ -142,7 +142,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     expect(await world.metricsOf('c')).toMatch(/received_bytes_total\{peer="a"\} [1-9]/);
   });
 
-  it('verify through no forged reconfiguration, and let the epoch choose the manifest', async () => {
+  it('refuse a forged reconfiguration, and verify a seal against the manifest of its epoch', async () => {
     const file = 'c/successors/1.succession.json';
     const succession = `${world.json(file).succession!.slice(0, -16)}${'0'.repeat(16)}`;
     expect(await refusedWith(file, { succession }, VERIFY, 1)).toMatch(

@@ -40,7 +40,7 @@ describe('simulate', () => {
     ]);
   });
 
-  it('changes datasets between epochs, and tells the delays to the seal and the compressed baseline', async () => {
+  it('changes datasets between epochs, and reports the rounds to the seal and the compressed baseline', async () => {
     const { stdout } = await concordat(
       cwd,
       ...SMALL,
@@ -93,7 +93,7 @@ describe('simulate', () => {
     expect(await figures('4')).not.toEqual(report);
   });
 
-  it('writes a page with every parameter and the command that gives it again', async () => {
+  it('writes a page with every parameter and the command that reproduces the run', async () => {
     const { code } = await concordat(
       cwd,
       ...SMALL,

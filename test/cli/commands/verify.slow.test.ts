@@ -85,7 +85,7 @@ describe('a seal', () => {
     for (const { accused } of seal.evidence) expect(stdout).toContain(`${accused} signed two different`);
   });
 
-  it('is told as one JSON document with --json', async () => {
+  it('is reported as one JSON document with --json', async () => {
     const { code, stdout, stderr } = await verify('out/manifest.json', 'out/seal.json', '--json');
     expect([code, stderr]).toEqual([0, '']);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -202,7 +202,7 @@ describe('a seal', () => {
     refusal(await verify('out/seal.json', 'out/seal.json'), 1);
   });
 
-  it('that does not verify is told as JSON with --json, and on stderr all the same', async () => {
+  it('that does not verify is reported both as JSON and on stderr with --json', async () => {
     const { code, stdout, stderr } = await verify('other/manifest.json', 'out/seal.json', '--json');
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({ valid: false, file: 'out/seal.json' });

@@ -248,14 +248,14 @@ describe('a wrong use', () => {
     expect(readdirSync(cwd)).toEqual(before);
   });
 
-  it('is one of more than 120', () => expect(WRONG.length).toBeGreaterThan(120));
+  it('is tested in more than 120 cases', () => expect(WRONG.length).toBeGreaterThan(120));
 
   it.each<[string[], string]>([
     [['recon'], '; see `concordat --help`'],
     [['--frobnicate'], '; see `concordat --help`'],
     [['simulate', '--banks', 'x'], '; see `concordat simulate --help`'],
     [['constructor'], '; see `concordat --help`'],
-  ])('%j is told where the right usage is', async (args, where) => {
+  ])('%j points to the relevant --help', async (args, where) => {
     const line = refusal(await concordat(cwd, ...args), 2);
     expect(line.endsWith(where)).toBe(true);
     expect(line).not.toContain('.;');

@@ -28,7 +28,7 @@ const plain = paintFor({}, {});
 const verbose = (report: Report, command: DryRunCommand = 'reconcile'): string[] =>
   summarise(report, 't', plain, undefined, { command, verbose: true });
 
-it('distances are told in a unit that people read, with their figures grouped', () => {
+it('distances are shown in a readable unit, with thousands separators', () => {
   const told = ['7633.64', '1 day', '2300 days', '1.5 s', '172799 s', '172800 s', '206405735.037 s'].map(
     distance,
   );
@@ -64,7 +64,7 @@ describe('amounts', () => {
       'none',
     ]));
 
-  it('ratios are never shown for nothing', () => {
+  it('a ratio is omitted if either side is zero', () => {
     expect([ratio(43, 1), ratio(1.7, 1), ratio(1, 0), ratio(0, 1)]).toEqual(['43×', '1.7×', null, null]);
     expect(comparedWith(10, 430, 'naive')).toBe('43× less than naive');
     expect(comparedWith(20, 10, 'naive')).toBe('2.0× more than naive');
@@ -99,7 +99,7 @@ describe('colour', () => {
     expect(paintFor({}, {}).red('x')).toBe('x');
   });
 
-  it('can be forced anywhere, and forced off; who asks for none gets none', () => {
+  it('can be forced on or off with FORCE_COLOR, and NO_COLOR takes precedence', () => {
     expect(paintFor({}, { FORCE_COLOR: '1' }).red('x')).not.toBe('x');
     expect(paintFor({ isTTY: true }, { FORCE_COLOR: '1', TERM: 'dumb' }).red('x')).not.toBe('x');
     for (const FORCE_COLOR of ['0', 'false'])
@@ -119,7 +119,7 @@ describe('progress', () => {
     expect(written).toEqual(['\r\u001b[Kreading m']);
   });
 
-  it('tells after two seconds how long it has been, and leaves a clean line', () => {
+  it('shows the elapsed time after two seconds, and clears its line', () => {
     const written: string[] = [];
     let now = 1000;
     const progress = progressOn({ isTTY: true, write: (text) => written.push(text) }, () => now);
@@ -139,7 +139,7 @@ describe('progress', () => {
 });
 
 describe('progress of a run that says nothing for long', () => {
-  it('tells again how long it has been, as long as there is a line', () => {
+  it('keeps updating the elapsed time until the line is cleared', () => {
     const written: string[] = [];
     let now = 0;
     const progress = progressOn({ isTTY: true, write: (text) => written.push(text.slice(4)) }, () => now);
@@ -156,7 +156,7 @@ describe('progress of a run that says nothing for long', () => {
 });
 
 describe('progress of a run that reports often', () => {
-  it('is written ten times a second at most, and at once where it says something else', () => {
+  it('is written at most ten times a second, but at once when the stage changes', () => {
     const written: string[] = [];
     let now = 0;
     const stream = { isTTY: true, write: (text: string) => written.push(text.slice(4)) };
@@ -169,8 +169,8 @@ describe('progress of a run that reports often', () => {
   });
 });
 
-describe('text of others', () => {
-  it('cannot break a line, drive the terminal or turn itself around', () => {
+describe('untrusted text', () => {
+  it('cannot inject line breaks, escape sequences or right-to-left overrides', () => {
     expect(printable('AB\u200b12 x\u00a0y z\u00adw')).toBe('AB<U+200B>12 x<U+00A0>y z<U+00AD>w');
     expect(printable('a\u001b[2Jb\nc\td\u009b\u202ee\u2028f')).toBe('a\ufffd[2Jb c d\ufffd<U+202E>e f');
     expect(printable('Ünïcode 中文 🏦')).toBe('Ünïcode 中文 🏦');
@@ -190,7 +190,7 @@ describe('text of others', () => {
     expect(exitCodeOf(catching(() => usageError('x')))).toBe(2);
   });
 
-  it('names the option, and the adversaries there are', () => {
+  it('in a failure names the invalid option, or lists the known adversaries', () => {
     const option = { code: 'OPTION_INVALID', option: 'actualFaults', reason: 'no' };
     expect(failureLine(new ConcordatError(option, 'm'))).toBe('--actual-faults no');
     expect(failureLine(new ConcordatError({ ...option, option: 'latencyMs' }, 'm'))).toBe('--latency no');
@@ -360,7 +360,7 @@ describe('the summary', () => {
       expect(text.replace('568 kB', '567 kB')).toContain(part);
   });
 
-  it('keeps its places with names of 64 bytes', () => {
+  it('fits 80 columns with bank names of 64 bytes', () => {
     const name = 'ü'.repeat(32);
     const perBank = [sampleBank(name, { adversary: 'equivocate' }), sampleBank('b', { state: 'silent' })];
     const lines = summarise(sampleReport({ perBank }), 'title '.repeat(20), plain, undefined, {
@@ -371,7 +371,7 @@ describe('the summary', () => {
     expect(lines.join('\n')).toContain('! agreed, 7 keys open');
   });
 
-  it('breaks long hex within, and never a path', () => {
+  it('wraps long hexadecimal strings, but never a path', () => {
     const lines = label('Key', 'ab'.repeat(96), plain);
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines.map((line) => line.slice(14)).join('')).toBe('ab'.repeat(96));
@@ -387,7 +387,7 @@ describe('the summary', () => {
     expect(lines.join('\n')).toContain('and 99 other banks');
   });
 
-  it('tells statistics, suspicions and what became of disputed keys, within 80 columns', () => {
+  it('shows statistics, suspicions and the outcome of disputed keys within 80 columns', () => {
     const fields = Array.from({ length: 9 }, (_, i) => ({
       field: `amount-${i}`,
       count: '3000',
@@ -421,14 +421,14 @@ describe('the summary', () => {
     expect(text).not.toMatch(/of the disputed|Statistics|Suspected/);
   });
 
-  it('does not look good when it is not', () => {
+  it('marks a run as failed if there is no agreement or a guarantee was broken', () => {
     expect(summarise(sampleReport({ agreement: false }), 't', plain).join('\n')).toContain('✘ no agreement');
     const broken = summarise(sampleReport({ violations: ['two results'] }), 't', plain).join('\n');
     expect(broken).toContain('✘ a guarantee was broken');
     expect(broken).toContain('two results');
   });
 
-  it('says when more than f banks are Byzantine, and does not praise what was not reached', () => {
+  it('says when more than f banks are Byzantine, and omits the result figures of a failed run', () => {
     const perBank = ['a', 'b', 'c', 'd'].map((id, i) =>
       sampleBank(id, { adversary: i < 2 ? 'silent' : null }),
     );
@@ -466,7 +466,7 @@ describe('the summary', () => {
     expect(text).not.toMatch(/Certificate|0 views|than naive broadcast|unanimous/);
   });
 
-  it('has words for every kind of evidence there is', () => {
+  it('describes every kind of evidence in words', () => {
     for (const type of STATEMENT_TYPES)
       if (!REPEATABLE.has(type)) {
         const statement = { type, epoch: 0, slot: null, body: new Uint8Array() };

@@ -48,7 +48,7 @@ const anyTable = fc
   .map((shape) => tableOf(...shape));
 
 describe('an abridged table', () => {
-  it('is restored by its reader, closed rows and all, and never taken for a whole one', () => {
+  it('is restored by its reader, including closed rows, and is distinguishable from a full table', () => {
     fc.assert(
       fc.property(anyTable, fc.nat(), ({ table, rule, restore, partOf }, any) => {
         const place = any % table.inputs;
@@ -66,7 +66,7 @@ describe('an abridged table', () => {
         if (digest) expect(sent.includes(toHex(digest))).toBe(column[3] !== v + 1);
   });
 
-  it('takes under 33 bytes a row beside these, where 38 banks hold twelve versions', () => {
+  it('takes under 33 bytes a row apart from digests, when 38 banks hold twelve versions', () => {
     const { table, partOf } = tableOf(38, 100, 12, 999);
     const lacked = table.rows.flatMap(({ digests, column }) =>
       digests.filter((digest, v) => digest && column[0] !== v + 1),
@@ -95,7 +95,7 @@ describe('an abridged table', () => {
     expect(() => restore(partOf(0), 0, table.rows.length - 1)).toThrow();
   });
 
-  it('gives a table or a typed error, whichever bit is turned', () => {
+  it('gives a table or a typed error, whichever bit is flipped', () => {
     const { rule, restore, partOf } = tableOf(7, 5, 3, 1);
     for (let bit = 0; bit < 8 * partOf(0).length; bit++) {
       const bytes = partOf(0);

@@ -26,7 +26,7 @@ const tableOf = (text: string, rule = ruleOf(1)) =>
   buildConflictTable(text.length, [[ID, holdings(text)]], rule);
 
 describe("the id of a base's row", () => {
-  it('names its number under this sketch key alone, and never a new key', () => {
+  it('decodes to its row number only under the same sketch key, and differs from the id of any new key', () => {
     const other = new SketchKey(new Uint8Array(32).fill(2));
     fc.assert(
       fc.property(
@@ -83,7 +83,7 @@ describe("a table with the base's version", () => {
     expect(checkColumn(tableOf(text), input, () => holdings(held)[0]!)).toBe('column-wrong');
   });
 
-  it('lets no removal pass for a version, shown or hidden', () => {
+  it('never accepts the digest reserved for removals as a version, shown or hidden', () => {
     const table = tableOf('1112');
     const [row] = table.rows;
     expect(mayBeVersion(row!, 2, RESERVED_DIGEST)).toBe(false);
@@ -94,7 +94,7 @@ describe("a table with the base's version", () => {
     expect(() => decode(conflictTableCodec(4, ruleOf(1), 1), forged)).toThrow(/canonical/);
   });
 
-  it('charges nobody for it, but keeps the holder threshold', () => {
+  it('charges no rate limit for that version, but still applies the holder threshold', () => {
     const planOf = (text: string, rule: ReturnType<typeof ruleOf>) => {
       const table = tableOf(text, rule);
       const plan = planDisclosures(table, { faults: rule.faults, ...rule.disclosure });

@@ -176,7 +176,7 @@ describe('the bytes of a table', () => {
     expect(refusal(rowsOf(row(1, [1, 0, 1, 2, 1], 4)), 4, VOTE)).toBe('TRAILING');
   });
 
-  it('mean other things under another rule, and are refused under it', () => {
+  it('are refused if decoded under a different rule', () => {
     const table = build(4, [held(0, 5, 0, 0)], VOTE);
     expect(refusal(encodeConflictTable(table, VOTE), 4, { faults: 0, absence: 'abstain' })).toBe('TRUNCATED');
   });
@@ -187,7 +187,7 @@ describe('the bytes of a table', () => {
     );
   });
 
-  it('are refused for counts that they cannot hold, at once', () => {
+  it('are refused if they declare an impossibly large count', () => {
     const huge = fromHex('ffffffffffffff0f');
     expect(refusal(huge, 4, VOTE, 100)).toBe('TOO_LARGE');
     expect(refusal(huge, 4, VOTE, Number.MAX_SAFE_INTEGER)).toBe('TRUNCATED');
@@ -217,7 +217,7 @@ describe('the bytes of a table', () => {
     );
   });
 
-  it('are read only when they are the one form of what they say, however they were altered', () => {
+  it('are accepted after random changes only if they are still canonical', () => {
     const altered = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
     fc.assert(
       fc.property(anyCase, altered, ({ inputs, rule, rows }, changes) => {
@@ -277,14 +277,14 @@ describe('an input that checks its column', () => {
     expect(check(copied, 0, { 1: 4 })).toBe('column-wrong');
   });
 
-  it('refuses to stand in another class than its version', () => {
+  it('refuses to be listed under a version other than its own', () => {
     expect(check(disputed, 0, { 1: 5 })).toBe('digest-outside-class');
     expect(check(disputed, 2, { 1: 4 })).toBe('digest-outside-class');
     expect(check(settled, 3, { 1: 4 })).toBe('digest-outside-class');
     expect(check(settled, 0, { 1: 5 })).toBe('digest-outside-class');
   });
 
-  it('refuses a class that shows a digest nobody told it of as its own', () => {
+  it('refuses to be listed under a digest that it does not hold', () => {
     expect(check(disputed, 0, { 1: 6 })).toBe('digest-outside-class');
   });
 
@@ -307,7 +307,7 @@ describe('an input that checks its column', () => {
     expect(check(copy, 4, {})).toBe('equal-digests');
   });
 
-  it('cannot judge a class that shows nothing, and does not', () => {
+  it('accepts a version whose digest is hidden, since it cannot check it', () => {
     expect(check(settled, 3, { 1: 6 })).toBeNull();
     expect(check(build(4, [held(0, 5, 0, 0)], ABSTAIN), 1, { 1: 6 })).toBeNull();
   });
@@ -320,7 +320,7 @@ describe('an input that checks its column', () => {
 });
 
 describe('a table as long as a Byzantine bank can make it', () => {
-  it('is encoded: its parts are more than a call may have arguments', () => {
+  it('is encoded although its parts exceed the argument limit of a function call', () => {
     const rule = { faults: 1, absence: 'vote' } as const;
     const holdings = Array.from({ length: 1 << 16 }, (_, i): [Uint8Array, Holdings] => {
       const id = new Uint8Array(8);

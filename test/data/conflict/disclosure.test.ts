@@ -30,7 +30,7 @@ const dealersOf = (faults: number, column: readonly number[], rateLimit = PLENTY
 };
 
 describe('a disputed row', () => {
-  it('is dealt by all supporters of a version with up to f + 1, and by the first f + 1 of more', () => {
+  it('is dealt by the first f + 1 supporters of each version, or by all if there are fewer', () => {
     expect(dealersOf(1, [1, 2, 1, 2, 3, 1, 0])).toEqual([[0, 2], [1, 3], [4]]);
     expect(dealersOf(0, [1, 1, 2, 2])).toEqual([[0], [2]]);
     expect(dealersOf(2, [1, 2, 1, 2, 1, 1, 2])).toEqual([
@@ -50,7 +50,7 @@ describe('a disputed row', () => {
   });
 });
 
-describe('what is dealt by an input', () => {
+describe('the records that an input deals', () => {
   it('are its versions of opened rows, in the order of the rows', () => {
     const table = tableOf(1, [
       [1, 2, 3, 1],
@@ -73,7 +73,7 @@ describe('what is dealt by an input', () => {
     expect(vouched).toEqual([true, false, false]);
   });
 
-  it('is nothing for a bank that is no input', () => {
+  it('are empty for a bank that is not an input', () => {
     const table = tableOf(1, [[1, 2, 3, 1]]);
     const plan = planDisclosures(table, { faults: 1, rateLimit: PLENTY });
     expect(dealtBy(table, plan, 4)).toEqual([]);
@@ -204,7 +204,7 @@ describe('a plan', () => {
     );
   });
 
-  it('opens disputed rows of keys that exist and no others, each but for the versions of f holders at most', () => {
+  it('opens only disputed rows of existing keys, and omits the versions of at most f holders', () => {
     fc.assert(
       fc.property(anyTable, ({ faults, rateLimit, absence, columns }) => {
         const table = tableOf(faults, columns, absence);
@@ -267,7 +267,7 @@ describe('a bank that has used up its rate limit', () => {
     return table.rows.map((row) => (closed.has(row) ? 'closed' : (dealers.get(row) ?? servers.get(row))));
   };
 
-  it('closes nothing that others dispute, and opens nothing that they do not', () => {
+  it('cannot close a row that others dispute, or open one that they do not', () => {
     // The last bank is a Byzantine bank: of the first row it claims a version of its own, of the second a record that one bank holds.
     expect(planOf([[1, 1, 2, 3]], [0, 0, 0, 0])).toEqual([[[0, 1], [2], [3]]]);
     expect(planOf([[1, 1, 2, 3]], [0, 0, 0, 1])).toEqual([[[0, 1], [2], []]]);
@@ -275,7 +275,7 @@ describe('a bank that has used up its rate limit', () => {
     expect(planOf([[1, 0, 0, 2]], [0, 0, 0, 1], 'abstain')).toEqual(['closed']);
   });
 
-  it('hands out no record, while more than f others do', () => {
+  it('serves no record, and the row is served only if more than f others can serve it', () => {
     const two = [[1, 1, 0, 0, 0, 0, 0]];
     expect(planOf(two, [0, 0], 'abstain')).toEqual([[0, 1]]);
     expect(planOf(two, [1, 0], 'abstain')).toEqual(['closed']);
@@ -284,7 +284,7 @@ describe('a bank that has used up its rate limit', () => {
     expect([...plan.servers.values()]).toEqual([[0, 2, 3]]);
   });
 
-  it('is replaced as a dealer by the next that holds the same', () => {
+  it('is replaced as a dealer by the next holder of the same version', () => {
     expect(planOf([[1, 1, 1, 2, 2]], [1, 0, 0, 0, 0])).toEqual([
       [
         [1, 2],
@@ -293,7 +293,7 @@ describe('a bank that has used up its rate limit', () => {
     ]);
   });
 
-  it('keeps its versions closed with f others at most, or the row is closed', () => {
+  it('keeps its version closed, and the whole row closes if more than f banks do so', () => {
     expect(planOf([[1, 2, 3, 4, 5]], [1, 0, 0, 0, 0])).toEqual([[[], [1], [2], [3], [4]]]);
     expect(planOf([[1, 2, 3, 4, 5]], [1, 1, 0, 0, 0])).toEqual(['closed']);
   });

@@ -38,7 +38,7 @@ const SEVEN = [
 ];
 
 describe('where absence is a vote, existence', () => {
-  it('is decided by all inputs: what three of seven hold does not exist, whatever they agree on', () => {
+  it('is decided by all inputs: a key that three of seven hold does not exist, even if they agree', () => {
     const outcome = outcomeOf(SEVEN, 2);
     expect(tableOf(outcome)).toEqual({ X1: 100, X2: 200, X3: 300, X5: 500 });
     // Bank 0 lacks X6, and the record of a key that does not exist is opened to nobody.
@@ -98,7 +98,7 @@ describe('where absence is a vote, existence', () => {
       ]);
   });
 
-  it('is open where four of ten hold it and two of the others say nothing that decides', () => {
+  it('is denied with four holders of ten, unresolved with five, and agreed with six', () => {
     const holders = (count: number) => Array.from({ length: 10 }, (_, i) => (i < count ? { A: 1 } : {}));
     expect(tableOf(outcomeOf(holders(4), 3))).toEqual({});
     expect(outcomeOf(holders(4), 3).totals).toMatchObject({ unresolved: 0 });
@@ -106,7 +106,7 @@ describe('where absence is a vote, existence', () => {
     expect(tableOf(outcomeOf(holders(6), 3))).toEqual({ A: 1 });
   });
 
-  it('has an honest vote behind it, and follows honest inputs that are more than half, whichever banks are Byzantine', () => {
+  it('is decided only with an honest vote, and follows an honest majority of the inputs', () => {
     for (let inputs = 1; inputs <= 10; inputs++)
       for (let faults = 0; 3 * faults < inputs; faults++)
         for (let held = 1; held <= inputs; held++) {
@@ -137,8 +137,8 @@ describe('where absence is a vote, existence', () => {
   });
 });
 
-describe('where absence is no say', () => {
-  it('f + 1 holders make a key exist, and who lacks it differs in nothing', () => {
+describe('where absence is an abstention', () => {
+  it('f + 1 holders make a key exist, and banks that lack it cause no break', () => {
     const schema = positions('abstain');
     const copies = copiesOf([{ A: 1 }, { A: 1 }, {}, {}]);
     const outcome = reconcileOutcome(requestOf(schema, 1, copies, { opened }));

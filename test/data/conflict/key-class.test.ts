@@ -52,7 +52,7 @@ function counterexamples(
   return found;
 }
 
-it('an authority disputes exactly the settled records that it holds otherwise, and never decides existence', () => {
+it('an authority disputes exactly the settled records of which it holds another version, and never decides existence', () => {
   const broken = counterexamples((column, rule) => {
     const last = column.length - 1;
     const byVote = classify(column, rule);
@@ -77,7 +77,7 @@ describe('a settled key', () => {
     ).toEqual([]);
   });
 
-  it('is every key of which that is so: the bound is as low as it can be', () => {
+  it('is any key whose winner is certain to have an honest majority, so the bound is tight', () => {
     expect(
       counterexamples((column, rule, byzantine) => {
         const versions = [...new Set(column)].filter((v) => v !== 0 || rule.absence === 'vote');
@@ -98,7 +98,7 @@ describe('a settled key', () => {
     ).toEqual([]);
   });
 
-  it('is never won by absence where absence is ignorance', () => {
+  it('is never won by absence if absence is an abstention', () => {
     expect(
       counterexamples((column, rule) => rule.absence === 'abstain' && classify(column, rule).winner === 0),
     ).toEqual([]);
@@ -144,7 +144,7 @@ describe('every key', () => {
     ).toEqual([]);
   });
 
-  it('counts holders by the rule of absence, and held records by the records', () => {
+  it('counts voters by the absence rule, and holders by their records', () => {
     expect(
       counterexamples((column, rule) => {
         const { voterCount: holders, holderCount: held } = classify(column, rule);
@@ -171,7 +171,7 @@ describe('worked examples', () => {
     expect(of([1, 1, 2, 0], 1, 'abstain')).toBe('disputed null');
   });
 
-  it('test settled before unvouched: three banks say that the one record should not be there', () => {
+  it('of a record that one of four banks holds: settled as absent under vote, unvouched under abstain', () => {
     expect(of([1, 0, 0, 0], 1, 'vote')).toBe('settled 0');
     expect(of([1, 0, 0, 0], 1, 'abstain')).toBe('unvouched null');
     expect(of([1, 0, 0], 1, 'vote')).toBe('unvouched null');
@@ -193,7 +193,7 @@ describe('worked examples', () => {
     expect(of(split(6, 2), 3, 'abstain')).toBe('settled 1');
   });
 
-  it('of the bound: half of the votes and of the Byzantine banks among them, and always more than the Byzantine banks', () => {
+  it('of the number of votes that settle a key', () => {
     expect([4, 5, 6, 7].map((holders) => settledBound(holders, 1))).toEqual([3, 4, 4, 5]);
     expect(settledBound(10, 3)).toBe(7);
     expect(settledBound(2, 3)).toBe(4);

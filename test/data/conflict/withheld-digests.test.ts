@@ -68,13 +68,13 @@ describe('a row that the rate limit closed', () => {
     ]);
   });
 
-  it('shows nothing at all of a key that fewer hold than settle one for free', () => {
+  it('shows no digest prefixes if fewer than 2f + 1 banks hold the key', () => {
     const rule = ruleOf(2, 'abstain');
     expect(tableOf(rule, [1, 2, 3, 4, 0, 0, 0]).rows[0]!.prefixes).toBeNull();
     expect(tableOf(rule, [1, 2, 3, 4, 5, 0, 0]).rows[0]!.prefixes).not.toBeNull();
   });
 
-  it('shows the bits of its versions that tell them apart as far as need be, two or three mostly', () => {
+  it('shows digest prefixes of fewer than three bits on average to distinguish its versions', () => {
     const lengths = Array.from({ length: 200 }, (_, i) => {
       const numbers = [0, 1, 2, 3].map((bank) => 4 * i + bank + 1);
       return tableOf(ruleOf(1), numbers).rows[0]!.prefixes?.bits ?? 0;
@@ -120,7 +120,7 @@ describe('a row that the rate limit closed', () => {
     );
   });
 
-  it('is refused with more bits than need be, with fewer, and with bits beside them', () => {
+  it('is refused if its prefixes are too long, too short or have padding bits set', () => {
     const rule = ruleOf(1);
     const bytes = encodeConflictTable(tableOf(rule, [1, 2, 3, 4]), rule);
     const codec = conflictTableCodec(4, rule, 10);
@@ -134,7 +134,7 @@ describe('a row that the rate limit closed', () => {
 });
 
 describe('a key that most honest banks hold alike', () => {
-  it('is taken apart and closed as one in dispute in no table that they attest, whatever the leader makes up', () => {
+  it('cannot be closed as disputed in a table that they attest, whatever the leader invents', () => {
     const anyCase = fc.integer({ min: 1, max: 3 }).chain((faults) => {
       const inputs = 3 * faults + 1;
       return fc.record({
@@ -165,7 +165,7 @@ describe('a key that most honest banks hold alike', () => {
     );
   });
 
-  it('could be, were nothing shown of what is closed', () => {
+  it('could be falsely closed as disputed if closed rows had no digest prefixes', () => {
     const rule = ruleOf(1);
     const table = tableOf(rule, [1, 2, 3, 4]);
     const bare = { ...table, rows: table.rows.map((row) => ({ ...row, prefixes: null })) };

@@ -51,7 +51,7 @@ describe('the rules behind breaks', () => {
     ['string', '700', '7', ''],
     ['string', '0', ' ', ''],
     ['string', 'a', 'A ', ''],
-  ])('%s %j held as %j is %j and nothing else', (type, agreed, held, rule) => {
+  ])('%s %j held as %j matches only the pattern %j', (type, agreed, held, rule) => {
     const field = schemaOf({ type }).fields[1]!;
     const fitting = TRANSFORMATIONS.filter((each) =>
       each.explains(parseValue(field, agreed), parseValue(field, held), field),
@@ -59,7 +59,7 @@ describe('the rules behind breaks', () => {
     expect(fitting.map(({ name }) => name).join()).toBe(rule);
   });
 
-  it('count what fits, not slips or open cells, and are told only to who knows the records', () => {
+  it('ignore rare mistakes and unresolved fields, and are reported only to a bank that knows the records', () => {
     const rows = [
       ...times(30, [7n, 7n, 700n, 7n]),
       ...times(2, [7n, 7n, -7n, 7n]),

@@ -46,7 +46,7 @@ describe('a cache of OPRF elements', () => {
     );
   });
 
-  it('forgets what is of no use but the latest, and leaves earlier datasets as they were', () => {
+  it('prunes unused elements except the most recent, and leaves earlier datasets unchanged', () => {
     const next = sampleDataset({ 1: 1, 2: 1, 3: 1 });
     const cache = filledCache(next, filledCache(plainDataset));
     const before = cache.withOprfOutputs(plainDataset);

@@ -6,14 +6,14 @@ import { reconcileOutcome } from '../../../src/data/outcome/outcome.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
 import { requestFor, row, schema, split } from './decide-fixture.js';
 
-describe('a disputed key of which versions are not open', () => {
+describe('a disputed key with unopened versions', () => {
   const decideWith = (...shut: number[]) => {
     const request = requestFor(split, { opened: (_, version) => !shut.includes(version) });
     const [only] = request.table.rows;
     return decideFields(request, only!, request.versions.get(only!)!);
   };
 
-  it('is undecided only when none is', () => {
+  it('is undecided only if no version is opened', () => {
     expect(decideWith(1, 2, 3)).toBeNull();
     for (const shut of [[], [1], [2], [3], [1, 2], [1, 3], [2, 3]])
       expect(decideWith(...shut)).not.toBeNull();
@@ -35,7 +35,7 @@ describe('a disputed key of which versions are not open', () => {
     expect([owner.supporters, owner.dissenters]).toEqual([['bank-0', 'bank-1'], []]);
   });
 
-  it('tells how many in every reason, and nothing of it when all are open', () => {
+  it('gives the number of unopened versions in every reason, unless all are opened', () => {
     expect(decideWith(3)!.unresolved).toEqual([
       { field: 'amount', reason: 'median needs 3 numbers, 2 are claimed; 1 of 3 versions were not opened' },
       {
@@ -50,7 +50,7 @@ describe('a disputed key of which versions are not open', () => {
     for (const { reason } of decideWith()!.unresolved) expect(reason).not.toContain('opened');
   });
 
-  it('are named in the outcome with those who were to open them, as far as somebody counted', () => {
+  it('is counted in the outcome for each bank that failed to open its version', () => {
     const unopened = (...counts: number[]) =>
       reconcileOutcome({ ...requestFor(split), unopened: counts }).unopened;
     expect(unopened(0, 0, 2, 0)).toEqual([{ bank: 'bank-2', keys: 2 }]);
@@ -63,7 +63,7 @@ describe('a disputed key of which versions are not open', () => {
     expect(decideWith(1)!.unresolved.find(({ field }) => field === 'owner')!.reason).toMatch(/1 of 3 votes/);
   });
 
-  it('is decided by the honest, and for a value of theirs, whichever of theirs f Byzantine banks withhold', () => {
+  it('is decided only for an honest value, whichever versions f Byzantine banks withhold', () => {
     const value = fc.constantFrom('a', 'b', 'c');
     const owners = fc.record({
       honest: fc.array(value, { minLength: 1, maxLength: 7 }),

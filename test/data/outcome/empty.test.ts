@@ -45,7 +45,7 @@ const described = ({ breaks }: Outcome) =>
   breaks.map(({ field, state, dissenters }) => [field, state, dissenters.join()].join(' '));
 
 describe('an empty field that makes no claim', () => {
-  it('does not outvote what others know, which as a value it does', () => {
+  it('does not outvote filled fields, as it does if empty counts as a value', () => {
     const copies = [
       ['x', 1],
       ['x', 1],
@@ -60,7 +60,7 @@ describe('an empty field that makes no claim', () => {
       expect(sortedRows(outcomeOf(contacts(empty), 1, copies))[0]!.values).toEqual([1n, null, 1n]);
   });
 
-  it('is no dissent: its bank is on a side of its own, and no break is told for it alone', () => {
+  it('is listed as a separate side, and causes no dissent or break by itself', () => {
     const copies = [
       ['x', 1],
       ['x', 1],
@@ -86,7 +86,7 @@ describe('an empty field that makes no claim', () => {
     expect([supporters, dissenters]).toEqual([['bank-0', 'bank-1', 'bank-2'], ['bank-3']]);
   });
 
-  it('is called empty where that was agreed, not a value', () => {
+  it('is described as empty in a break if the banks agreed on an empty value', () => {
     const copies = [
       [null, 1],
       [null, 1],
@@ -101,7 +101,7 @@ describe('an empty field that makes no claim', () => {
     ]);
   });
 
-  it('counts in no median, and makes no majority of nothing', () => {
+  it('is left out of a median, and forms no majority for null', () => {
     const copies = [
       ['x', 5],
       ['x', 7],
@@ -115,12 +115,12 @@ describe('an empty field that makes no claim', () => {
     expect(sortedRows(outcomeOf(contacts('value'), 1, copies))[0]!.values[2]).toBeNull();
   });
 
-  it('still holds the record: the key exists, and needs no vouching of its fields', () => {
+  it('still counts its bank as a holder of the record', () => {
     const outcome = outcomeOf(ABSTAIN, 1, [[null, null], ['x', 1], undefined, undefined]);
     expect(outcome.totals).toMatchObject({ disputed: 1, unvouched: 0 });
   });
 
-  it('does not make a value sure that at most f banks claim: that stays open', () => {
+  it('leaves the field unresolved if at most f banks claim a value', () => {
     const outcome = outcomeOf(ABSTAIN, 1, [
       ['x', 1],
       [null, 1],
@@ -131,7 +131,7 @@ describe('an empty field that makes no claim', () => {
     expect(described(outcome)).toContain('phone unresolved ');
   });
 
-  it('passes the word on where a bank is trusted, which as a value it does not', () => {
+  it('defers to the next authority, unlike an empty field that counts as a value', () => {
     const trusted = { authority: ['bank-0', 'bank-1'] };
     const copies = [
       [null, 1],
@@ -152,7 +152,7 @@ describe('a field that nobody claims', () => {
     [null, 4],
   ] as const;
 
-  it('has no value, by a rule that is named', () => {
+  it('is null, and its explanation names the rule "abstain"', () => {
     const outcome = outcomeOf(ABSTAIN, 1, copies);
     expect(sortedRows(outcome)[0]!.values[1]).toBeNull();
     expect(outcome.explanations.find(({ field }) => field === 'phone')).toMatchObject({
@@ -162,7 +162,7 @@ describe('a field that nobody claims', () => {
     });
   });
 
-  it('has none though f banks withhold theirs, and is open where more do, one of whom may be honest', () => {
+  it('is null if at most f banks withhold their versions, and unresolved if more do', () => {
     const hiding = (count: number) => (row: ConflictRow, version: number) => opened(row) && version > count;
     expect(sortedRows(outcomeOf(ABSTAIN, 1, copies, { opened: hiding(1) }))[0]!.values[1]).toBeNull();
     const open = outcomeOf(ABSTAIN, 1, copies, { opened: hiding(2) });
@@ -171,11 +171,11 @@ describe('a field that nobody claims', () => {
   });
 });
 
-describe('a version settles a key', () => {
+describe('settling a key when empty fields abstain', () => {
   const column = (...counts: number[]) => counts.flatMap((count, v) => new Array(count).fill(v));
   const rule = { faults: 1, absence: 'abstain' } as const;
 
-  it('where records may claim less, only if at most f banks hold another', () => {
+  it('requires that at most f banks hold another version', () => {
     // 7 of 9: the version has the support, but two banks may claim more than it does.
     expect(classify(column(0, 7, 2), rule).class).toBe('settled');
     expect(classify(column(0, 7, 2), { ...rule, abstains: true })).toMatchObject({
@@ -187,12 +187,12 @@ describe('a version settles a key', () => {
     expect(classify(column(5, 8, 1), { ...rule, abstains: true }).class).toBe('settled');
   });
 
-  it('and absence as ever: a record that does not exist claims nothing', () => {
+  it('is unchanged if absence wins', () => {
     const vote = { faults: 1, absence: 'vote', abstains: true } as const;
     expect(classify(column(7, 1, 1), vote)).toMatchObject({ class: 'settled', winner: 0 });
   });
 
-  it('always, with 3f + 1 inputs or fewer: there no others could count, and nothing more is opened', () => {
+  it('is unchanged with at most 3f + 1 inputs', () => {
     for (let faults = 1; faults <= 4; faults++)
       for (let holders = 1; holders <= 3 * faults + 1; holders++)
         for (let support = 1; support <= holders; support++) {
@@ -202,7 +202,7 @@ describe('a version settles a key', () => {
         }
   });
 
-  it('and does not call a bank a dissenter whose record it does not know: that may only claim less', () => {
+  it('does not list a bank with a hidden record as a dissenter, since it may only have empty fields', () => {
     const copies = [
       ['x', 1],
       ['x', 1],
@@ -216,7 +216,7 @@ describe('a version settles a key', () => {
     expect(outcomeOf(contacts('value'), 1, copies).breaks[0]!.dissenters).toEqual(['bank-3']);
   });
 
-  it('and does not tell a bank that it differs where it claims less', () => {
+  it('reports no break to a bank whose record differs only by an empty field', () => {
     const outcome = outcomeOf(ABSTAIN, 1, [
       [null, 1],
       ['x', 1],
@@ -230,12 +230,12 @@ describe('a version settles a key', () => {
 });
 
 describe('a schema', () => {
-  it('that says nothing, or the default, is the schema that it was', () => {
+  it('has the same digest whether "empty" is omitted or set to its default', () => {
     expect(toHex(contacts('value').digest)).toBe(toHex(contacts(undefined).digest));
     expect(toHex(ABSTAIN.digest)).not.toBe(toHex(contacts(undefined).digest));
   });
 
-  it('keeps what it says in its canonical form, and takes no fourth word', () => {
+  it('keeps "empty" through encoding, and refuses an unknown code for it', () => {
     for (const empty of ['abstain', undefined] as const) {
       const bytes = encode(schemaCodec, contacts(empty));
       expect(decode(schemaCodec, bytes).fields).toEqual(contacts(empty).fields);
@@ -245,7 +245,7 @@ describe('a schema', () => {
     }
   });
 
-  it('refuses it of a field that is never empty, and any other word', () => {
+  it('refuses "empty" on a required field or with an unknown value', () => {
     const withField = (field: object) =>
       codeOf(() => parseSchema({ ...base, fields: { id: { type: 'integer' }, phone: field } }));
     const base = { name: 'c', version: 1, absence: 'abstain', key: ['id'] };

@@ -25,7 +25,7 @@ const tableOf = (result: Result | null) =>
   new Map(result ? sortedRows(result).map(({ keyDigest, values }) => [toHex(keyDigest), values]) : []);
 
 describe('over random histories, a result on a base', () => {
-  it('meets every kind of key', () => {
+  it('is tested with every kind of key', () => {
     const counts = [
       all.filter(({ list }) => list.undecidedIds.length > 0),
       all.filter(({ list }) => list.undecidedRows.length > 0),
@@ -74,7 +74,7 @@ describe('over random histories, a result on a base', () => {
     }
   });
 
-  it('has its root again after its list was stored', () => {
+  it('has the same root after its list is encoded and decoded', () => {
     const codec = resultListCodec(schema);
     for (const { base, list, root } of all)
       expect(resultRoot({ base, list: decode(codec, encode(codec, list)) })).toEqual(root);

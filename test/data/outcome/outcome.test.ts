@@ -59,7 +59,7 @@ describe('unanimous records', () => {
     expect(new Set([...roots, root(outcome)]).size).toBe(3);
   });
 
-  it('of nobody are a result, too', () => {
+  it('give an empty result with its own root if all datasets are empty', () => {
     const empty = reconcileOutcome(requestOf(VOTE, 1, [[], [], [], []]));
     expect(sortedRows(empty)).toEqual([]);
     expect(root(empty)).not.toBe(root(outcome));
@@ -111,7 +111,7 @@ describe('a settled key', () => {
     expect(root(outcome)).not.toBe(root(unanimous));
   });
 
-  it('that absence won is in no row, and its one holder is the one that differs', () => {
+  it('that is agreed to be absent has no row, and its only holder is the dissenter', () => {
     const extra = reconcileOutcome(
       requestOf(VOTE, 1, [rowsWith(), rowsWith(account(9)), rowsWith(), rowsWith()], { self: 1 }),
     );
@@ -153,7 +153,7 @@ describe('an unvouched key', () => {
     ]);
   });
 
-  it('is under the root by its id alone', () => {
+  it('affects the root only through its id', () => {
     const other = reconcileOutcome(
       requestOf(ABSTAIN, 1, [rowsWith(), rowsWith(account(9, 'x')), rowsWith(), rowsWith()]),
     );
@@ -243,7 +243,7 @@ describe('a disputed key', () => {
     ]);
   });
 
-  it('does not let those who lack it have a say about its fields', () => {
+  it('counts no votes on its fields from banks that lack the record', () => {
     const tables = [
       rowsWith(),
       rowsWith(account(2, 'b')),

@@ -37,7 +37,7 @@ const plainly = (schema: typeof accounts, rows: readonly (readonly Value[])[]): 
     .sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
 
 describe('a dataset', () => {
-  it('has the bytes, digests and order that its records have one by one', () => {
+  it('has the same bytes, digests and order as its records encoded individually', () => {
     const { datasets } = generate({
       ...{ banks: 2, records: 3000, divergence: 0.1, random: new Random(11), honest: [0, 1] },
     });
@@ -74,7 +74,7 @@ describe('Dataset.update', () => {
     numbers(0, 200).map((id) => row(id)),
   );
 
-  it('gives the dataset that all its records make anew, and leaves the one before as it was', () => {
+  it('equals a dataset rebuilt from all records, and leaves the original unchanged', () => {
     const ids = fc.uniqueArray(fc.nat(299), { maxLength: 60 });
     const unchanged = before.entries.map(({ digest }) => toHex(digest));
     fc.assert(
@@ -97,7 +97,7 @@ describe('Dataset.update', () => {
     );
   });
 
-  it('may go on for as many epochs as there are', () => {
+  it('stays correct over thousands of consecutive updates', () => {
     let current = Dataset.fromRecords(accounts, [row(0)]);
     for (let day = 1; day < 3000; day++)
       current = current.update({ records: [row(day)], removed: day > 5 ? [keyOf(day - 5)] : [] });

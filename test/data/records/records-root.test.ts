@@ -29,7 +29,7 @@ function specified(entries: readonly { keyDigest: Uint8Array; digest: Uint8Array
   return merkle.root(buckets.map((digests) => merkle.leafHash(joinBytes(digests))));
 }
 
-it('the root is that of the set, whatever was changed, added, removed and asked before', () => {
+it('the root depends only on the current records, not on earlier updates or computations', () => {
   const keys = fc.uniqueArray(fc.nat(90), { maxLength: 20 });
   fc.assert(
     fc.property(fc.nat(80), fc.array(fc.tuple(keys, keys), { maxLength: 5 }), (size, steps) => {
@@ -50,7 +50,7 @@ it('the root is that of the set, whatever was changed, added, removed and asked 
   );
 });
 
-it('a record that goes or comes has its bucket read and no other', () => {
+it('adding or removing a record rereads only its bucket', () => {
   const { store, rows } = datasetOf(1000);
   let read = 0;
   const digests = new Proxy(store.digestsAround(0).digests, {

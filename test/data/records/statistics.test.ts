@@ -63,12 +63,12 @@ describe('column statistics', () => {
     ).toEqual([2n, -1n, 13n, 1n, 150n, 22_500n]);
   });
 
-  it('of nothing are zeros, one triple for each column all the same', () => {
+  it('are three zeros for each column if there are no values', () => {
     expect(columnStatistics(dataset([]))).toEqual([0n, 0n, 0n, 0n, 0n, 0n]);
     expect(columnStatistics(dataset([[null, null]]))).toEqual([0n, 0n, 0n, 0n, 0n, 0n]);
   });
 
-  it('leave out what could wrap a sum in the field they are committed in', () => {
+  it('exclude values so large that a sum could overflow the commitment’s finite field', () => {
     const rows = [
       [BOUND - 1n, 0n],
       [BOUND, 0n],
@@ -105,15 +105,15 @@ const codeOf = (run: () => unknown): string | undefined => {
 };
 
 describe('statistics as scalars', () => {
-  it('keep numbers from 0, and take the order to negative ones', () => {
+  it('keep non-negative numbers, and add the group order to negative ones', () => {
     expect(statisticsToScalars([0n, 1n, -1n, HALF, -HALF])).toEqual([0n, 1n, ORDER - 1n, HALF, ORDER - HALF]);
   });
 
-  it('change their sign above half of the order', () => {
+  it('decode as negative above half of the group order', () => {
     expect(scalarsToStatistics([0n, HALF, HALF + 1n, ORDER - 1n])).toEqual([0n, HALF, -HALF, -1n]);
   });
 
-  it('come back, each scalar from one number', () => {
+  it('round-trip in both directions', () => {
     fc.assert(
       fc.property(fc.array(fc.bigInt(-HALF, HALF)), (numbers) => {
         expect(scalarsToStatistics(statisticsToScalars(numbers))).toEqual(numbers);
@@ -126,7 +126,7 @@ describe('statistics as scalars', () => {
     );
   });
 
-  it('are refused beyond half of the order, and are no scalars below zero or from the order on', () => {
+  it('refuse numbers beyond half of the group order, and scalars outside the field', () => {
     for (const number of [HALF + 1n, -HALF - 1n, ORDER, 1n << 600n])
       expect(codeOf(() => statisticsToScalars([0n, number]))).toBe('STATISTICS_OUT_OF_RANGE');
     for (const scalar of [-1n, ORDER, ORDER + 1n, 1n << 600n])

@@ -4,7 +4,7 @@ import { authority, latest } from '../../../src/data/resolve/resolve.js';
 import { claim, context, dated, decidedBy, greatest } from './resolve-fixture.js';
 
 describe('latest', () => {
-  it('is the newest value that f + 1 banks date', () => {
+  it('is the newest value whose date f + 1 banks support', () => {
     expect(latest(claim('old', 'new', 'old', 'new', 'newest'), dated(1, 1n, 5n, 2n, 4n, 9n))).toEqual({
       state: 'decided',
       value: 'new',
@@ -16,7 +16,7 @@ describe('latest', () => {
     });
   });
 
-  it('is not moved by a bank that dates itself newest, alone or in a crowd', () => {
+  it('is not swayed by one bank that claims the newest date, even for a value that others hold', () => {
     expect(decidedBy(latest, claim('lie', 'a', 'a', 'b', 'b'), dated(1, 10n ** 30n, 4n, 4n, 5n, 5n))).toBe(
       'b',
     );
@@ -59,7 +59,7 @@ describe('latest', () => {
     expect(decidedBy(latest, claim(10n, 11n, 12n, 50n, 50n), near)).toBe(50n);
   });
 
-  it('is a value an honest bank dates as new, and no older than what f + 1 honest banks date', () => {
+  it('is an honest bank’s value, and no older than any value that f + 1 honest banks support', () => {
     const one = fc.record({ value: fc.constantFrom('a', 'b', 'c'), instant: fc.bigInt(0n, 9n) });
     const byzantineClaim = fc.record({
       value: fc.constantFrom('a', 'b', 'c', 'x'),
@@ -105,7 +105,7 @@ describe('authority', () => {
     expect(decidedBy(trusted, claim('a', 'a', null), context(1))).toBe(null);
   });
 
-  it('does not pass the word on from a bank whose version is withheld', () => {
+  it('does not fall back to the next authority if the first one’s version is withheld', () => {
     const withholds = (...banks: number[]) =>
       context(1, { withheld: banks.length, withholds: (bank) => banks.includes(bank) });
     expect(trusted([{ value: 'a', banks: [0, 1] }], withholds(2))).toEqual({

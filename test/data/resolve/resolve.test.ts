@@ -38,7 +38,7 @@ describe('majority', () => {
     });
   });
 
-  it('does not decide for half, nor for as many votes as there may be Byzantine banks', () => {
+  it('does not decide with only half of the votes, or with at most f votes', () => {
     expect(majority(claim('a', 'a', 'b', 'b'), context(1))).toEqual({
       state: 'unresolved',
       reason: 'best value has 2 of 4 votes, 3 decide',
@@ -217,7 +217,7 @@ describe('median', () => {
     expect(median(claim(null, 1n, 2n), context(1)).state).toBe('unresolved');
   });
 
-  it('is null when most say null, and else puts nulls aside', () => {
+  it('is null if most claims are null, and otherwise ignores nulls', () => {
     expect(median(claim(null, null, null, 1n, 2n), context(1))).toMatchObject({
       value: null,
       rule: 'majority',
@@ -230,7 +230,7 @@ describe('median', () => {
     expect(median(claim(null), context(1)).state).toBe('unresolved');
   });
 
-  it('does not decide about what is no number', () => {
+  it('is unresolved if a claim is not a number', () => {
     for (const other of ['5', true, ''])
       expect(median(claim(1n, 2n, 3n, other), context(0)).state).toBe('unresolved');
   });
@@ -368,7 +368,7 @@ it('median and trimmed mean do not leave the honest range when any claims are wi
   );
 });
 
-it('median and trimmed mean take withheld holders for votes against null', () => {
+it('median and trimmed mean count withheld holders as votes against null', () => {
   for (const rule of [median, trimmedMean]) {
     expect(decidedBy(rule, claim(null, null, 5n), context(1))).toBe(null);
     expect(decidedBy(rule, claim(null, null, 5n), context(1, { withheld: 1 }))).toBe(undefined);

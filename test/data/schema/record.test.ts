@@ -74,7 +74,7 @@ describe('integers', () => {
 });
 
 describe('records', () => {
-  it('have these bytes and digests for good', () => {
+  it('keep their recorded bytes and digests', () => {
     const bytes = encodeRecord(everyType, sample);
     expect(toHex(bytes)).toMatchInlineSnapshot(
       `"01f90106c38472676572010204e20102446b0106016058dd8240010101"`,
@@ -220,7 +220,7 @@ describe('digests', () => {
     );
   });
 
-  it('are of their schema', () => {
+  it('depend on the schema', () => {
     const bytes = encodeRecord(everyType, sample);
     expect(keyDigest(other, sample)).not.toEqual(keyDigest(everyType, sample));
     expect(recordDigest(other, bytes)).not.toEqual(recordDigest(everyType, bytes));
@@ -230,7 +230,8 @@ describe('digests', () => {
     expect(() => keyDigest(everyType, [])).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }));
   });
 
-  it('go with a key people can read', () => expect(formatKey(everyType, sample)).toBe('-7 / bond'));
+  it('have a readable counterpart in formatKey', () =>
+    expect(formatKey(everyType, sample)).toBe('-7 / bond'));
 });
 
 describe('partial records', () => {

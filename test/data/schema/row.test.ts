@@ -112,7 +112,7 @@ describe('Dataset.fromObjects', () => {
     expect(JSON.stringify(row)).toBe('{"id":"1","constructor":null,"valueOf":"x"}');
   });
 
-  it.each(['__proto__', 'toJSON'])('has no field named %s to deal with', (name) => {
+  it.each(['__proto__', 'toJSON'])('never sees a field named %s, because the schema refuses it', (name) => {
     const fields = JSON.parse(`{ "id": { "type": "integer" }, "${name}": { "type": "string" } }`);
     expect(() => parseSchema({ ...head, fields })).toThrow(name);
   });

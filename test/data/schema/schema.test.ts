@@ -227,7 +227,7 @@ describe('schemaCodec', () => {
 
   it('gives the schema back', () => expect(decode(schemaCodec, bytes)).toEqual(rich));
 
-  it('fixes the digest of this schema for good', () => {
+  it('keeps the recorded digest of a sample schema', () => {
     expect(toHex(everyType.digest)).toMatchInlineSnapshot(
       `"14de2d3d5e15b9afa28097f42c61e5bbd970733f9f3a55f3ec4395aa4aee15ca"`,
     );

@@ -92,7 +92,7 @@ describe('parseValue', () => {
     ]),
   )('%s refuses %j', (_, input, f) => expect(() => parseValue(f, input)).toThrow(invalid));
 
-  it('takes empty text for the absence of an optional field, and only of that', () => {
+  it('reads empty text as null in an optional field, and refuses it in a required one', () => {
     for (const type of ['integer', 'string', 'date', 'timestamp', 'boolean'])
       expect(parseValue(field({ type, optional: true }), '')).toBeNull();
     expect(() => parseValue(integer, '')).toThrow(/empty/);
@@ -208,7 +208,7 @@ describe('normaliseText', () => {
     );
   });
 
-  it('comes before reading', () => {
+  it('is applied by readValue before parsing', () => {
     const f = field({
       type: 'integer',
       normalise: [{ dropPrefix: '#' }, { map: { none: '' } }],

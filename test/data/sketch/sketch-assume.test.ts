@@ -20,8 +20,8 @@ function decoder(assumed: readonly Uint8Array[], local: readonly Uint8Array[] = 
   return made;
 }
 
-describe('items that are taken for granted', () => {
-  it('are left out of what is found and of the estimate, with symbols for the others only', () => {
+describe('items that the remote side is assumed to hold', () => {
+  it('are excluded from the differences and the estimate, and need no symbols', () => {
     const size = fc.nat(20);
     fc.assert(
       fc.property(fc.nat(300), size, size, (assumed, remote, local) => {
@@ -42,7 +42,7 @@ describe('items that are taken for granted', () => {
     );
   });
 
-  it('are not in the estimate before all others are found either, however the symbols come', () => {
+  it('are excluded from the estimate before decoding completes, however the symbols are batched', () => {
     const [granted, theirs] = [items(1000, 3000), items(5000, 5400)];
     const symbols = sketch([...common, ...granted, ...theirs]);
     for (const parts of [[256], [1, 255], [64, 64, 128], new Array<number>(256).fill(1)]) {
@@ -54,14 +54,14 @@ describe('items that are taken for granted', () => {
     }
   });
 
-  it('may all be what the other side has besides: one symbol is enough', () => {
+  it('need only one symbol if they are the only differences', () => {
     const granted = items(1000, 3000);
     const decoding = decoder(granted);
     decoding.add(sketch([...common, ...granted]).symbols(0, 1));
     expect([decoding.complete, decoding.estimate()]).toEqual([true, 0]);
   });
 
-  it('keep the decoder from being complete when the other side lacks one, or one is held here', () => {
+  it('prevent completion if the remote side lacks one or the local side holds one', () => {
     const granted = items(1000, 1010);
     for (const wrong of [
       decoder(items(999, 1010)),
@@ -73,13 +73,13 @@ describe('items that are taken for granted', () => {
     }
   });
 
-  it('are refused when one stands twice, or is no item', () => {
+  it('are refused if one is duplicated or has the wrong length', () => {
     const [one] = items(1000, 1001);
     expect(codeOf(() => decoder([one!, one!]))).toBe('SKETCH_DUPLICATE_ITEM');
     expect(codeOf(() => decoder([one!.subarray(1)]))).toBe('BYTES_WRONG_LENGTH');
   });
 
-  it('do not count to the items that symbols may give at most', () => {
+  it('do not count towards the limit of one decoded item per symbol', () => {
     // More items than symbols are made up by who knows the key; what was granted is not among them.
     const granted = items(1000, 1300);
     const decoding = decoder(granted);

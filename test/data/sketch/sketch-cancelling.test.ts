@@ -8,7 +8,7 @@ import { encodeSymbols, Symbols } from '../../../src/data/sketch/sketch-symbols.
 import { exchange, failureOf } from './sketch-decoder-fixture.js';
 import { digest, hexes, itemsOf, key, record, records, sketch } from './sketch-fixture.js';
 
-describe('items whose hashes bind nothing: any sum of some is as good as one', () => {
+describe('items with a broken hash, for which any sum of items looks like one item', () => {
   class Unbound extends SketchKey {
     override hashItem(lanes: Uint32Array, from: number, out: Uint32Array): void {
       const item = lanes[from]!;
@@ -16,7 +16,7 @@ describe('items whose hashes bind nothing: any sum of some is as good as one', (
     }
   }
 
-  it('are not taken from a sender any more when there are as many as symbols', () => {
+  it('are refused once they would outnumber the symbols received', () => {
     // Found by trying symbols at random: under a key that binds, it would take sums that collide in 224 bits.
     const held = [
       1, 4, 6, 8, 12, 13, 14, 15, 17, 18, 19, 20, 24, 26, 30, 34, 35, 37, 40, 41, 42, 44, 46, 48, 53, 56, 57,
@@ -82,7 +82,7 @@ describe('records chosen to cancel under a known key', () => {
   const ofA = [...chosen.slice(0, half).map((i) => record(i)), ...records(1_000_000, 1_000_100)];
   const ofB = [...chosen.slice(half).map((i) => record(i)), ...records(1_000_000, 1_000_100)];
 
-  it('are no difference at all under that key: the decoder says that two unlike datasets are equal', () => {
+  it('make two different datasets look equal under that key', () => {
     expect(chosen.length % 2).toBe(0);
     expect(half).toBeGreaterThan(20);
     for (const symbols of [1, AIM / 2, AIM]) {
@@ -104,7 +104,7 @@ describe('records chosen to cancel under a known key', () => {
     }
   });
 
-  it('make what honest banks send look false under that key, when more of it is sent', () => {
+  it('make an honest sketch look inconsistent under that key once more symbols are sent', () => {
     // Symbol 0 without one of them is that one once more: the decoder refuses, and lists nothing wrong.
     const contradiction = { code: 'SKETCH_INCONSISTENT', reason: 'held-by-neither' };
     expect(failureOf(() => exchange(sketch(known, ofB), sketch(known, ofA)))).toEqual(contradiction);

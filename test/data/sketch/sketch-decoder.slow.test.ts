@@ -163,7 +163,7 @@ describe('the estimate', () => {
 });
 
 describe('a decoder of untrusted bytes', () => {
-  it('never throws anything untyped, never ends wrong about random bytes', () => {
+  it('throws only typed errors on random bytes, and never completes', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 400 }), { maxLength: 4 }), (chunks) => {
         const decoder = new SketchDecoder(sketch(key(8), records(0, 20)));
@@ -249,9 +249,10 @@ describe('a decoder against a sender who knows the key', () => {
   const decodeAgainst = (local: Sketch, symbols: Symbols) =>
     failureOf(() => new SketchDecoder(local).add(encodeSymbols(symbols, 0, limit)));
 
-  it('needs the test item in three symbols or more', () => expect(item.mapped.length).toBeGreaterThan(2));
+  it('is tested with an item that maps to at least three symbols', () =>
+    expect(item.mapped.length).toBeGreaterThan(2));
 
-  it('refuses an item said to be in a symbol of its own but missing from another', () => {
+  it('refuses an item that appears in only one of the symbols that it maps to', () => {
     const symbols = empty();
     item.put(symbols, item.mapped[0]!);
     expect(decodeAgainst(sketch(under, []), symbols)).toEqual({

@@ -182,7 +182,7 @@ describe('the symbols of a sketch', () => {
     expect(sketch(key(1), records(0, 20_000)).symbols(0, 500).length).toBeLessThan(30 * 500);
   });
 
-  it('are refused beyond the limit and for what is no count', () => {
+  it('are refused for a range that is invalid or exceeds the limit', () => {
     const some = sketch(key(1), records(0, 3));
     for (const [from, count] of [
       [-1, 2],

@@ -17,7 +17,7 @@ afterEach(async () => {
 const levels = (): string[] => ['', 'a', 'a/b'].map((name) => join(root, name));
 
 describe('a directory', () => {
-  it('is made with every name above it durable', async () => {
+  it('is created with an fsync of every parent directory', async () => {
     const sync = vi.spyOn(nodeFileSystem, 'syncDirectory');
     await nodeFileSystem.makeDirectory(join(root, 'a', 'b', 'c'));
     const synced = sync.mock.calls.map(([path]) => relative(root, path));
@@ -25,14 +25,14 @@ describe('a directory', () => {
     expect(await nodeFileSystem.exists(join(root, 'a', 'b', 'c'))).toBe(true);
   });
 
-  it('that a process made that was killed before it synced has its names made durable by the next one', async () => {
+  it('has its parents synced even if a killed process had already created it', async () => {
     await mkdir(join(root, 'a', 'b', 'c'), { recursive: true });
     const sync = vi.spyOn(nodeFileSystem, 'syncDirectory');
     await nodeFileSystem.makeDirectory(join(relative(process.cwd(), root), 'a', 'b', 'c'));
     for (const level of levels()) expect(sync).toHaveBeenCalledWith(level);
   });
 
-  it('is not there for good when a name above it cannot be made durable', async () => {
+  it('is not reported as created while a parent directory cannot be synced', async () => {
     for (const failing of levels()) {
       const sync = vi.spyOn(nodeFileSystem, 'syncDirectory');
       sync.mockImplementation(async (path) => {
@@ -45,7 +45,7 @@ describe('a directory', () => {
     }
   });
 
-  it('may stand under others that this bank may not read, if it did not make them', async () => {
+  it('may have unreadable ancestors, unless an entry was created in them', async () => {
     const sync = vi.spyOn(nodeFileSystem, 'syncDirectory');
     sync.mockImplementation(async (path) => {
       if (path === dirname(root)) throw systemError('EACCES');

@@ -151,7 +151,7 @@ describe('in an SQLite file', () => {
       'a key that is no text',
       'UPDATE named SET id = CAST(id AS BLOB) WHERE id = (SELECT max(id) FROM named)',
     ],
-  ])('%s is noticed, although no range has it', async (_, sql) => {
+  ])('%s is detected although it lies outside every key range', async (_, sql) => {
     expect(await outcomeAfter(FORMATS.replica, sql)).toBe('refused');
   });
 

@@ -36,7 +36,7 @@ const stopping = (disk: Disk, at: number): Disk => {
 const text = (content: string): Uint8Array => new TextEncoder().encode(content);
 
 describe('a lock', () => {
-  it('is one process’s until it lets go', async () => {
+  it('belongs to one process until it is released', async () => {
     const disk = new Disk();
     const lock = await FileLock.acquire(disk, PATH, as(1));
     expect(await take(disk, as(2))).toBe('LOG_LOCKED');
@@ -45,7 +45,7 @@ describe('a lock', () => {
     expect(await take(disk, as(1))).toBe('LOG_LOCKED');
   });
 
-  it('of a process that runs no more is taken by one of those that find it', async () => {
+  it('of a dead process is acquired by exactly one of several contenders', async () => {
     for (const hurry of [0, 1, 2, 3, 4]) {
       const disk = new Disk();
       disk.put(PATH, text(JSON.stringify(as(77).self)));
@@ -60,7 +60,7 @@ describe('a lock', () => {
     }
   });
 
-  it('of another machine, or of nobody one can make out, stays', async () => {
+  it('is kept if its owner is running, is on another machine or cannot be identified', async () => {
     for (const content of [
       JSON.stringify({ host: 'there', pid: 77, started: '' }),
       JSON.stringify({ host: 'here', pid: 1, started: 'at 1' }),
@@ -77,7 +77,7 @@ describe('a lock', () => {
     }
   });
 
-  it('is whole or not there, whenever the machine stops', async () => {
+  it('can be acquired after a crash at any point of an earlier acquisition', async () => {
     for (let stopAt = 1; stopAt < 12; stopAt++) {
       const disk = stopping(new Disk(), stopAt);
       await take(disk, as(77)).catch(() => {});
@@ -86,7 +86,7 @@ describe('a lock', () => {
     }
   });
 
-  it('is taken whenever those died who took away what others had left', async () => {
+  it('can be acquired after processes crashed at any point while clearing a stale lock', async () => {
     for (let one = 1; one < 9; one++)
       for (let other = 1; other < 12; other++) {
         let disk = new Disk();
@@ -103,7 +103,7 @@ describe('a lock', () => {
       }
   });
 
-  it('is not taken away while somebody alive takes the one before away', async () => {
+  it('is not acquired while a live process is clearing the stale lock', async () => {
     const disk = new Disk();
     disk.put(PATH, text(JSON.stringify(as(77).self)));
     await take(stopping(disk, 5), as(3)).catch(() => {}); // it has the guard, and waits
@@ -113,7 +113,7 @@ describe('a lock', () => {
     expect(disk.content(PATH)).toEqual(text(JSON.stringify(as(77).self)));
   });
 
-  it('of somebody else is left where it is by one that lets go', async () => {
+  it('is not removed when an earlier owner calls release', async () => {
     const disk = new Disk();
     const first = await FileLock.acquire(disk, PATH, as(1));
     await disk.remove(PATH); // by an operator, who was wrong
@@ -158,7 +158,7 @@ describe('processes', () => {
   });
   const nameIn = (system: OperatingSystem) => processesOf(system).self;
 
-  it('that another one could see are told from those that run no more', () => {
+  it('in the same namespace are recognised as running or ended', () => {
     const here = processesOf(linux({ 1: 10, 5: 50 }));
     expect(here.isRunning(here.self)).toBe(true);
     expect(here.isRunning({ ...here.self, pid: 5, started: 'boot-1/50' })).toBe(true);
@@ -167,7 +167,7 @@ describe('processes', () => {
     expect(here.isRunning(nameIn(linux({ 1: 10 }, { boot: 'boot-0' })))).toBe(false);
   });
 
-  it('of another container, machine or boot of a container are not said to run no more', () => {
+  it('of another container, machine or container boot have an unknown state', () => {
     const inside = { namespace: 'pid:[4026532777]' };
     const [here, container] = [processesOf(linux({ 1: 10 })), processesOf(linux({ 1: 10 }, inside))];
     for (const [view, other] of [
@@ -189,7 +189,7 @@ describe('processes', () => {
     expect(container.isRunning(nameIn(linux({ 1: 11 }, inside)))).toBe(false);
   });
 
-  it('of another container have ended only if the same kernel has given their exclusive flock to this one', async () => {
+  it('of another container count as ended only if this one holds their exclusive flock on the same kernel', async () => {
     const lock = 'FLOCK  ADVISORY  WRITE 0 fe:00:77';
     const following = async (old: object, next: object) => {
       const disk = new Disk();
@@ -211,7 +211,7 @@ describe('processes', () => {
     expect(holder.isRunning(holder.self)).toBe(true);
   });
 
-  it('of systems that tell nothing are known by host and number', () => {
+  it('are identified by host and pid on systems without /proc', () => {
     const silent: OperatingSystem = {
       ...linux({ 1: 10, 5: 50 }),
       platform: 'darwin',
@@ -232,7 +232,7 @@ describe('processes', () => {
     expect(processesOf(refusing('EINVAL')).isRunning({ host: 'here', pid: 6, started: '' })).toBeNull();
   });
 
-  it('of this machine are what the system says', () => {
+  it('are looked up correctly on the real operating system', () => {
     const { self } = nodeProcesses();
     expect(nodeProcesses().isRunning(self)).toBe(true);
     expect(nodeProcesses().isRunning({ ...self, pid: 2 ** 22 + 12_345 })).toBe(false);

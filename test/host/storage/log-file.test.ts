@@ -345,7 +345,7 @@ describe('a log file', () => {
     expect((await reopen(disk)).records).toEqual([...RECORDS, Uint8Array.of(42)]);
   });
 
-  it('that was opened keeps what is added, also where a process died before it made a replacement’s name durable', async () => {
+  it('keeps new records even if an earlier process died before syncing the rename of a replacement', async () => {
     const disk = await written();
     const { log } = await LogFile.open(disk, PATH, OWNER, () => {});
     disk.fault = (operation, path) => {
@@ -362,7 +362,7 @@ describe('a log file', () => {
     expect((await reopen(after)).records).toEqual([Uint8Array.of(1), Uint8Array.of(2)]);
   });
 
-  it('is not read beyond its end, whatever stands at a place', async () => {
+  it('reports corruption instead of reading beyond its end', async () => {
     const disk = await written();
     const { log } = await LogFile.open(disk, PATH, OWNER, () => {});
     const place = await log.append(new Uint8Array(90).fill(9));
@@ -442,7 +442,7 @@ describe('a log file', () => {
     }
   });
 
-  it('made longer before its bytes came drops what was never written', async () => {
+  it('drops an unwritten tail of zeros, but refuses a zeroed sector in an earlier record', async () => {
     const bytes = (await written()).content(PATH);
     for (const zeros of [8, 100, 5000]) {
       const longer = new Uint8Array(bytes.length + zeros);
@@ -499,7 +499,7 @@ describe('a log file', () => {
       }
   });
 
-  it('that gives back a record has it on the disk, though the process that wrote it was killed before its fsync', async () => {
+  it('makes a recovered record durable if its writer was killed before the fsync', async () => {
     const disk = await written();
     const { log } = await LogFile.open(disk, PATH, OWNER, () => {});
     disk.fault = (operation) => {
@@ -514,7 +514,7 @@ describe('a log file', () => {
     expect((await reopen(after)).records).toEqual(records);
   });
 
-  it('writes what the system takes in pieces, and fails where it takes nothing', async () => {
+  it('continues after partial writes, and fails if a write makes no progress', async () => {
     const disk = new Disk();
     const log = await LogFile.create(disk, PATH, OWNER);
     disk.fault = (operation) => (operation === 'write' ? 7 : undefined);
@@ -526,7 +526,7 @@ describe('a log file', () => {
     expect((await reopen(disk)).records).toEqual(RECORDS);
   });
 
-  it('has after a stop at any operation all that it acknowledged, and nothing that it was not given', async () => {
+  it('keeps all acknowledged records and invents none after a crash at any operation', async () => {
     const given = RECORDS.slice(1);
     const replacement = [Uint8Array.of(77), new Uint8Array(600).fill(78)];
     let points = 0;

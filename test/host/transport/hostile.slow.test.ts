@@ -10,7 +10,7 @@ import { type BankOptions, type Endpoint, Harness, upTo } from './conformance/ha
 
 const message = (text: string) => Buffer.concat([frameHeader('message', text.length), Buffer.from(text)]);
 
-describe('after a true handshake', () => {
+describe('after a valid TLS handshake', () => {
   /** Writes frames by hand. */
   async function rogue(harness: Harness, to: Endpoint) {
     const provider = await openTls({ host: '127.0.0.1', port: 0 }, () => ({ closed() {}, secured() {} }));
@@ -52,7 +52,7 @@ describe('after a true handshake', () => {
     return { greet, call, refused };
   }
 
-  it('nobody gets a byte in or out without an endorsement of this very key', () =>
+  it('no data is exchanged without a valid endorsement of the connection’s key', () =>
     Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call, refused } = await rogue(harness, b);
@@ -68,7 +68,7 @@ describe('after a true handshake', () => {
       await harness.expectTexts(b, ['0:true']);
     }));
 
-  it('a bank that restarts behind a half-open link is told as up again; one that only calls again is not', () =>
+  it('a bank that restarts behind a half-open link is reported as up again, but one that only redials is not', () =>
     Harness.run({ tcp: tlsTransport }, async (harness) => {
       const b = await harness.bank('b');
       const { greet, call } = await rogue(harness, b);
@@ -138,7 +138,7 @@ describe('after a true handshake', () => {
       expect(b.peer('c')).toMatchObject({ state: 'up', connects: 1 });
     }));
 
-  it('a bank that never reads is written no more than the buffers below take', () =>
+  it('writes to a bank that never reads stop when the socket buffers are full', () =>
     Harness.run({ tcp: tlsTransport }, async (harness) => {
       const { a, relay } = await harness.pair();
       relay.freeze();
@@ -186,7 +186,7 @@ it('TLS 1.2, no certificate and no name of the protocol are refused', () =>
     await harness.expectRefusals(b, 'handshake', 3);
   }));
 
-it('frames are the same wherever the stream is cut, and no length is allocated on its word', () => {
+it('frames are the same wherever the stream is split, and a declared length is not allocated in advance', () => {
   const stream = Buffer.concat([
     message(''),
     frameHeader('ack', 2 ** 46),

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('a timer runs out when it is told to, also after longer than the system’s timers take', () => {
+it('a timer fires on time, even beyond the maximum delay of setTimeout', () => {
   for (const after of [1, 1000, 2 ** 31 - 1, 2 ** 31, 5_000_000_000]) {
     let fired = 0;
     nodeClock.after(after, () => fired++);
@@ -19,7 +19,7 @@ it('a timer runs out when it is told to, also after longer than the system’s t
   }
 });
 
-it('a timer that was cancelled never runs out, whenever that was', () => {
+it('a cancelled timer never fires, whenever it was cancelled', () => {
   for (const at of [0, 2 ** 31 - 1, 4_000_000_000]) {
     let fired = 0;
     const cancel = nodeClock.after(5_000_000_000, () => fired++);

@@ -4,7 +4,7 @@ import { TwoBanks } from './two-banks.js';
 
 it.each(Object.entries(pairAttacks()))('%s', (_, attack) => expect(attack()).toEqual([]));
 
-it('checks additions against closing balances from the second on, and a full export against its total', () => {
+it('checks additions against every closing balance after the first, and a full export against its total', () => {
   const { north, south } = new TwoBanks();
   const unexplainedAfter = (rows: string, closing?: number) => {
     const balances = closing ? [{ account: 'ACC-1', currency: 'EUR', amount: 1000n * BigInt(closing) }] : [];

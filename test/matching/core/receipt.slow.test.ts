@@ -98,7 +98,7 @@ describe('the body of a result', () => {
     );
   });
 
-  it('hides the rank of a leaf, and that there is none', () => {
+  it('hides the position of a leaf, and whether the tree is empty', () => {
     const keys = [...Array(32).keys()];
     const positions = keys.map((key) => treeOf(2, key).proof(0).position);
     expect(positions.reduce((a, b) => a | b)).toBe(BODY_SIZE - 1);

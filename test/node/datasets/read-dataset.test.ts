@@ -93,7 +93,7 @@ it('records, bad rows, notices and columns are those of a reading in memory', as
   );
 });
 
-it('a dataset of many pages shows what one in memory shows', async () => {
+it('a dataset of many pages has the same content as one in memory', async () => {
   const rows = bookOf(9000);
   expect(shown((await read(rows)).dataset)).toEqual(shown((await inMemory(rows)).dataset));
 });
@@ -110,7 +110,7 @@ it("a program's rows give the dataset and the errors of `fromObjects`", async ()
   });
 });
 
-it('a bin that has gone to disk comes back whole', async () => {
+it('a bin that was spilled to disk is read back completely', async () => {
   const rows = [...bookOf(3), ...new Array(600).fill(['7', '1', 'n'.repeat(60)]), ['7', '2', '']];
   expect(told(await read(rows))).toEqual(told(await inMemory(rows)));
 });
@@ -137,7 +137,7 @@ it('rows that differ under one key refuse the source, and leave no file', async 
   expect(fs.readdirSync(folder)).toEqual([]);
 });
 
-it('pages that have changed places are found, and that is not the refusal of a message', () => {
+it('swapped pages are detected as a storage fault, not as an invalid message', () => {
   const path = join(folder, 'pages');
   vi.spyOn(fs, 'rmSync').mockReturnValue();
   const pages = new PageFile(path, 0);
@@ -158,7 +158,7 @@ it('a full disk is reported as such', async () => {
   });
 });
 
-it('nothing is written below the bound', async () => {
+it('no file is written below the memory limit', async () => {
   const open = vi.spyOn(fs, 'openSync');
   const made = () =>
     open.mock.calls.filter(([, flags]) => flags === 'wx+').map(([path]) => fs.existsSync(path));
@@ -169,7 +169,7 @@ it('nothing is written below the bound', async () => {
   expect(shown(large.dataset)).toEqual(shown(small.dataset));
 });
 
-it('rows of other partitions are passed over, however plain they are', async () => {
+it('rows of other partitions are skipped, also on the fast path', async () => {
   for (const part of partition(schema, 2)) {
     const expected = told(await readSource(part, sourceOf(bookOf(20))));
     expect(expected.entries.length).toBeLessThan(20);

@@ -94,7 +94,7 @@ describe('a node over HTTP', () => {
     expect((await bank.ask('/echo/a/../b%2F%2541', bearer)).body).toBe('"a/../b/%41"\n');
   });
 
-  it('passes off no failed download as complete, and prints nothing', async () => {
+  it('does not present a failed download as complete, and prints nothing', async () => {
     const printed = vi.spyOn(console, 'error');
     const download = fetch(`${bank.url}/broken`, { headers: bearer }).then((response) => response.text());
     await expect(download).rejects.toThrow();
@@ -113,7 +113,7 @@ describe('a node over HTTP', () => {
     expect((await bank.ask('/metrics')).body).not.toMatch(/^concordat_next_epoch_timestamp_seconds/m);
   });
 
-  it('asks for an epoch by POST alone, and says why not', async () => {
+  it('starts an epoch only on POST, and gives the reason if it cannot', async () => {
     expect(await status('/epochs', bearer)).toBe(405);
     expect(await bank.ask('/epochs', bearer, 'POST')).toMatchObject({ status: 202, body: '{"epoch":1}\n' });
     bank.node.status = { notReadyReason: 'it stops' };
@@ -209,7 +209,7 @@ describe('the view', () => {
     ['breaks.csv', '', 'cannot be shown'],
     ['seal.json', '{}', 'unreadable'],
     ['epoch.json', '{"state":"differs"}', 'a different result from the sealed one'],
-  ])('passes off no long, damaged or differing %s as fine (%#)', async (name, text, expected) => {
+  ])('flags a long, damaged or differing %s (%#)', async (name, text, expected) => {
     cpSync(bank.folder.at('000000'), bank.folder.at('000001'), { recursive: true });
     bank.folder.write(`000001/${name}`, text);
     expect(await view()).toContain(expected);

@@ -18,7 +18,7 @@ async function told(): Promise<string> {
 }
 
 describe('node check, of rows that cannot be read,', () => {
-  it('advises a member of the configuration, and neither a flag that it lacks nor itself', async () => {
+  it('suggests data.skipBadRows, and neither --skip-bad-rows nor running node check', async () => {
     await world.configure();
     const text = await told();
     expect(text).toContain('; data.skipBadRows leaves such rows out');
@@ -26,7 +26,7 @@ describe('node check, of rows that cannot be read,', () => {
     expect(text).not.toMatch(/--skip-bad-rows|node check/);
   });
 
-  it('names that member where absence is a vote, and refuses it', async () => {
+  it('refuses data.skipBadRows if absence is a vote', async () => {
     await world.configure({ data: { source: 'data.csv', skipBadRows: true } });
     const fields = { k: { type: 'integer' }, v: { type: 'string' } } as const;
     const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });

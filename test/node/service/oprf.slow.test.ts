@@ -204,7 +204,7 @@ describe('a bank’s OPRF client and server', () => {
       begun: () => [],
     });
 
-  it('wait for what a bank was granted since the last seal, and not for what it says', () => {
+  it('base the wait for a bank on the evaluations granted to it since the last seal', () => {
     const participant = createParticipant();
     const totals = [0, 1e6, 0, 2500];
     vi.spyOn(participant, 'usage', 'get').mockImplementation(

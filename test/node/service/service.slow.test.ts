@@ -374,7 +374,7 @@ describe('node check', () => {
   });
 
   it.each(['null', '[]', '7', '{"keys":[],"peers":null,"data":{},"epochs":{"follow":[1]}}'])(
-    'has words for %s',
+    'reports the mistakes in the configuration %s',
     async (text) => {
       await world.configure();
       world.write('a/node.json', text);

@@ -82,7 +82,7 @@ describe('a node that is flooded', () => {
     await it.node.close();
   });
 
-  it('drops what is too much, says so once, and hears that bank again afterwards', async () => {
+  it('drops excess messages, reports that once, and later accepts messages from that bank again', async () => {
     const it = await host();
     const flood = MAX_QUEUED_BYTES / MESSAGE_COST + 7000;
     for (let i = 0; i < flood; i++) it.deliver(1, new Uint8Array(0));
@@ -98,7 +98,7 @@ describe('a node that is flooded', () => {
     await it.node.close();
   });
 
-  it('whose listener throws on hearing of it stops, and nothing is thrown at the transport', async () => {
+  it('stops if its listener throws on the overflow report, and does not throw into the transport', async () => {
     const it = await host();
     it.outputs.push = () => {
       throw new Error('no more');
@@ -108,7 +108,7 @@ describe('a node that is flooded', () => {
     await it.node.close();
   });
 
-  it('with requests for sealed epochs reads one answer at a time, and each bank’s latest', async () => {
+  it('with requests for sealed epochs reads one answer at a time, for each bank’s latest request', async () => {
     const disk = new Disk();
     const { manifest } = fixture;
     const store = await BankStore.open({
@@ -154,8 +154,8 @@ describe('a node that is flooded', () => {
   });
 });
 
-describe('a node whose history begins later than is asked', () => {
-  it('does not say that nothing was sealed, and answers who asks for what it has', async () => {
+describe('a node whose history begins after the requested epoch', () => {
+  it('ignores that request, and answers requests within its history', async () => {
     const it = await host({ chain: { ...genesisChain(fixture.manifest), epoch: 100 } });
     it.deliver(1, ask(0));
     it.deliver(2, ask(100));

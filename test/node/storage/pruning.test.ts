@@ -63,7 +63,7 @@ it('pruning leaves the old history or the new one wherever the disk fails, and p
   }
 });
 
-it('pruning gives no fresh check to what has rotted', async () => {
+it('pruning refuses a corrupt record instead of giving it a new checksum', async () => {
   const disk = copy();
   const store = await BankStore.open(on(disk));
   const bytes = disk.content('/bank/history');

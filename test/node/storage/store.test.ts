@@ -53,7 +53,7 @@ async function codeOf(action: Promise<unknown>): Promise<string> {
 }
 
 describe('a store', () => {
-  it('takes more than a record holds at one go, and goes on to the next epoch however much it has kept', async () => {
+  it('appends more entries at once than fit in one record, and still advances to the next epoch', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new' });
     const entry = disclosed();
@@ -70,7 +70,7 @@ describe('a store', () => {
     await again.close();
   });
 
-  it('is not made anew where sealed epochs are, unless their log is said to be lost', async () => {
+  it('is not recreated over sealed epochs unless the log is declared lost', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new' });
     await store.appendSeal(sealed);
@@ -84,7 +84,7 @@ describe('a store', () => {
     expect(disk.content('/bank/history.lost-1')).toEqual(before);
   });
 
-  it('begins with the same word at every start, and not where a log is gone', async () => {
+  it('can be opened with "init" at every start, unless its log is missing', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'init' });
     await store.appendSeal(sealed);
@@ -98,7 +98,7 @@ describe('a store', () => {
     expect(await disk.exists('/bank/log')).toBe(false);
   });
 
-  it('says of files that were emptied what to do, whatever word it was opened with', async () => {
+  it('reports an emptied file with the remedy, whether opened with "existing" or "init"', async () => {
     for (const name of ['log', 'history'])
       for (const bytes of [new Uint8Array(0), new Uint8Array(4096)]) {
         const disk = new Disk();
@@ -148,7 +148,7 @@ describe('a store', () => {
     });
   });
 
-  it('is made again where the machine stopped while it was made', async () => {
+  it('can be created again after a crash during its creation', async () => {
     for (let stopAt = 1; stopAt < 30; stopAt++) {
       const disk = new Disk();
       disk.fault = (_, __, count) => {
@@ -162,7 +162,7 @@ describe('a store', () => {
     }
   });
 
-  it('says nothing of epochs from one on that is before its history, and that there are none after it', async () => {
+  it('returns null for epochs before its history, and an empty page for epochs after it', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new', chain: at(100) });
     expect(await store.page(99)).toBeNull();
@@ -184,7 +184,7 @@ describe('a store', () => {
     await again.close();
   });
 
-  it('refuses what was changed in its history while it was open', async () => {
+  it('refuses a history that was altered while the store was open', async () => {
     const disk = new Disk();
     const store = await open(disk, { log: 'new' });
     const begin = disk.content('/bank/history').length;

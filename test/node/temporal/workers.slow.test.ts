@@ -193,7 +193,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     for (const alarm of ['evidence', 'second copy', 'amnesia']) expect(logged(alarm)).toEqual([]);
   });
 
-  it('a cancelled epoch waits for its node, a mixture is refused, and the next epoch has one cut again', async () => {
+  it('a cancelled epoch waits for its node, mixed cuts are refused, and the next epoch has one cut again', async () => {
     // West stays away from now on, so the others must not wait for it.
     const live = BANKS.slice(0, 3);
     const fileOf = (bank: string, index: number) => `${bank}/partitions/${index}/node.json`;

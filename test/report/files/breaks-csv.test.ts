@@ -37,7 +37,7 @@ const sides = [
 ];
 
 describe('breaks.csv', () => {
-  it('has what needs a person first, then goes by key, and joins holders by semicolons', () => {
+  it('lists unresolved breaks first, then sorts by key, and joins holders with semicolons', () => {
     const breaks: NamedBreak[] = [
       { ...common, key: '10', field: 'name' },
       { ...common, key: '9' },
@@ -51,7 +51,7 @@ describe('breaks.csv', () => {
     );
   });
 
-  it('names an unvouched key by its id, and its text in a column of its own where that may be known', () => {
+  it('names an unvouched key by its id, and gives its text in key_text if it is known', () => {
     const unvouched: NamedBreak = { ...common, key: null, state: 'unvouched', keyText: '4711' };
     expect(cellsOf([unvouched])).toMatchObject([{ key: 'ff00', key_text: '4711' }]);
     // Even one whose text is given as that of any other key.
@@ -59,7 +59,7 @@ describe('breaks.csv', () => {
     expect(text([{ ...unvouched, keyText: null }])).not.toContain('4711');
   });
 
-  it('goes by the texts of keys, also where a column before has their ids', () => {
+  it('sorts by the text of keys, even if the key column shows ids', () => {
     const unvouched = (id: string, keyText: string): NamedBreak => ({
       ...common,
       ...{ id, key: null, keyText, state: 'unvouched' },
@@ -68,15 +68,15 @@ describe('breaks.csv', () => {
     expect(shown.map(({ key_text }) => key_text)).toEqual(['9', '10']);
   });
 
-  it('shows a key that nobody can name by its id', () =>
+  it('shows the id of a key whose text is unknown', () =>
     expect(cellsOf([{ ...common, key: null }])).toMatchObject([{ key: 'ff00' }]));
 
-  it('tells every side, and a word where no value is shown', () => {
+  it('lists every side, with "none" or "hidden" in place of a missing value', () => {
     const [cells] = cellsOf([{ ...common, field: 'amount', sides }]);
     expect(cells!.sides).toBe('"7.00": a | "-9.00": b | none: c | hidden: d');
   });
 
-  it('tells records of which none won field by field', () => {
+  it('shows all fields of the records if no version won', () => {
     const record = [
       ['owner', 'Ada'],
       ['balance', ''],
@@ -85,7 +85,7 @@ describe('breaks.csv', () => {
     expect(cells!.sides).toBe('{"owner":"Ada","balance":""}: a');
   });
 
-  it('tells a bank its own value beside the agreed one, and nobody another’s as its own', () => {
+  it('shows a bank only its own value in the column "mine", beside the agreed one', () => {
     const each: NamedBreak = { ...common, state: 'divergent', field: 'amount', agreed: '7.00', sides };
     const own = (reportOf: string | null) => {
       const { bank, mine, mine_is, agreed } = cellsOf([each], { reportOf })[0]!;
@@ -98,13 +98,13 @@ describe('breaks.csv', () => {
     expect(own(null)).toEqual(['', '', '', '7.00']);
   });
 
-  it('says whose values are within tolerance of the agreed one: they differ, and are no dissenters', () => {
+  it('lists the banks whose values are within tolerance of the agreed one', () => {
     const near = [...sides, side(['e', 'f'], { holds: 'near', value: '7.01' })];
     const each: NamedBreak = { ...common, state: 'divergent', field: 'amount', sides: near };
     expect(cellsOf([each, { ...each, sides }]).map((cells) => cells.within_tolerance)).toEqual(['e;f', '']);
   });
 
-  it('tells of a whole record which one was agreed, or that there is none, and what the bank itself holds', () => {
+  it('shows the agreed record or "none", and the bank’s own record, for a break about a whole record', () => {
     const record = (qty: string) => [['qty', qty]] as const;
     const settled: NamedBreak = {
       ...common,
@@ -123,7 +123,7 @@ describe('breaks.csv', () => {
     expect(cellsOf([{ ...common, sides: gone.slice(0, 1) }])).toMatchObject([{ agreed: '' }]);
   });
 
-  it('lists candidates of what is open only, most voices first', () => {
+  it('lists candidates only for unresolved breaks, with the most votes first', () => {
     const split = [
       side(['a'], { value: '1' }),
       side(['b', 'c'], { value: '2' }),
@@ -153,7 +153,7 @@ describe('breaks.csv', () => {
 });
 
 describe('keys', () => {
-  it('that are numbers go by size, whatever their signs and digits, others by their text', () => {
+  it('are sorted numerically if they are numbers, and otherwise as text', () => {
     const sorted = ['-10', '-9.5', '-9.25', '0', '2.5', '2.25', '10', '9'].sort(compareKeyText);
     expect(sorted).toEqual(['-10', '-9.5', '-9.25', '0', '2.25', '2.5', '9', '10']);
     expect(['b', 'a', 'B'].sort(compareKeyText)).toEqual(['B', 'a', 'b']);

@@ -36,7 +36,7 @@ describe('a line of CSV', () => {
 });
 
 describe('a cell of CSV', () => {
-  it('never holds what drives a terminal', () =>
+  it('escapes terminal control characters', () =>
     expect(csvLine(['\u001b[2J', '\u009b31m', 'a\u0000b', 'a\tb'])).toBe(
       '<U+001B>[2J,<U+009B>31m,a<U+0000>b,a\tb\n',
     ));
@@ -50,7 +50,7 @@ describe('a cell of CSV', () => {
     },
   );
 
-  it('for people has nothing that cannot be seen', () => {
+  it('for human readers shows invisible characters as code points', () => {
     expect(neutralise('Z\u200bü\u00a0r\u202e\u00ad')).toBe('Z<U+200B>ü<U+00A0>r<U+202E><U+00AD>');
     expect(neutralise('\u200b=1')).toBe('<U+200B>=1');
   });
@@ -59,7 +59,7 @@ describe('a cell of CSV', () => {
     expect(neutralise(cell)).toBe(cell),
   );
 
-  it('joins names so that no list reads as another', () => {
+  it('joins names so that different lists never give the same text', () => {
     expect(joinedNames(['a', 'b c', 'd-1'])).toBe('a;b c;d-1');
     expect(joinedNames(['a;b', 'c'])).toBe('"a;b";c');
     const name = fc.string({ unit: fc.constantFrom('a', ';', '"', '|', ':', ' ', '\\'), minLength: 1 });
@@ -73,7 +73,7 @@ describe('a cell of CSV', () => {
 });
 
 describe('contested fields', () => {
-  it('are those of disputed keys that somebody has otherwise, in order, values as in reconciled.csv', () => {
+  it('are the fields of disputed keys that have dissenters, sorted and formatted as in reconciled.csv', () => {
     const each = {
       key: '10',
       field: 'balance',

@@ -34,7 +34,7 @@ describe('reconciled.csv', () => {
     expect(rows[0]!.values[1]).toBe(10n);
   });
 
-  it('has what the banks hold, as it is, unless it is to be harmless in a spreadsheet', () => {
+  it('keeps values unchanged unless asked to escape spreadsheet formulas', () => {
     const rows = [{ values: ['=1+1', 1n, -5n] }];
     expect(text(reconciledCsv(schema, rows))).toContain('\n=1+1,1,-0.05\n');
     expect(text(reconciledCsv(schema, rows, { isNeutral: true }))).toContain("\n'=1+1,1,-0.05\n");

@@ -15,7 +15,7 @@ describe('the breaks', () => {
       .trim();
   };
 
-  it('tell every side of each', () => {
+  it('list every side with its banks', () => {
     const sides = [
       { banks: ['a', 'b'], holds: 'other', hasRecord: true, value: '2.50' },
       { banks: ['c'], holds: 'none', hasRecord: false, value: null },
@@ -23,7 +23,7 @@ describe('the breaks', () => {
     expect(sidesOf({ field: 'amount', state: 'unresolved', sides })).toBe('2.50 : a, b no record: c');
   });
 
-  it('say of who holds a record that it is another one only where there is one besides', () => {
+  it('say "another record" only if a different side also has a record', () => {
     const side = (bank: string, holds: string, hasRecord: boolean) => ({
       banks: [bank],
       holds,
@@ -52,7 +52,7 @@ describe('the breaks', () => {
     expect(text.match(/differs on/g)).toHaveLength(1);
   });
 
-  it('tell the agreed value, how far the furthest is, and that none was agreed where one is open', () => {
+  it('show the agreed value and the largest difference, or that no value was agreed', () => {
     const sides = [
       { banks: ['a'], holds: 'agreed', hasRecord: true, value: '7.00' },
       { banks: ['b'], holds: 'other', hasRecord: true, value: '9007.00' },
@@ -78,7 +78,7 @@ describe('the breaks', () => {
     expect(text).toContain('this run has the datasets of all banks');
   });
 
-  it('show an unvouched key to whom it is known, with the id that others know it by', () => {
+  it('show the id of an unvouched key, and its text if the reader knows it', () => {
     const unvouched = { ...aBreak, key: 'ff00', isId: true, state: 'unvouched' };
     expect(outside(page(undefined, { breaks: [{ ...unvouched, keyText: '4711' }] }))).toContain(
       '<code>4711</code> <span class="soft word">id <code>ff00</code>',
@@ -88,7 +88,7 @@ describe('the breaks', () => {
     );
   });
 
-  it('never cut what needs a person before what does not, and count what is cut by state', () => {
+  it('drop decided breaks before unresolved ones when truncated, and count the omitted ones by state', () => {
     const open = Array.from({ length: 5000 }, (_, i) => ({
       ...aBreak,
       key: `open-${i}`,
@@ -129,7 +129,7 @@ describe('the breaks', () => {
     expect(outside(page(undefined, { breaks: [aBreak] }))).not.toContain('<td data-id');
   });
 
-  it('are searched by a labelled box that tells how many it shows', () => {
+  it('have a labelled search box with a live count of matches', () => {
     const markup = page(undefined, { breaks: [aBreak] });
     expect(markup).toMatch(/<form class="search" role="search" data-searches="breaks" hidden>/);
     expect(markup).toMatch(/<label>Search the breaks <input type="search"/);
@@ -139,7 +139,7 @@ describe('the breaks', () => {
     );
   });
 
-  it('name few banks, and count many', () => {
+  it('list a few banks by name, and abbreviate long lists', () => {
     const names = Array.from({ length: 100 }, (_, i) => `b${i}`);
     const short = (count: number, total: number, banks = total, scope: 'all inputs' | 'some' = 'some') =>
       namesInShort(names.slice(0, count), names.slice(count, total), banks, scope).markup.replace(

@@ -69,7 +69,7 @@ const hostile: [string, string][] = [
   ['the command', page(undefined, { command: INJECTION })],
 ];
 
-describe('text of others', () => {
+describe('untrusted text', () => {
   it.each(hostile)('stays text in %s', (_, markup) => {
     const code = scripts(markup).filter(({ attributes }) => !attributes.includes('json'));
     expect(code.map(({ text }) => text)).toEqual(pageScripts().map(({ text }) => text));
@@ -100,7 +100,7 @@ describe('text of others', () => {
     );
   });
 
-  it('has nothing in it that cannot be seen: two texts that differ look different', () => {
+  it('has its invisible characters shown as code points', () => {
     const hidden = 'A\u200bB\u202eC\u00a0D\u00adE';
     const named = sampleReport({ perBank: [sampleBank(hidden)], suspicions: [] });
     const markup = page(named, { title: hidden, breaks: [{ ...aBreak, key: hidden }], notices: [hidden] });

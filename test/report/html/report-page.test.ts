@@ -22,7 +22,7 @@ const figures = (markup: string) =>
   JSON.parse(scripts(markup).find(({ attributes }) => attributes.includes('json'))!.text);
 
 describe('the page', () => {
-  it('asks for nothing from anywhere, and its policy forbids it', () => {
+  it('loads no external resource, and its content security policy forbids that', () => {
     const markup = everything();
     expect(outside(markup)).not.toMatch(/https?:|\bsrc=|url\(|@import|<link|\shref="(?!#)|\sstyle=/);
     expect(markup).not.toMatch(/sourceMappingURL/);
@@ -31,7 +31,7 @@ describe('the page', () => {
     expect(policy).not.toMatch(/unsafe|https?:|\*/);
   });
 
-  it('names its scripts and its style in the policy by what they are', () => {
+  it('lists the hashes of its scripts and style in the content security policy', () => {
     const markup = everything();
     const policy = markup.replaceAll('&#39;', "'");
     const code = scripts(markup).filter(({ attributes }) => !attributes.includes('json'));
@@ -73,7 +73,7 @@ describe('the page', () => {
     for (const word of Object.values(STATE_WORD)) expect(guide).toContain(`| ${word} |`);
   });
 
-  it('has every id once, and labels and links lead to one', () => {
+  it('has unique ids, and every label and link refers to one of them', () => {
     const markup = outside(everything());
     const ids = [...markup.matchAll(/\sid="([^"]*)"/g)].map(([, id]) => id);
     expect(new Set(ids).size).toBe(ids.length);
@@ -135,7 +135,7 @@ describe('the page', () => {
     expect(markup).not.toMatch(/guarantees held|naive broadcast|lower bound|of the timeline/i);
   });
 
-  it('does not blame the protocol when more than f banks are Byzantine, nor praise it for what was not reached', () => {
+  it('does not blame the protocol when more than f banks are Byzantine, and omits the result figures of a failed run', () => {
     const perBank = ['a', 'b', 'c', 'd'].map((id, i) =>
       sampleBank(id, { adversary: i < 2 ? 'silent' : null }),
     );
@@ -150,7 +150,7 @@ describe('the page', () => {
     expect(page(sampleReport({ faults: 0 }))).toContain('4 banks, none of which may be Byzantine');
   });
 
-  it('does not say that everybody holds what nobody agreed on, or what is not there', () => {
+  it('does not claim unanimity if the run failed or there are no records', () => {
     const keys = { total: 0, unanimous: 0, settled: 0, disputed: 0, unvouched: 0, unresolved: 0 };
     const failed = outside(page(sampleReport({ agreement: false, keys })));
     expect(failed).not.toMatch(/id="differences"|everybody holds it/);
@@ -172,7 +172,7 @@ describe('the page', () => {
 });
 
 describe('the figures', () => {
-  it('are drawn for eyes, told in a sentence for who has none, and given as a table', () => {
+  it('each have a chart, a sentence for screen readers and a table', () => {
     const markup = outside(everything());
     const canvases = [...markup.matchAll(/<canvas data-figure="([a-z]+)" role="img" aria-label="([^"]+)">/g)];
     expect(canvases.map(([, name]) => name)).toEqual(['keys', 'timeline', 'steps', 'banks']);
@@ -215,7 +215,7 @@ describe('the figures', () => {
     expect(page()).not.toContain('Receivers are merged');
   });
 
-  it('divide all keys, and those that are not unanimous, without a rest', () => {
+  it('have shares that add up to 100%, for all keys and for those that are not unanimous', () => {
     const { bars, parts } = figures(page()).keys as { bars: string[]; parts: { shares: number[] }[] };
     expect(bars).toEqual(['all keys', 'not unanimous']);
     for (const i of [0, 1])

@@ -31,7 +31,7 @@ describe('divergent inputs', () => {
     expect(divergent(tableOf(repeat(11, [1, 1, 1, 2])))).toEqual([3]);
   });
 
-  it('are none at ten keys: so many slips happen', () => {
+  it('do not include a bank that lost on only ten keys', () => {
     expect(divergent(tableOf(repeat(10, [1, 1, 1, 2])))).toEqual([]);
   });
 
@@ -39,7 +39,7 @@ describe('divergent inputs', () => {
     expect(divergent(tableOf(repeat(11, [1, 2, 1, 1])), [1, 4, 5, 6])).toEqual([4]);
   });
 
-  it('are none for keys that nobody won', () => {
+  it('do not count keys without a winner', () => {
     expect(divergent(tableOf(repeat(30, [1, 1, 2, 2])))).toEqual([]);
   });
 
@@ -48,7 +48,7 @@ describe('divergent inputs', () => {
     expect(divergent(tableOf(repeat(11, [1, 1, 1, 0]), 'abstain'))).toEqual([]);
   });
 
-  it('stand out against what all others lose', () => {
+  it('are judged relative to how many keys the other banks lose', () => {
     const noise = [0, 1, 2, 3, 4].flatMap((bank) =>
       repeat(
         8,
@@ -59,7 +59,7 @@ describe('divergent inputs', () => {
     expect(divergent(tableOf([...noise, ...byzantine]), [0, 1, 2, 3, 4, 5, 6])).toEqual([6]);
   });
 
-  it('are none whose records may only claim less than the version that won', () => {
+  it('do not count records that may differ only by abstaining fields', () => {
     const table = tableOf(repeat(11, [1, 1, 1, 2]));
     expect([...divergentInputs(table, [0, 1, 2, 3], true)]).toEqual([]);
     // Absence is said, whatever fields say.
@@ -67,7 +67,7 @@ describe('divergent inputs', () => {
     expect([...divergentInputs(tableOf(repeat(11, [0, 0, 0, 1])), [0, 1, 2, 3], true)]).toEqual([3]);
   });
 
-  it('of no conflict at all are none', () => {
+  it('do not exist if there are no conflicts', () => {
     expect(divergent({ inputs: 4, rows: [] })).toEqual([]);
   });
 });
@@ -87,7 +87,7 @@ describe('the state of a bank', () => {
   const states = (change: Partial<Record<keyof EpochRecord, unknown>>, faulty: number[] = []) =>
     bankStates(record(change), [0, 1, 2], new Set(faulty));
 
-  it('is agreed for who sealed, divergent for whose records lost', () => {
+  it('is agreed if the bank sealed, and divergent if its records lost', () => {
     expect(states({})).toEqual(['agreed', 'agreed', 'agreed', 'divergent']);
   });
 
@@ -96,19 +96,19 @@ describe('the state of a bank', () => {
     expect(states({ sealed: [full, other, full, full] })[1]).toBe('divergent');
   });
 
-  it('is faulty by proof alone, whatever else it did', () => {
+  it('is faulty if there is proof, whatever else the bank did', () => {
     expect(states({}, [3])[3]).toBe('faulty');
     expect(states({ sealed: [full, full, full, undefined], senders: new Set() }, [3])[3]).toBe('faulty');
   });
 
-  it('is silent for a bank that nobody honest heard, though it may have sealed for itself', () => {
+  it('is silent if no honest bank heard from it, even if it sealed locally', () => {
     const left = { ...full, inputs: [0, 1, 2], table: tableOf(repeat(3, [1, 1, 2])) };
     expect(
       states({ sealed: [left, left, left, left], senders: new Set([0, 1]), lateSenders: new Set() })[3],
     ).toBe('silent');
   });
 
-  it('is behind for a bank with the seal and no data, or that was heard to the end and did not seal', () => {
+  it('is behind if the bank has the seal without the data, or stayed active but did not seal', () => {
     expect(states({ sealed: [full, { ...full, outcome: null }, full, full] })[1]).toBe('behind');
     expect(states({ sealed: [full, undefined, full, undefined] })).toMatchObject([
       'agreed',

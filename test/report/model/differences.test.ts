@@ -46,7 +46,7 @@ describe('the totals', () => {
     });
   });
 
-  it('name who differs most first, and in what', () => {
+  it('list the banks with the most differences first, with the fields concerned', () => {
     const breaks = [
       aBreak('1', { dissenters: ['b'] }),
       aBreak('2', { dissenters: ['a', 'c'] }),
@@ -71,7 +71,7 @@ describe('the totals', () => {
     ]);
   });
 
-  it('name who holds unvouched keys, and nobody for what was decided', () => {
+  it('count unvouched keys by holder, and leave out decided keys', () => {
     const unvouched = { state: 'unvouched', field: null, about: 'existence', dissenters: [] } as const;
     const breaks = [
       aBreak('1', { ...unvouched, holders: ['a', 'b'] }),
@@ -90,7 +90,7 @@ describe('the totals', () => {
     expect(differencesOf({ ...none, breaks: [aBreak('1')] }).byField[0]!.largest).toBeNull();
   });
 
-  it('do not name an unvouched key but by its id', () => {
+  it('name an unvouched key only by its id', () => {
     const breaks = [
       aBreak('ff00', { state: 'unvouched', key: null, keyText: 'secret', difference: far(1n) }),
     ];

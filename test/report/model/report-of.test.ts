@@ -82,7 +82,7 @@ describe('the report of a bank', () => {
     expect(about(west, 'settled', 'opened')!.difference).toEqual({ units: 4n, text: '4 days' });
   });
 
-  it('has the agreed record and its own where it may not know in what others differ', () => {
+  it('shows the agreed record of a settled key, and hides the differing records of other banks', () => {
     const agreed = [
       ['balance', '12.50'],
       ['opened', '2020-01-05'],
@@ -98,7 +98,7 @@ describe('the report of a bank', () => {
     expect(about(north, 'onlyNorth')).not.toHaveProperty('agreedRecord');
   });
 
-  it('does not tell what others hold that was not opened, in no part of it', () => {
+  it('reveals no unopened value of another bank in breaks or explanations', () => {
     expect(inText(full.breaks)).toContain('99.99');
     expect(inText([north.breaks, north.explanations])).not.toMatch(/99\.99|9999/);
     expect(inText([west.breaks, west.explanations])).not.toMatch(/77\.77|7777|onlyNorth/);

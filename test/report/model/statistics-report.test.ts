@@ -62,7 +62,7 @@ describe('statistics as a report has them', () => {
     expect(report(opened(datasetOf([1n, null, 0n])))!.fields[0]).toMatchObject({ count: '0', mean: null });
   });
 
-  it('stand whatever a Byzantine bank makes of the sums', () => {
+  it('handle impossible totals from a Byzantine bank', () => {
     const totals = [-5n, 2n ** 250n, 1n, 0n, 7n, 0n];
     expect(report({ banks: ['a'], totals })!.fields).toEqual([
       { field: 'amount', count: '-5', sum: `${2n ** 250n / 100n}.24`, mean: null },

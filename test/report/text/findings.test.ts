@@ -11,8 +11,8 @@ import { counts, differences, found, mostly, report } from './findings-fixture.j
 const plain = paintFor({ isTTY: false }, {});
 const aDoubt = (bank: string) => ({ field: 'amount', banks: [bank], text: `see ${bank}` });
 
-describe('a run is good', () => {
-  it('when all is agreed, from all rows', () =>
+describe('the verdict on a run', () => {
+  it('is good if everything is agreed and no row was left out', () =>
     expect(verdictOf(report(), found())).toEqual({ tone: 'good', mark: '✔', text: 'agreed' }));
 
   it.each<[string, Partial<Report>, Partial<Findings>, string]>([
@@ -27,7 +27,7 @@ describe('a run is good', () => {
       { parseWarnings: [aDoubt('a'), aDoubt('b')] },
       'agreed, 1 field in doubt',
     ],
-  ])('and never with %s', (_, changes, others, text) => {
+  ])('is a warning with %s', (_, changes, others, text) => {
     expect(verdictOf(report(changes), found(others))).toEqual({ tone: 'odd', mark: '!', text });
     const lines = summarise(report(changes), 't', plain, found(others)).join('\n');
     expect(lines).toContain(`! ${text}`);
@@ -36,14 +36,14 @@ describe('a run is good', () => {
     expect(markup).not.toContain('✔');
   });
 
-  it('and not without agreement, or with a violation, whatever else there is', () => {
+  it('is bad without agreement, or with a violation', () => {
     expect(verdictOf(report({ agreement: false }), found()).mark).toBe('✘');
     expect(verdictOf(report({ violations: ['x'] }), found({ skippedRows: 1 })).tone).toBe('bad');
   });
 });
 
 describe('the first screen', () => {
-  it('tells rows, what is open, who differs most and in what, and what to do', () => {
+  it('shows the rows, the open keys, the banks and fields that differ most, and the next steps', () => {
     const keys = counts({ total: 100, unresolved: 2, unvouched: 3 });
     const lines = summarise(
       report({ keys }),
@@ -73,7 +73,7 @@ describe('the first screen', () => {
       expect(screen).toContain(part);
   });
 
-  it('has the same on the page, and the costs below', () => {
+  it('of the HTML page shows the same findings, with the costs further down', () => {
     const markup = outside(page(report({ keys: counts({ unresolved: 2 }) }), { differences: mostly }));
     const [head, rest] = markup.split('<main');
     for (const part of [
@@ -87,14 +87,14 @@ describe('the first screen', () => {
     expect(rest).toContain('message delays to agree');
   });
 
-  it('breaks a verdict that has no room beside the title', () => {
+  it('moves the verdict to its own line if it does not fit beside the title', () => {
     const keys = counts({ unresolved: 123_456 });
     const lines = summarise(report({ keys }), 'title '.repeat(20), plain, found({ skippedRows: 123_456 }));
     for (const line of lines) expect(widthOf(line)).toBeLessThanOrEqual(80);
     expect(lines).toContain('  ! agreed, 123,456 keys open, 123,456 rows left out');
   });
 
-  it('does not call a bank what it calls a key', () => {
+  it('labels a bank "differs much", because "divergent" describes keys', () => {
     const perBank = [sampleBank('a', { state: 'divergent' })];
     expect(summarise(report({ perBank }), 't', plain).join('\n')).toContain('≠ differs much');
     const banks = /<section id="banks".*?<\/section>/s;
@@ -108,7 +108,7 @@ describe('rows', () => {
       rowsInWords(report({ keys: counts({ unresolved: 2 }) }), differences({ rows: 9, rowsAgreed: 7 })),
     ).toBe('7 agreed, 2 in part, of 9 keys'));
 
-  it('tell from keys that are open those that were agreed not to exist', () => {
+  it('distinguish open keys from keys that were agreed not to exist', () => {
     const keys = counts({ total: 12, unresolved: 1, unvouched: 1 });
     expect(rowsInWords(report({ keys }), differences({ rows: 9, rowsAgreed: 9 }))).toBe(
       '9 agreed, of 12 keys; 1 agreed not to exist',

@@ -9,8 +9,8 @@ const bank = (name: string, keys: number, ...fields: [string, number][]) => ({
   fields: fields.map(([field, count]) => ({ name: field, keys: count })),
 });
 
-describe('what to do next', () => {
-  it('is nothing only when there is nothing', () => {
+describe('the advice on next steps', () => {
+  it('says that nothing is left to do only if that is known', () => {
     expect(nextSteps(report(), found())).toEqual([
       'Nothing: the table is complete, and no bank is known to differ from it',
     ]);
@@ -29,14 +29,14 @@ describe('what to do next', () => {
     expect(nextSteps(report(), found({ differences: mostly })).join()).toContain('e (1) and 1 other bank');
   });
 
-  it('names who is proven faulty, and does not ask it to correct its datasets', () => {
+  it('names a bank that is proven faulty, and does not ask it to correct its data', () => {
     const perBank = [sampleBank('b', { state: 'faulty' })];
     const [read, others] = nextSteps(report({ perBank }), found({ differences: mostly }));
     expect(read).toBe('Read what is proven against b');
     expect(others).toMatch(/^Let c \(1 key\), d \(1\), e \(1\), f \(1\) correct/);
   });
 
-  it('asks after who was not heard of to the end, or could not be compared, few of them by name', () => {
+  it('names the first few banks that dropped out or could not be compared', () => {
     const away = ['b1', 'b2', 'b3', 'b4', 'b5', 'b6'].map((id, i) =>
       sampleBank(id, { state: i % 2 === 0 ? 'silent' : 'behind' }),
     );
@@ -47,7 +47,7 @@ describe('what to do next', () => {
     ]);
   });
 
-  it('is said to the bank that is told, all that it differs in, and nothing that only others can do', () => {
+  it('in a bank’s report covers all of its own differences, and none of other banks', () => {
     const byBank = [bank('b', 3, ['qty', 1], ['records it lacks', 2]), bank('c', 9, ['qty', 9])];
     const told = (reportOf: string) =>
       nextSteps(report(), found({ differences: differences({ byBank, keys: 9 }), reportOf }));
@@ -57,7 +57,7 @@ describe('what to do next', () => {
     expect(told('a')).toEqual(['Nothing: the table is complete, and you hold nothing else']);
   });
 
-  it('asks holders of unvouched keys by name, and a holder that is told to ask the others', () => {
+  it('names the holders of unvouched keys, and tells a holder to ask the other banks', () => {
     const keys = counts({ unvouched: 5 });
     const unvouchedOf = [
       { name: 'd', keys: 4 },
@@ -73,7 +73,7 @@ describe('what to do next', () => {
     ]);
   });
 
-  it('asks who claims what was never opened for it, by name and number of keys', () => {
+  it('names each bank whose claimed records were not opened, with the number of keys', () => {
     const open = report({ keys: counts({ disputed: 3, unresolved: 3 }) });
     const unopened = [{ bank: 'b', keys: 3 }];
     expect(nextSteps(open, found({ differences: differences({ unopened }) }))).toContain(
@@ -92,13 +92,13 @@ describe('what to do next', () => {
     expect(firstStep(3)).not.toContain('16 MiB');
   });
 
-  it('puts what may have been misread before who differs by it', () => {
+  it('puts parse warnings before the differences that they may have caused', () => {
     const warnings = [{ field: 'city', banks: ['c'], text: 'Check whether city is read as it is meant' }];
     const [first, second] = nextSteps(report(), found({ differences: mostly, parseWarnings: warnings }));
     expect([first, second]).toEqual([warnings[0]!.text, expect.stringMatching(/^Let b /)]);
   });
 
-  it('does not send to a table of a run that failed', () => {
+  it('does not refer to the result files of a failed run', () => {
     const failed = report({ agreement: false, keys: counts({ unresolved: 5 }) });
     expect(nextSteps(failed, found()).join()).not.toContain('breaks.csv');
     const broken = report({ violations: ['x'], keys: counts({ unresolved: 5 }) });

@@ -27,7 +27,7 @@ const differing = (field: string) =>
 const texts = (files: readonly BankColumns[], found = differing('limit')) =>
   parseWarningsOf(files, found).map(({ text }) => text);
 
-describe('a field is in doubt', () => {
+describe('a field gets a parse warning', () => {
   it('when banks differ in it and some have no column for it', () =>
     expect(texts([plain, without('b'), without('c')])).toEqual([
       'Check whether limit has another name in the files of b, c: none of their columns was taken for it',
@@ -36,19 +36,19 @@ describe('a field is in doubt', () => {
   it('when no file has it, though nobody differs: it is empty in the whole table', () =>
     expect(texts([without('a'), without('b')], differences())[0]).toContain('empty in the whole table'));
 
-  it('when banks differ in it and zeros beyond its scale may stand behind a mark for thousands', () =>
+  it('when banks differ in it and surplus zeros suggest a thousands separator', () =>
     expect(texts([plain, zeros])).toEqual([
       'Check whether limit of z was read correctly: "5.000" became 5.00',
     ]));
 
-  it('and not when nothing hangs on it', () => {
+  it('only if the possible misreading affects the result', () => {
     expect(texts([plain, without('b'), zeros], differences())).toEqual([]);
     expect(texts([plain, without('b'), zeros], differing('account'))).toEqual([]);
     expect(texts([plain, plain])).toEqual([]);
     expect(texts([])).toEqual([]);
   });
 
-  it('and a bank is told so of its own file only', () => {
+  it('in a bank’s report only for that bank’s own file', () => {
     const warnings = parseWarningsOf([plain, without('b'), without('c'), zeros], differing('limit'));
     expect(parseWarningsFor('a', warnings)).toEqual([]);
     expect(parseWarningsFor('b', warnings)).toEqual([

@@ -25,7 +25,7 @@ const rows = (text: string, json: object = {}) =>
     .sort((a, b) => Number(a[0]) - Number(b[0]));
 
 describe('a file without a header', () => {
-  it('has the columns that are declared, and those without a name are of no field', () => {
+  it('uses the declared columns, and ignores those with an empty name', () => {
     const declared = { columns: ['id', '', 'amount'], footerRows: 1 };
     expect(rows('1,x,2.00\n2,y,3.00\nend\n', declared)).toEqual([
       [1n, 200n, null, null],
@@ -40,7 +40,7 @@ describe('a file without a header', () => {
   it('is refused where a field has no column among them', () =>
     expect(() => read('1,2.00\n', { columns: ['id', 'name'] })).toThrow(/no column for "amount"/));
 
-  it('may have another one than is meant, which is skipped', () =>
+  it('may begin with an unusable header line, which is skipped', () =>
     expect(rows('id,id\n1,2.00\n', { skipLines: 1, columns: ['id', 'amount'] })).toEqual([
       [1n, 200n, null, null],
     ]));
@@ -53,7 +53,7 @@ describe('debits in a column of their own', () => {
       ([, amount]) => amount,
     );
 
-  it('are below zero, beside nothing or a zero', () =>
+  it('are read as negative if the credit is empty or zero', () =>
     expect(amounts('1.00,', ',2.00', ',3.00', '0.00,4.00', '5.00,0.00', '0.00,0.00')).toEqual([
       100n,
       -200n,
@@ -71,7 +71,7 @@ describe('debits in a column of their own', () => {
     expect(() => amounts(',x')).toThrow(/^b\.csv:2: column "Debit": "x" is not a number/);
   });
 
-  it('may be marks beside the number instead; one that is not declared is refused', () => {
+  it('may be given by a debit or credit indicator, and an undeclared indicator is refused', () => {
     const marks = { debits: { amount: { column: 'D/C', debit: ['D', 'RC'], credit: ['C'] } } };
     const marked = (...cells: string[]) =>
       rows(`id,amount,D/C\n${cells.map((cell, i) => `${i},${cell}\n`).join('')}`, marks).map(
@@ -94,17 +94,17 @@ describe('debits in a column of their own', () => {
   });
 });
 
-describe('numbers without a mark before the fraction', () => {
+describe('numbers with implied decimals', () => {
   const implied = { impliedDecimals: { amount: 2 } };
 
-  it('have as many digits of it as declared', () =>
+  it('have the declared number of decimal places', () =>
     expect(rows('id,amount\n1,123450\n2,-7\n3,0\n', implied).map(([, amount]) => amount)).toEqual([
       123_450n,
       -7n,
       0n,
     ]));
 
-  it('are refused where there is a mark, and where they are not decimals', () => {
+  it('are refused with a decimal separator, or for a field that is not a decimal', () => {
     expect(() => read('id,amount\n1,12.50\n', implied)).toThrow(/"12.50" has a fraction, which is declared/);
     for (const field of ['id', 'name', 'other'])
       expect(() => read('id,amount\n', { impliedDecimals: { [field]: 2 } })).toThrow(
@@ -113,13 +113,13 @@ describe('numbers without a mark before the fraction', () => {
   });
 });
 
-describe('what one bank alone writes', () => {
+describe('a notation that only one bank uses', () => {
   it('is taken out by steps of its dialect, before those of the schema', () => {
     const normalise = { amount: [{ replace: 'EUR', with: '' }], name: [{ map: { ' -': '' } }] };
     expect(rows('id,amount,name\n1,2.00 EUR, -\n', { normalise })).toEqual([[1n, 200n, null, null]]);
   });
 
-  it('is refused for what is no field', () =>
+  it('cannot be normalised for an unknown field', () =>
     expect(() => read('id,amount\n', { normalise: { amuont: ['trim'] } })).toThrow(
       expect.objectContaining({ code: 'DIALECT_INVALID' }),
     ));
@@ -152,7 +152,7 @@ describe('a header', () => {
     expect(columns[0]!.values).toBe(1);
   });
 
-  it('that is shorter than all rows is told with what reads them', () =>
+  it('with fewer cells than every row is reported with the dialect settings that fix it', () =>
     expect(() =>
       readCsv(schema, utf8('id,amount\n1,2.00,\n2,3.00,\n'), {
         file: 'b.csv',
@@ -162,21 +162,23 @@ describe('a header', () => {
       }),
     ).toThrow(/if all rows have as many, declare their "columns", and skip the header with "skipLines"/));
 
-  it('in one pair of quotes is told apart from columns of fixed width', () => {
+  it('gets different hints if it is quoted as a whole or has fixed-width columns', () => {
     expect(() => read('"id,amount"\n"1,2.00"\n')).toThrow(/its first line is one cell in quotes/);
     expect(() => read('id  amount\n1   2.00\n')).toThrow(/columns of fixed width/);
   });
 });
 
 describe('quotes around every cell', () => {
-  it.each([';', '\t', '|', '~', '^'])('tell another delimiter, %j, though no header is known', (mark) =>
-    expect(() => read(`"a"${mark}"b"\n"1"${mark}"2"\n`)).toThrow(
-      `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`,
-    ),
+  it.each([';', '\t', '|', '~', '^'])(
+    'reveal the delimiter %j, even if the header is not recognised',
+    (mark) =>
+      expect(() => read(`"a"${mark}"b"\n"1"${mark}"2"\n`)).toThrow(
+        `another delimiter appears between quotes: declare "delimiter": ${JSON.stringify(mark)} in a dialect`,
+      ),
   );
 });
 
-it('a header in an encoding that was not declared is told with how it was read', () =>
+it('an error about a header names the encoding that was assumed', () =>
   expect(() => readCsv(schema, Uint8Array.of(0xcd, 0xee, 0x2c, 0x61, 0x0a), { file: 'b.csv' })).toThrow(
     /no column for "id" .*; not UTF-8, read as windows-1252 \(first at line 1: "Íî"\)/,
   ));
@@ -184,7 +186,7 @@ it('a header in an encoding that was not declared is told with how it was read',
 describe('notices', () => {
   const notices = (text: string, json: object = {}): string => read(text, json).notices.join('\n');
 
-  it('name a column whose marks may all be those of thousands', () => {
+  it('name a column whose decimal separators may all be thousands separators', () => {
     expect(notices('id,amount,weight\n1,1,1.500\n2,1,-12.250\n3,1,7\n')).toContain(
       'b.csv: column "weight": all 2 values with a mark have three digits after it, such as "1.500" in line 2, read as 1.500; if the mark is one for thousands, declare it',
     );
@@ -194,14 +196,14 @@ describe('notices', () => {
     expect(notices('id,amount,weight\n1,1,"1,500"\n', { thousands: ',' })).not.toContain('thousands');
   });
 
-  it('do not ask after thousands where surplus zeros cannot be them', () => {
+  it('suggest a thousands separator only if the surplus zeros could follow one', () => {
     expect(notices('id,amount\n1,1234.5000\n')).toMatch(
       /the surplus all zeros, such as "1234\.5000" .* read as 1234\.50$/m,
     );
     expect(notices('id,amount\n1,234.000\n')).toContain('if the mark is one for thousands');
   });
 
-  it('name words that usually stand for nothing', () => {
+  it('name words that usually mean null', () => {
     expect(notices('id,amount,name\n1,1,Ann\n2,1,NULL\n3,1,\\N\n')).toContain(
       'column "name": "NULL" in line 3, and 1 more like it, is read as a text; if it stands for an empty cell, declare it in "nulls"',
     );

@@ -109,7 +109,7 @@ describe('numbers', () => {
     );
   });
 
-  it('have one reading at most: no text is a number in two values of one dialect', () => {
+  it('are either refused or converted to plain decimal notation in each dialect', () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[-+(]?[0-9.,' ]{0,9}[-)]?$/), (text) => {
         for (const dialect of [german, french, swiss, ledger]) {
@@ -156,7 +156,7 @@ describe('times', () => {
     [sheet, '20171215083000'],
     [compact, '20171215'],
     [compact, '20171215246000'],
-  ])('%# %j is none', (dialect, text) =>
+  ])('%# %j is refused', (dialect, text) =>
     expect(() => readCell(TIMESTAMP, text, dialect)).toThrow(
       expect.objectContaining({ code: 'VALUE_INVALID' }),
     ),
@@ -179,18 +179,18 @@ describe('dates of a moment at midnight', () => {
   });
 
   it.each(['2017-12-15 00:00:01', '2017-12-15 12:00', '2017-12-15 12:00 PM', '2017-12-15T23:59:59.999Z'])(
-    '%j is none: it has a time of day',
+    '%j is refused because it has a time of day',
     (text) => expect(() => readCell(DATE, text, sheet)).toThrow(/has a time of day/),
   );
 
   it.each(['2017-12-14T23:00:00Z', '2017-12-14 22:00:00+00'])(
-    '%j is none, though it is midnight elsewhere: which day was meant is not known',
+    '%j is refused because it is midnight only in another zone',
     (text) => expect(() => readCell(DATE, text, sheet)).toThrow(/has a time of day/),
   );
 });
 
 describe('days', () => {
-  it('are as the dialect has them, not as the schema has them for other banks', () => {
+  it('use the dialect’s date formats in place of the schema’s', () => {
     expect(() => readCell(DAYS, '11/12/2024', PLAIN_DIALECT)).toThrow(/is two days/);
     expect(shown(DAYS, '11/12/2024', sheet)).toBe('2024-11-12');
     expect(shown(DAYS, '11/12/2024', defineDialect({ dateFormats: ['d/M/yyyy'] }))).toBe('2024-12-11');
@@ -322,12 +322,14 @@ describe('a table in a dialect', () => {
       /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1 in a dialect/,
     ],
     ['sep=;\nid;amount\n', /line 2 looks like the header: declare "delimiter": ";" and "skipLines": 1/],
-  ])('that was not declared is named: %j', (text, hint) => expect(() => read(text)).toThrow(hint));
+  ])('that was not declared is refused with the settings to declare: %j', (text, hint) =>
+    expect(() => read(text)).toThrow(hint),
+  );
 
   it('has no hint where nothing looks like the header', () =>
     expect(() => read('a,b\n1,2\n')).toThrow(/^b\.csv:1: no column for "id" \(looked for "id"\)$/));
 
-  it('says how each column was read, and what may be meant otherwise', () => {
+  it('reports how each column was read, and which values may have been misread', () => {
     const { columns, notices } = read('id,amount\n1,1.000\n2,3.50\n3,2.000\n');
     expect(columns).toEqual([
       {

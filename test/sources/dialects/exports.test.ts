@@ -30,7 +30,7 @@ const records = ({ dataset }: ReadTable): string[][] =>
 describe('exports of the same two payments by sixteen systems', () => {
   it('are all there', () => expect(exports).toHaveLength(16));
 
-  it.each(exports)('%s says the same as the others, whatever it leaves out', (name) => {
+  it.each(exports)('%s gives the same values as the others in the fields that it has', (name) => {
     const table = read(name);
     expect(table.badRows).toEqual([]);
     const [first, second, ...more] = records(table);
@@ -65,7 +65,7 @@ describe('exports of the same two payments by sixteen systems', () => {
     'statement-uk': /"dateFormats": \["d\/M\/yyyy"\] makes it 2024-12-30/,
   };
 
-  it.each(exports)('%s is not misread where nothing is declared, and what to declare is said', (name) => {
+  it.each(exports)('%s is refused without its dialect, with a hint on what to declare', (name) => {
     let told: string;
     try {
       const table = read(name, PLAIN_DIALECT);

@@ -18,7 +18,7 @@ const lettersOf = (letters: string, maxLength: number) =>
   fc.array(fc.constantFrom(...letters), { maxLength }).map((parts) => parts.join(''));
 
 describe('a number', () => {
-  it('is the same whichever way it is read', () => {
+  it('is the same on the fast path and the general path', () => {
     fc.assert(
       fc.property(lettersOf('0123456789009.-+ e', 20), fc.nat(12), (text, scale) => {
         expect(parseDecimal(text, scale)).toBe(decimal(text, scale));
@@ -29,7 +29,7 @@ describe('a number', () => {
     );
   });
 
-  it('is exact up to the most digits that are read the short way, and beyond them', () => {
+  it('is exact up to the digit limit of the fast path, and beyond it', () => {
     for (const text of [
       '999999999999999',
       '9999999999999.99',
@@ -42,10 +42,10 @@ describe('a number', () => {
   });
 });
 
-describe('a day and a moment', () => {
+describe('dates and timestamps', () => {
   const mostly = lettersOf('0123456789-T:.Z ', 3);
 
-  it('are read from the very letters of their form only', () => {
+  it('are parsed only if every character fits the format', () => {
     const form = fc.tuple(fc.integer({ min: 0, max: 26 }), mostly).map(([at, other]) => {
       const text = '2024-02-29T23:59:58.123Z';
       return text.slice(0, at) + other + text.slice(at + other.length);
@@ -66,7 +66,7 @@ describe('a day and a moment', () => {
     );
   });
 
-  it('are none where the calendar has none', () => {
+  it('are refused if they do not exist in the calendar', () => {
     for (const text of ['2023-02-29', '2024-13-01', '0000-01-01', '2024-00-10', '2024-1-011', '２024-01-01'])
       expect(parseDay(text)).toBeNull();
     expect(parseTimestamp('2023-02-29T00:00:00Z')).toBeNull();

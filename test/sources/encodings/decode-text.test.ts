@@ -23,7 +23,7 @@ describe('the text of a file without a declared encoding', () => {
     expect(text(utf8('\ufeffa,é'))).toBe('a,é');
   });
 
-  it('keeps its encoding when one byte is none of UTF-8 while other letters are, and the byte is named', () => {
+  it('is refused with the position of an invalid byte if the rest is UTF-8', () => {
     const bytes = concatBytes(
       utf8('id,name\r\n1,Müller\r\n2,Zoë\r\n3,caf'),
       Uint8Array.of(0xe9),
@@ -38,7 +38,7 @@ describe('the text of a file without a declared encoding', () => {
     expect(() => text(bytes)).toThrow(/^b\.csv:2: byte 0x8b at offset 3 is not UTF-8: fix it, or declare/);
   });
 
-  it('is windows-1252, with a notice, where no letter is one of UTF-8', () => {
+  it('is read as windows-1252, with a notice, if no non-ASCII character is valid UTF-8', () => {
     const bytes = concatBytes(utf8('id\n'), Uint8Array.of(0x80, 0xe9), utf8('\n'));
     expect(decodeTable('b.csv', bytes, null)).toEqual({
       text: 'id\n€é\n',
@@ -103,7 +103,7 @@ describe('the text of a file with a declared encoding', () => {
     expect(text(Uint8Array.from(bytes), encoding)).toBe(letters),
   );
 
-  it('names the first place that is none of the encoding, past letters that hold its bytes', () => {
+  it('is refused with the position of the first invalid byte, also after multi-byte characters', () => {
     const japanese = [0x8b, 0xe0, 0x0a, 0x8a, 0x7a, 0x41];
     for (const bad of [[0x8b, 0x20], [0x8b], [0xfd]])
       expect(() => text(Uint8Array.from([...japanese, ...bad, 0x0a, 0x42]), 'shift_jis')).toThrow(
@@ -122,7 +122,7 @@ describe('the text of a file with a declared encoding', () => {
     ['half a surrogate pair', 'utf-16be', Uint8Array.of(0xd8, 0x3d)],
     ['windows-1252 with a mark of UTF-8', 'windows-1252', utf8('\ufeffa')],
     ['windows-1252 with a mark of UTF-16', 'windows-1252', utf16('\ufeffa', true)],
-  ])('is never %s', (_, encoding, bytes) =>
+  ])('is refused if it is %s', (_, encoding, bytes) =>
     expect(() => text(bytes, encoding)).toThrow(refused({ code: 'CSV_ENCODING' })),
   );
 });
@@ -153,7 +153,7 @@ describe('a file of another kind', () => {
     ["UNA:+.? 'UNB+UNOA:3", 'EDIFACT'],
     ['[{"id":1}]', 'JSON'],
     ['{"rows":[]}', 'JSON'],
-  ])('is refused by what it is: %j', (start, kind) => {
+  ])('is refused with the name of its format: %j', (start, kind) => {
     const bytes = Uint8Array.from(start, (c) => c.charCodeAt(0));
     for (const encoding of [null, 'windows-1252', 'utf-8'] as const)
       expect(() => text(bytes, encoding)).toThrow(
@@ -163,14 +163,14 @@ describe('a file of another kind', () => {
       );
   });
 
-  it('is refused where mainframes wrote it', () => {
+  it('is refused if it is in EBCDIC', () => {
     // "reference,amount" and a line end in code page 500.
     const hex = '998586859985958385' + '6b' + '8194968495a3' + '25';
     const bytes = Uint8Array.from(hex.match(/../g)!, (byte) => Number.parseInt(byte, 16));
     expect(() => text(bytes)).toThrow(/^b\.csv: the file is in EBCDIC/);
   });
 
-  it('is not seen in tables that only begin alike', () => {
+  it('is not confused with a table that begins with similar characters', () => {
     for (const table of ['[id],name\n', 'PK,name\n1,2', '{id},x', 'BZ,h\n', '%,x\n'])
       expect(text(utf8(table))).toBe(table);
   });

@@ -48,10 +48,13 @@ describe('a line that ends early', () => {
   test.each([
     ['before', 'Al    0000100X\nZoë   0000123ABCDEF\n'],
     ['after', 'Zoë   0000123ABCDEF\nAl    0000100X\n'],
-  ])('casts doubt on a full line that is not ASCII, if it comes %s it', async (_, text) => {
-    const positions = { id: [1, 6], amount: [7, 13], name: [14, 20] };
-    await expect(read(text, { positions })).rejects.toThrow('its columns may be shifted');
-  });
+  ])(
+    'causes a full non-ASCII line to be refused as possibly shifted, if it comes %s that line',
+    async (_, text) => {
+      const positions = { id: [1, 6], amount: [7, 13], name: [14, 20] };
+      await expect(read(text, { positions })).rejects.toThrow('its columns may be shifted');
+    },
+  );
 
   test.each([
     ['a number', 'K00100123\n', layout],

@@ -63,7 +63,7 @@ describe('a refused cell', () => {
       '"dateFormats": ["d-MMM-yy"] makes its day 2024-12-31, "zone" names the time zone, such as "Europe/Berlin", "dropMicroseconds": true drops what is finer than a millisecond',
     ],
     ['boolean', 'wahr', 'a "map" under "normalise" can translate it'],
-  ])('of type %s, %j, is told with what would make a value of it', (type, text, said) =>
+  ])('of type %s, %j, gets a hint with the dialect settings that would read it', (type, text, said) =>
     expect(remedy(type, text)).toBe(`in a dialect, ${said}`),
   );
 
@@ -83,7 +83,7 @@ describe('a refused cell', () => {
   it('that is a date with a time of day needs consent to drop the time', () =>
     expect(remedy('date', '2024-12-31 08:30:00')).toMatch(/^in a dialect, "dateFromTime": true/));
 
-  it('that is empty where a number must be may have its number among the debits', () =>
+  it('that is empty in a numeric field gets a hint about "debits"', () =>
     expect(remedy('decimal', ' ')).toContain('"debits" in a dialect names it'));
 
   it('that a spreadsheet has shortened has lost digits, which no dialect brings back', () =>
@@ -102,7 +102,7 @@ describe('a refused cell', () => {
     expect(remedy(type, text)).toBe(''),
   );
 
-  it('is the value that was promised, once what was said is declared', () => {
+  it('is read as the hint promised once the suggested settings are declared', () => {
     const texts = fc.stringMatching(/^[-(]?[0-9]{1,3}([.,' ][0-9]{3}){0,2}([.,][0-9]{1,3})?[-)]?$/);
     fc.assert(
       fc.property(texts, (text) => {

@@ -47,7 +47,7 @@ describeWithExternalData('the ten copies of the failed-banks list', () => {
       }
   });
 
-  it('differ only where people differ', () => {
+  it('differ on exactly 69 keys', () => {
     const versions = new Map<string, Set<string>>();
     for (const { dataset } of tables)
       for (const entry of dataset.entries) {

@@ -24,7 +24,7 @@ const dialects = [
   defineDialect({ nulls: ['A', '0'] }),
 ];
 
-it('reads a cell like the general reader, or leaves it to that', () => {
+it('the fast path reads a cell like the general reader, or declines it', () => {
   const answered = new Set<string>();
   const unit = fc.constantFrom(...'0011995.-Aa é\u0007');
   for (const text of fc.sample(fc.string({ unit, maxLength: 4 }), { numRuns: 400, seed: 1 }))

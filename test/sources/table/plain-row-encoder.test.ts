@@ -71,7 +71,7 @@ it.each([
   { type: 'enum', values: ['A', 'a', 'é'] },
   { type: 'string', maxLength: 300 },
   { type: 'string', normalise: ['trim', 'upper'] },
-])('the short way gives the bytes of the general one, or nothing: %j', (kind) => {
+])('the fast path encodes a row like the general path, or declines it: %j', (kind) => {
   let taken = 0;
   for (const optional of [false, true]) {
     const fields = { cell: { ...kind, optional }, id: { type: 'integer' }, part: { type: 'string' } };

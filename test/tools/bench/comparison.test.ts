@@ -28,7 +28,7 @@ function setting(...skipped: string[]) {
 }
 
 describe('a comparison of two builds', () => {
-  it('has the second epoch with the first beside it, the ratio, the goal and whether it is met', async () => {
+  it('shows the second and the first epoch, the ratio, the goal and whether it is met', async () => {
     const table = await compareRows(SECTIONS.bytes.rows, setting().context);
     expect(table).toContain(
       '| 100 kB (first 200 kB) | 10.0 kB (first 20.0 kB) | × 0.100 | ≤ 75.0 kB | met |',
@@ -39,13 +39,13 @@ describe('a comparison of two builds', () => {
     );
   });
 
-  it('judges time by its ratio, and memory as it is', async () => {
+  it('judges time by its ratio, and memory by its absolute value', async () => {
     const table = await compareRows(SECTIONS.work.rows, setting('million', 'verify').context);
     expect(table).toContain('| 16 s | 4 s | × 0.250 | ratio ≤ × 0.278 | met |');
     expect(table).toContain('| ≤ 1.20 GB | **not met** |');
   });
 
-  it('runs nothing twice, and nothing that is left out, in a table or for a fit', async () => {
+  it('runs each measurement once, and skips excluded ones in tables and curve fits', async () => {
     const { context, asked } = setting('100x1000');
     expect(await compareRows(SECTIONS.bytes.rows, context)).toContain('| 100 × 1,000 | not measured |');
     expect(await compareRows(SECTIONS.scaling.rows, context)).toContain(
@@ -77,7 +77,7 @@ describe('a comparison of two builds', () => {
 describe('a section of the results', () => {
   const document = '# A\n\n## B\n\na\n\n# B\n\nb\n\n# B too\n\nc\n';
 
-  it('replaces the one of its name, and leaves the others to the letter', () => {
+  it('replaces the section with the same heading, and leaves the others unchanged', () => {
     expect(withSection(document, '# B\n\nnew')).toBe(document.replace('\nb\n', '\nnew\n'));
     expect(withSection(document, '# A\n')).toBe('# A\n\n# B\n\nb\n\n# B too\n\nc\n');
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { gateOf, minuteOf, splitDays } from '../../../tools/bench/truth/flights.js';
 
-it('times and gates are read in the forms that sources have, and remarks are no claims', () => {
+it('times and gates are parsed in each source’s format, and remarks are read as null', () => {
   const times = [
     '12:05aJan 3',
     '1/2/20 1:00 PM (-05:00)',

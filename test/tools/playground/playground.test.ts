@@ -69,7 +69,7 @@ describe('the gallery says what happens', () => {
     expect(trace!.changes.find(({ done }) => done)!.decided).not.toEqual(one);
   });
 
-  it('Equivocation, which splits Raft alone; the traces have every byte that the simulator counted', () => {
+  it('Equivocation splits only Raft, and the traces have every byte that the simulator counted', () => {
     const traces = [...tracesOf('Equivocation')];
     expect(traces.map(({ sound }) => sound)).toEqual([true, true, true, false]);
     const { changes, byzantine } = traces[0]!;
@@ -79,7 +79,7 @@ describe('the gallery says what happens', () => {
     for (const { flights, bytes } of traces) expect(flights.bytes.reduce((a, b) => a + b)).toBe(bytes);
   });
 
-  it('and too many Byzantine banks are not called a success', () => {
+  it('a run with too many Byzantine banks is not called a success', () => {
     const [trace] = play(read('byzantine=3&strategy=collude&records=40'), bls);
     expect(trace!.sound).toBe(false);
     expect(trace!.findings.join()).not.toContain('100.0 %');

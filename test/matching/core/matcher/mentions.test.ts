@@ -62,7 +62,7 @@ describe('the search of a text', () => {
     expect(search(texts, ['\ua7cb-1001'])).toEqual([{ row: 0, named: 0 }]);
   });
 
-  it('takes a reference that more than eight texts name for a label', () => {
+  it('ignores a reference that more than eight texts mention', () => {
     const namedBy = (length: number) => search(Array(length).fill('customer C-4711'), ['C-4711'])[0]!.named;
     expect([namedBy(8), namedBy(9)]).toEqual([0, null]);
   });

@@ -155,7 +155,7 @@ describe('readCsv', () => {
     );
   });
 
-  it('keeps what the cell at fault has, as far as it can be shown', () => {
+  it('keeps the first 200 characters of an invalid cell', () => {
     const { badRows } = read(`id,owner\nx,A\n1\n2,${'y'.repeat(2000)}\n`, true);
     expect(badRows.map(({ column, cell }) => [column, cell])).toEqual([
       ['id', 'x'],
@@ -171,7 +171,7 @@ describe('readCsv', () => {
     },
   );
 
-  it('keeps no record under whose key another row cannot be read: what that one says is not known', () => {
+  it('drops a record if another row with the same key cannot be read', () => {
     const table = read('id,owner,Closing Date\n1,A,2024-13-01\n2,B,\n1,A,\n2,B,x\n3,C,\n', true);
     expect(table.badRows.map(({ line, reason }) => [line, reason])).toEqual([
       [2, expect.stringContaining('is not a date')],
@@ -182,7 +182,7 @@ describe('readCsv', () => {
     expect(records(table)).toEqual([[3n, 'C', null]]);
   });
 
-  it('tells every cell of a row that cannot be read', () => {
+  it('reports every invalid cell of a row', () => {
     const { badRows, columns } = read('id,owner,Closing Date\nx, ,y\n2,B,\n', true);
     expect(badRows).toEqual([
       {
@@ -204,7 +204,7 @@ describe('readCsv', () => {
     ]);
   });
 
-  it('passes over rows of empty cells and drawn lines, with a notice', () => {
+  it('skips empty rows and separator lines, with a notice', () => {
     const table = read('id,owner\n--,-----\n1,Ann\n , \n*********\n,,,\n2,-\n\u001a');
     expect(records(table)).toEqual([
       [1n, 'Ann', null],
@@ -213,7 +213,7 @@ describe('readCsv', () => {
     expect(table.notices.at(-1)).toBe('b.csv: 5 rows without a record are passed over, the first in line 2');
   });
 
-  it('says of rows after the last key that they may be a footer', () => {
+  it('suggests footerRows for bad rows after the last record', () => {
     const reasons = (text: string) => read(text, true).badRows.map(({ reason }) => reason);
     expect(reasons('id,owner\n1,Ann\n2 rows selected.\n')).toEqual([
       'the row has one cell, the header has 2; if it is not a record, "footerRows": 1 in a dialect passes it over',
@@ -222,7 +222,7 @@ describe('readCsv', () => {
     expect(reasons('id,owner\nx,Ann\ny,Bob\n').join()).not.toContain('footerRows');
   });
 
-  it('gives a file up that has too many bad rows to be the one that was meant', () => {
+  it('refuses a file with too many bad rows, even if bad rows are skipped', () => {
     const text = `id,owner\n${'x\n'.repeat(MAX_BAD_ROWS + 1)}`;
     expect(() => read(text, true)).toThrow(
       refused({ code: 'CSV_TOO_MANY_BAD_ROWS', line: MAX_BAD_ROWS + 2, limit: MAX_BAD_ROWS }),
@@ -235,7 +235,7 @@ describe('readCsv', () => {
     expect(records(table)).toEqual([[2n, 'E', null]]);
   });
 
-  it('counts rows that repeat an earlier one whole once, with a notice, whatever it may skip', () => {
+  it('counts identical rows once, with a notice, whether or not bad rows are skipped', () => {
     for (const skip of [false, true]) {
       const table = read('id,owner\n1,B\n2,E\n01,B\n1, B\n', skip);
       expect(table.badRows).toEqual([]);

@@ -32,7 +32,7 @@ const PHONETICS = [
 ];
 const TEXTS = BODIES.flatMap((body) => PHONETICS.flatMap((hint) => [body + hint, hint + body]));
 
-it.each(['', '<f>Z9</f>'])('a text is its runs without their pronunciation, after %j', async (formula) => {
+it.each(['', '<f>Z9</f>'])('rich text is read without its phonetic runs, after %j', async (formula) => {
   const cells = TEXTS.flatMap((text, i) => [
     `<c t="s">${formula}<v>${i}</v></c>`,
     `<c t="s">${formula}<v>${i}</v><is>${text}</is></c>`,
@@ -58,7 +58,7 @@ it.each([
   ['<c><v/><is><t>0047</t></is></c>', '0047', false],
   ['<c t="s"><is><t>0</t></is></c>', '0', false],
   ['<c><v>47</v><extLst><ext><t>1</t><v>2</v></ext></extLst></c>', '47', true],
-])('the type of %s chooses one content', async (cell, text, isTyped) => {
+])('the cell type decides which content of %s is read', async (cell, text, isTyped) => {
   const row = await rowOf([cell, '<c><v>1</v></c>'], '<si><t>shared</t></si>');
   expect(row).toEqual({ line: 1, cells: [text, '1'], typed: [isTyped, true] });
 });
@@ -68,7 +68,7 @@ it('an inline text hides neither an error nor a formula without a result', async
   expect([...row.cellErrors!.values()].join()).toMatch(/an error.*yet to be computed/);
 });
 
-it('consent to floats excuses only the digits of a number', async () => {
+it('"floats": "round" accepts excess digits, but not a malformed number', async () => {
   const cells = ['<c><v>0.30000000000000004</v></c>', '<c><v>0x10</v></c>', '<c s="1"><v>45657</v></c>'];
   expect((await rowOf(cells)).cellErrors!.get(0)).toContain('"floats": "round"');
   const row = await rowOf(cells, '', true);
