@@ -33,7 +33,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'is made in the step that puts its statement into the log',
           'refuses after a restart whatever it refused before',
         ],
-        'test/consortium/consensus/safety.test.ts': ['locks what it is given to before it is signed'],
+        'test/consortium/consensus/safety.test.ts': ['is signed only after the lock on its value is logged'],
       },
       mutations: [
         'host-sends-before-writing',
@@ -55,8 +55,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/certificate.ts': ['verifyCertificate'] },
       tests: {
         'test/consortium/consensus/certificate.test.ts': [
-          'does not hold below a quorum, even of banks that all signed',
-          'does not hold with any field altered',
+          'is invalid below a quorum, even of banks that all signed',
+          'is invalid with any field altered',
         ],
       },
       mutations: ['signers-not-counted', 'bitmap-unchecked', 'certificate-unverified'],
@@ -67,7 +67,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/certificate.ts': ['verifyTimeoutCertificate'] },
       tests: {
         'test/consortium/consensus/certificate.test.ts': [
-          'does not hold without the certificate it speaks of, or with a lower or a forged one',
+          'is invalid if the reported certificate is missing, lower or forged',
         ],
       },
       mutations: ['highest-certificate-ignored', 'timeouts-not-counted'],
@@ -86,7 +86,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {
         'test/protocol/seal/seal.test.ts': ['needs 2f + 1 executors, and counts nobody else'],
         'test/protocol/finalize/seal-builder.test.ts': [
-          'is refused by a bank when it does not hold, and changes nothing',
+          'is refused by a bank when it is invalid, and changes nothing',
         ],
       },
       mutations: ['seal-of-2f', 'seal-unverified'],
@@ -110,10 +110,10 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {
         'test/consortium/reconfiguration/reconfiguration.test.ts': ['a bank that lost its log'],
         'test/protocol/wire/write-ahead-log.test.ts': [
-          'of a reconfiguration is the last one from its epoch on',
-          'of a reconfiguration is made again only after the epochs for which one may have been lost with a log',
+          'of a reconfiguration blocks other signatures from its epoch on, and is refused for an epoch that already has one',
+          'of a reconfiguration is refused after a lost log until all epochs for which one may exist have passed',
         ],
-        'test/campaign/epochs/recovery-campaign.slow.test.ts': ['another manifest'],
+        'test/campaign/epochs/recovery-campaign.slow.test.ts': ['a successor manifest'],
       },
       mutations: ['reconfiguration-ignored'],
     },
@@ -126,7 +126,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       },
       tests: {
         'test/protocol/attacks/attacks.slow.test.ts': [
-          'cannot have contents agreed that no input attested, by calling them a repetition',
+          'cannot get unattested contents agreed by presenting them as a reproposal',
         ],
       },
       mutations: [],
@@ -168,7 +168,11 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'A receipt for a key needs the signatures of a quorum.',
       attack: 'A removed bank and f Byzantine members sign a result of their own.',
       code: { 'src/protocol/seal/receipts/claim.ts': ['provenEntry'] },
-      tests: { 'test/protocol/seal/receipts/receipts.test.ts': ['is refused with the keys of f + 1'] },
+      tests: {
+        'test/protocol/seal/receipts/receipts.test.ts': [
+          'cannot be forged with the keys of f + 1 or q − 1 banks, but only with those of a quorum',
+        ],
+      },
       mutations: ['receipt-without-quorum'],
     },
     {
@@ -195,7 +199,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {
         'test/protocol/evidence/evidence.test.ts': [
           'accuses nobody but the bank that signed both',
-          'is none of two requests, of which a bank may sign many',
+          'is invalid for two statements of a repeatable type, such as requests',
         ],
       },
       mutations: ['evidence-unverified', 'epochs-in-conflict', 'one-signature-of-two'],
@@ -233,7 +237,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/evidence/proof-evidence.ts': ['badProofRefusal'] },
       tests: {
         'test/protocol/evidence/proof-evidence.test.ts': [
-          'is not what an honest bank signs, whatever is made of its words',
+          'cannot be attributed to an honest bank, even by altering its statements',
         ],
       },
       mutations: ['proof-judged-by-another-seed'],
@@ -254,7 +258,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       },
       tests: {
         'test/protocol/sync/history-sync.slow.test.ts': [
-          'begins nothing and answers nobody until enough others have told all they know',
+          'starts no epoch and answers no request until enough peers have sent their full history',
         ],
       },
       mutations: ['lost-log-ignored'],
@@ -352,7 +356,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/crypto/slices/open.ts': ['open'] },
       tests: {
         'test/protocol/slices/slice-check.slow.test.ts': [
-          'of no codeword open to nothing, whichever are used',
+          'that are not a codeword fail to open, whichever subset is used',
         ],
       },
       mutations: ['code-not-checked-again'],
@@ -370,7 +374,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/slices/slice-payload.ts': ['checkPayload'] },
       tests: {
         'test/protocol/slices/slice-check.slow.test.ts': [
-          'show a record in another version than claimed as the contradiction it is',
+          'contradict the claims if a record has a different version than claimed',
         ],
       },
       mutations: ['claims-unchecked'],
@@ -380,7 +384,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'Byzantine banks remove a dealer, or add one whose slices too few banks hold.',
       code: { 'src/protocol/draft/draft.ts': ['agreedFrom'] },
       tests: {
-        'test/protocol/proposal/draft-value.test.ts': ['what is agreed of lists that differ'],
+        'test/protocol/proposal/draft-value.test.ts': ['the value agreed from differing lists of holdings'],
         'test/model/slices.test.ts': [],
       },
       mutations: [],
@@ -428,7 +432,11 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: 'Released slices must match the root and the commitments.',
       attack: 'Forged fragments displace true ones.',
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
-      tests: { 'test/protocol/dispersal/slice-reconstructor.slow.test.ts': ['are passed over'] },
+      tests: {
+        'test/protocol/dispersal/slice-reconstructor.slow.test.ts': [
+          'are ignored if they have the wrong index, an unknown dealer or forged contents',
+        ],
+      },
       mutations: ['sum-unchecked'],
     },
     {
@@ -471,7 +479,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       rule: "A claim names a live row of the base, and opens to another record with that row's key.",
       attack: 'A record enters the table under another key, or twice.',
       code: { 'src/data/sketch/numbered-claims.ts': ['baseRowOf', 'fitsBase'] },
-      tests: { 'test/protocol/incremental-epochs.slow.test.ts': ['take no key of the base for a new one'] },
+      tests: {
+        'test/protocol/incremental-epochs.slow.test.ts': ['never treat a key of the base as a new key'],
+      },
       mutations: ['other-key-on-row', 'base-key-as-new-key'],
     },
     {
@@ -530,7 +540,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/finalize/record-exchange.ts': ['RecordExchange.onFetch'] },
       tests: {
         'test/protocol/finalize/record-exchange.slow.test.ts': [
-          'hands out nothing disputed, nothing unvouched, and nothing it does not hold as the result has it',
+          'discloses only settled records of which it holds the winning version',
         ],
         'test/protocol/dispersal/closed-rows.test.ts': [],
       },
@@ -565,7 +575,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader has a record dealt, and reads the length of the slices.',
       code: { 'src/protocol/dispersal/avid-dealer.ts': ['dealPayload'] },
       tests: {
-        'test/sim/invariants/privacy.test.ts': ['rings if an honest bank compresses records under private'],
+        'test/sim/invariants/privacy.test.ts': [
+          'raises an alarm if an honest bank compresses records under private',
+        ],
       },
       mutations: ['private-compresses'],
     },
@@ -602,8 +614,12 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A Byzantine bank causes the same work in every epoch at no cost.',
       code: { 'src/consortium/manifest/chain.ts': ['nextChain'] },
       tests: {
-        'test/consortium/manifest/chain.test.ts': ['owe as many records'],
-        'test/sim/adversaries/disclosure.test.ts': ['has so much less of its rate limit'],
+        'test/consortium/manifest/chain.test.ts': [
+          'gives a bank a disclosure penalty for its unopened versions, which shrinks by an eighth in each epoch',
+        ],
+        'test/sim/adversaries/disclosure.test.ts': [
+          'is named, and its rate limit in later epochs is reduced by their number',
+        ],
       },
       mutations: ['penalties-forgotten'],
     },
@@ -620,7 +636,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/evidence-pool.ts': ['EvidencePool.onEvidence'] },
       tests: {
         'test/protocol/evidence-pool.test.ts': [
-          'a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it',
+          'evidence that a Byzantine bank shows to one honest bank reaches all honest banks',
         ],
       },
       mutations: ['evidence-not-forwarded'],
@@ -631,7 +647,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/signing/equivocation-detector.ts': ['EquivocationDetector.observe'] },
       tests: {
         'test/protocol/evidence/evidence.test.ts': [
-          'proves a double vote though the first vote came with a signature that does not hold, before it came with one',
+          'proves a double vote although the first vote initially arrived with an invalid signature',
         ],
       },
       mutations: [],
@@ -642,9 +658,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor'] },
       tests: {
         'test/protocol/dispersal/slice-reconstructor.slow.test.ts': [
-          'are given back by nobody before the inputs are agreed, whoever asks',
+          'are never released before the inputs are agreed, even on request',
         ],
-        'test/sim/confidentiality/confidentiality.slow.test.ts': ['what any f banks can read'],
+        'test/sim/confidentiality/confidentiality.slow.test.ts': ['a coalition of any f banks'],
       },
       mutations: ['release-before-commit', 'slices-of-others'],
     },
@@ -686,7 +702,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/wire/early-messages.ts': ['isSuperseded'] },
       tests: {
         'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
-          'cannot displace the notice of slot 1',
+          'cannot replace the notice of slot 1 with that of slot 0 before the victim has started',
         ],
       },
       mutations: [],
@@ -697,9 +713,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/proposal/inclusion.ts': ['InclusionTracker.answer'] },
       tests: {
         'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
-          'by showing it the later slot first',
-          'have it give up on the view',
-          'show the higher slot before',
+          'cannot suppress the inclusion request by showing the victim a later slot first',
+          'fails if it sends the draft just before the victim’s view times out',
+          'fails if it shows the victim a later slot before the other banks have started',
         ],
       },
       mutations: [],
@@ -709,7 +725,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: "A Byzantine bank's request splits the inputs.",
       code: { 'src/protocol/proposal/inclusion.ts': ['decodeInclusionRequest'] },
       tests: {
-        'test/protocol/proposal/inclusion-request.test.ts': ['to every holder of the common records alike'],
+        'test/protocol/proposal/inclusion-request.test.ts': [
+          'tells every holder of the common records exactly which versions its sender holds',
+        ],
       },
       mutations: [],
     },
@@ -738,8 +756,12 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         'src/protocol/draft/attestations.ts': ['verifyAcknowledgement'],
       },
       tests: {
-        'test/protocol/proposal/acknowledgements.test.ts': ['with acknowledgements that their banks signed'],
-        'test/protocol/proposal/attester.test.ts': ['is not held up'],
+        'test/protocol/proposal/acknowledgements.test.ts': [
+          'is valid only if each acknowledgement is unaltered and signed by its bank for this draft',
+        ],
+        'test/protocol/proposal/attester.test.ts': [
+          'is not delayed by invalid acknowledgements or those of another draft',
+        ],
       },
       mutations: [],
     },
@@ -778,7 +800,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader keeps a bank from listing the slices that it holds.',
       code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementSender'] },
       tests: {
-        'test/protocol/proposal/attester.test.ts': ['owes this to every draft'],
+        'test/protocol/proposal/attester.test.ts': [
+          'acknowledges the draft even if it has already attested a later slot',
+        ],
         'test/protocol/proposal/acknowledgements.test.ts': ['are 2Δ for that bank'],
       },
       mutations: [],
@@ -789,7 +813,9 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementTracker'] },
       tests: {
         'test/protocol/proposal/attester.test.ts': ['a proposal of the agreed slices'],
-        'test/protocol/proposal/acknowledgements.test.ts': ['the waits of a draft that takes a bank in'],
+        'test/protocol/proposal/acknowledgements.test.ts': [
+          'the timeouts of a draft that includes a bank by request',
+        ],
       },
       mutations: [],
     },
@@ -822,7 +848,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/proposal/waits.ts': ['AcknowledgementSender', 'AcknowledgementTracker'] },
       tests: {
         'test/protocol/proposal/non-attesters.test.ts': [
-          'count the list of a non-attesting bank as it signed that',
+          'count the holdings that a non-attesting bank has acknowledged',
         ],
         'test/model/removals.slow.test.ts': [],
       },
@@ -834,8 +860,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/epoch.ts': ['Epoch.onEvidence'] },
       tests: {
         'test/protocol/attacks/inclusion-by-byzantine-leader.test.ts': [
-          'by proposing another draft',
-          'by opening the view',
+          'cannot suppress the inclusion request by sending the victim a different draft for the slot',
+          'cannot suppress the inclusion request by sending the victim a different new-view proof',
         ],
       },
       mutations: [],
@@ -854,7 +880,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       attack: 'A leader proposes again just before each slot ends.',
       code: { 'src/consortium/consensus/pacemaker.ts': ['viewLimit', 'deltaIn'] },
       tests: {
-        'test/consortium/consensus/timeouts.test.ts': ['the times of a view'],
+        'test/consortium/consensus/timeouts.test.ts': ['the time limits of a view'],
         'test/sim/adversaries/slow-leaders.slow.test.ts': [],
       },
       mutations: [],
@@ -899,7 +925,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       },
       tests: {
         'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
-          'costs an honest leader no more time than the others do together, on links that all but break Δ',
+          'cannot delay an honest leader’s decision beyond 28Δ, even with an accomplice and delays of almost Δ',
         ],
       },
       mutations: [],
@@ -910,7 +936,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/sync/epoch-sync.ts': ['EpochSync.onTimer'] },
       tests: {
         'test/protocol/sync/epoch-sync.slow.test.ts': [
-          'a bank that went on with the seal alone asks what else was sealed',
+          'a bank that adopted a seal without a result asks for later seals, which its peer may have withheld',
         ],
       },
       mutations: [],
@@ -921,7 +947,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/consensus.ts': ['Consensus.propose', 'Consensus.certified'] },
       tests: {
         'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
-          'a Byzantine bank that has an honest leader propose two things at once',
+          'a Byzantine bank that tries to make an honest leader propose two values at once',
         ],
       },
       mutations: [],
@@ -932,7 +958,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/proposal/proposer.ts': ['Proposer'] },
       tests: {
         'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
-          'have the agreed slices proposed again for as long as honest banks may refuse it',
+          'cause only one further proposal of the agreed slices, not one each',
         ],
       },
       mutations: [],
@@ -943,7 +969,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/proposal/attester.ts': ['Attester.onProposal'] },
       tests: {
         'test/protocol/attacks/attacks-inclusion.slow.test.ts': [
-          'do not lose a vote for the last agreed slices',
+          'do not cost the last proposal the vote of a bank that receives the previous proposal after it',
         ],
       },
       mutations: [],
@@ -954,7 +980,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/protocol/finalize/common-records-sync.ts': ['CommonRecordsSync'] },
       tests: {
         'test/protocol/finalize/common-records-sync.slow.test.ts': [
-          'listens to one input for 12 Δ and four rounds',
+          'gives up on an input after 12Δ or four rounds, even if it sends junk symbols just before each timeout',
         ],
       },
       mutations: [],
@@ -965,7 +991,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       code: { 'src/consortium/consensus/pacemaker.ts': ['TimeoutCollector.joinable'] },
       tests: {
         'test/consortium/consensus/timeouts.test.ts': [
-          'lets nobody join a view that f banks alone gave up on',
+          'makes a view joinable only once f + 1 banks have abandoned it or a later one',
         ],
       },
       mutations: [],
@@ -977,7 +1003,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       tests: {
         'test/consortium/consensus/restart-view.test.ts': [],
         'test/protocol/attacks/attacks.slow.test.ts': [
-          'does not part views for good: who says a timeout again shows how it came into its view',
+          'does not split the banks across views permanently, because a repeated timeout carries its justification',
         ],
       },
       mutations: [],
@@ -1072,13 +1098,21 @@ export const REDUNDANT_CHECKS: readonly RedundantCheck[] = [
     rule: "A seal's commit certificate must be of the epoch in its header.",
     coveredBy: 'Honest banks vote for a value only in the epoch that its header names.',
     code: { 'src/protocol/seal/check-seal.ts': ['checkSeal'] },
-    tests: { 'test/protocol/seal/seal.test.ts': ['is none of its header with votes of another epoch'] },
+    tests: {
+      'test/protocol/seal/seal.test.ts': [
+        'is invalid with prepare votes or votes of another epoch, even from all banks',
+      ],
+    },
   },
   {
     rule: "A released slice must have its sender's index.",
     coveredBy: 'Opening ignores slices outside the root, and counts each index once.',
     code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onRelease'] },
-    tests: { 'test/protocol/dispersal/foreign-slices.test.ts': ['counts for its own holder only'] },
+    tests: {
+      'test/protocol/dispersal/foreign-slices.test.ts': [
+        'counts only if its own holder sends it, even if it is valid',
+      ],
+    },
   },
   {
     rule: "An agreed header must carry its dealer's signature.",
@@ -1086,7 +1120,7 @@ export const REDUNDANT_CHECKS: readonly RedundantCheck[] = [
     code: { 'src/protocol/dispersal/slice-reconstructor.ts': ['SliceReconstructor.onHeaders'] },
     tests: {
       'test/protocol/dispersal/foreign-slices.test.ts': [
-        'is passed over with any part of it altered, signed by its dealer or not',
+        'is ignored if it is unsigned or altered, even if the dealer signed the altered header',
       ],
     },
   },
@@ -1095,7 +1129,9 @@ export const REDUNDANT_CHECKS: readonly RedundantCheck[] = [
     coveredBy: 'Each bank repeats its latest timeout every 12Δ.',
     code: { 'src/consortium/consensus/pacemaker.ts': ['TimeoutCollector.add'] },
     tests: {
-      'test/consortium/consensus/timeouts.test.ts': ['counts a bank for the highest view it gave up on'],
+      'test/consortium/consensus/timeouts.test.ts': [
+        'counts each bank only for the highest view that it abandoned, whatever the order of its timeouts',
+      ],
     },
   },
 ];

@@ -357,7 +357,7 @@ const ROWS: Readonly<Record<string, Row>> = {
 describe('a wrong argument', () => {
   testWrongArguments(ROWS);
 
-  it('would be found where it is not', async () => {
+  it('fails this test if it causes an untyped error or a large allocation', async () => {
     expect(await faultOf(() => (undefined as never as Uint8Array).length)).toContain('TypeError');
     expect(await faultOf(() => new Array(-1))).toContain('RangeError');
     expect(await faultOf(() => Promise.reject(new Error('no')))).toContain('no');

@@ -10,8 +10,8 @@ import * as erasure from '../../src/crypto/slices/erasure.js';
 import { Dispersal, deal as dealSlices, type Slice } from '../../src/crypto/slices/slices.js';
 import { codeOf, combine, randomness } from './fixtures/sharing-fixture.js';
 
-describe('bytes of Node’s', () => {
-  it('are decoded to copies, as those of the language are: a buffer that is used again changes nothing', () => {
+describe('Node.js Buffers', () => {
+  it('are decoded to Uint8Array copies, so reusing the buffer does not change the result', () => {
     const pair = list(bytes(4), 2);
     const buffer = Buffer.from('020201020203ff', 'hex');
     const decoded = decode(pair, buffer);
@@ -26,7 +26,7 @@ describe('bytes of Node’s', () => {
     expect(codeOf(() => decode(u32, pool))).toBe('ENCODING_TRUNCATED');
   });
 
-  it('have the hashes, signatures and trees of the same bytes', () => {
+  it('give the same hashes, signatures and trees as equal Uint8Arrays', () => {
     const plain = randomness('any kind', 100);
     const buffer = Buffer.from(plain);
     const secret = plain.slice(0, 32);
@@ -44,8 +44,8 @@ describe('bytes of Node’s', () => {
   });
 });
 
-describe('a second implementation', () => {
-  it('signs and verifies as Ed25519 does here: Node’s', () => {
+describe('node:crypto as a second implementation', () => {
+  it('gives the same Ed25519 keys and signatures', () => {
     for (let i = 0; i < 10; i++) {
       const { privateKey, publicKey } = generateKeyPairSync('ed25519');
       const raw = (key: string | undefined) => Uint8Array.from(Buffer.from(key!, 'base64url'));
@@ -58,7 +58,7 @@ describe('a second implementation', () => {
     }
   });
 
-  it('opens a dispersal’s ciphertext with ChaCha20-Poly1305 of RFC 8439: Node’s', () => {
+  it('decrypts a dispersal’s ciphertext with the ChaCha20-Poly1305 of RFC 8439', () => {
     const shape = { n: 4, k: 2, f: 1 };
     const payload = randomness('payload', 77);
     const context = randomness('context', 5);

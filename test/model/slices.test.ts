@@ -14,7 +14,7 @@ describe('whatever lists a Byzantine bank shows', () => {
     },
   );
 
-  it('the leader proposes what attestations to all may lock a bank on, unless the draft is partial', () => {
+  it('the leader proposes the value on which broadcast attestations may lock a bank, unless the draft is partial', () => {
     expect(checkAttestationsToAll(4, 1, 4)).toEqual({ cases: 1312, found: null });
     expect(checkAttestationsToAll(4, 1, 3).found).toBe('locked on - - 0, proposed from - - -; - - 0; - - 0');
   });

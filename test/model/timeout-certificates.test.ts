@@ -112,7 +112,7 @@ function tuples(length: number): (Slot | null)[][] {
   return tuples(length - 1).flatMap((rest) => HIGHS.map((high) => [...rest, high]));
 }
 
-it('a timeout certificate that verifies names what the model says, and nothing else', () => {
+it('the timeout certificates that verify carry exactly the values that the model predicts', () => {
   const space = new Space({ banks: 4, faults: 1, views: 1, slots: 2 });
   const world = new World(space, new BankMachine(space), 'agreement');
   const different = new Map<string, State>();

@@ -97,7 +97,7 @@ describe('a bank', () => {
     expect(create({ suite: Promise.resolve(suite) })).toThrow(/^suite .* await loadSuite/);
   });
 
-  it('does not hear itself, strangers or nonsense', () => {
+  it('ignores messages from itself or unknown senders, and refuses malformed ones', () => {
     const net = new Net(fixture).start();
     const bytes = fixture.encode(net.sent[0]!.message);
     for (const from of [2, 4, -1, 1.5, Number.NaN, 99])
@@ -111,7 +111,7 @@ describe('a bank', () => {
     expect(effects.output).toEqual([{ type: 'refused', from: 1, code: 'ENCODING_TRUNCATED' }]);
   });
 
-  it('takes timers it did not set, and outcomes it did not ask for, for nothing', () => {
+  it('ignores timers that it did not set and outcomes that it did not request', () => {
     const net = new Net(fixture).start();
     const nothing = { persist: [], send: [], timers: [], output: [] };
     const follower = others(fixture, net.leader(0))[0]!;

@@ -26,7 +26,7 @@ function equivocation(accused: number): Evidence {
   return { kind: 'equivocation', accused, first: signed(1), second: signed(2) };
 }
 
-it('a seal is to hold the proofs that no earlier seal has, and the bank keeps them all', () => {
+it('the pool offers only unsealed evidence for the next seal, but keeps all evidence', () => {
   const accusations = new EvidencePool(BANK());
   for (const accused of [1, 2]) {
     checkEvidence(fixture.manifest, equivocation(accused), fixture.suite);
@@ -41,7 +41,7 @@ it('a seal is to hold the proofs that no earlier seal has, and the bank keeps th
   expect(accusations.evidence).toHaveLength(2);
 });
 
-it('a proof that every bank finds by itself is sent to nobody, any other to all, and no proof twice', async () => {
+it('evidence is broadcast once, unless it is of a kind that every bank finds by itself', async () => {
   const context = BANK();
   const accusations = new EvidencePool(context);
   const opened = await junkDealt(1);
@@ -56,7 +56,7 @@ it('a proof that every bank finds by itself is sent to nobody, any other to all,
   expect(context.outbox.take().send).toEqual([]);
 });
 
-it('a proof that every bank finds by itself is taken from nobody: its maker would choose what it weighs', async () => {
+it('evidence that every bank finds by itself is not accepted from peers, which could inflate its size', async () => {
   const fixture = await dealers(4, 1, 'none');
   const { context } = testBankOf(fixture, 0);
   const accusations = new EvidencePool(context);
@@ -68,7 +68,7 @@ it('a proof that every bank finds by itself is taken from nobody: its maker woul
   expect(context.outbox.take()).toMatchObject({ send: [], persist: [] });
 });
 
-it('a proof that a Byzantine bank shows to one bank goes round to every honest bank, whoever is shown it', async () => {
+it('evidence that a Byzantine bank shows to one honest bank reaches all honest banks', async () => {
   for (const n of [4, 7, 10]) {
     const f = (n - 1) / 3;
     const fixture = await consortium(n, f);
@@ -107,7 +107,7 @@ it('a proof that a Byzantine bank shows to one bank goes round to every honest b
   }
 });
 
-it('a proof stands in one seal, also where every epoch has processes of its own', () => {
+it('evidence appears in only one seal, even if the banks restart after every epoch', () => {
   const { manifest, secrets, suite } = fixture;
   const net = new Net(fixture);
   net.post({

@@ -200,7 +200,7 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     expect(sealed.outcome!.root).toEqual(sealed.seal.root);
   });
 
-  it("keep a fed bank's vote for its old records after the others have changed them", () => {
+  it('keep the vote of a bank that supplies only changes for its old records, after the others have changed them', () => {
     const net = afterFirstEpoch();
     const { keyDigest, bytes } = tableWith({ 7: 71 }).entries.find(({ values }) => values[0] === 7n)!;
     let claims = changeClaims(claimsOf(net.banks[0]!.base!, tableWith()), [{ keyDigest, bytes }]);
@@ -254,14 +254,14 @@ describe.each(profiles)('epochs against a base under the $profile profile', ({ f
     expect(claimOnDisputedRow(5, 52)[0]!.seal.unopened).toEqual([0, 0, 0, 0]);
   });
 
-  it('take no key of the base for a new one', () => {
+  it('never treat a key of the base as a new key', () => {
     const base = afterFirstEpoch().banks[0]!.base!;
     const fitting = datasetWith({ 5: 51, 20: 5 }).entries.filter((entry) => fitsBase(base, undefined, entry));
     expect(fitting.map(({ values }) => values[0])).toEqual([20n]);
   });
 });
 
-describe('a Byzantine bank is no input', async () => {
+describe('a Byzantine bank is not an input', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const tables = BANKS.map(() => tableWith({ 2: null }));
 

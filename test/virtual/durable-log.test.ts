@@ -35,7 +35,7 @@ describe('DurableLog', () => {
     expect(torn).toBeGreaterThan(0);
   });
 
-  it('keeps everything or nothing at the ends', () => {
+  it('keeps nothing of a write that is torn at its start, and all of one that is torn at its end', () => {
     const step = [Uint8Array.of(1, 2), new Uint8Array(0), Uint8Array.of(3)];
     for (const [share, kept] of [
       [0, []],

@@ -31,7 +31,7 @@ describe('World', () => {
       expect([1, 2, 3].map((i) => made.depthOf(i))).toEqual([1, 0, 2]);
     });
 
-    it('has risen when the node is told of the message, and belongs to the time of sending', () => {
+    it('is updated before a message is delivered, from the sender’s depth at the time of sending', () => {
       const seen: number[] = [];
       const { world: made } = world([
         node({ start: () => both(send(1, 0), timer('a', 15)), timer: () => send(1, 0) }),
@@ -74,7 +74,7 @@ describe('World', () => {
       expect(maxBytesPerBank(made.traffic)).toBe(5);
     });
 
-    it('is a snapshot, and the difference of two is what lay between', () => {
+    it('is a snapshot, and trafficBetween gives the difference between two snapshots', () => {
       const { world: made } = world([node({ start: () => send(1, 0, 1) }), node()]);
       const before = made.traffic;
       made.run(ALL);

@@ -73,7 +73,7 @@ describe('World', () => {
     expect(log).toEqual(['0 crash 1', '0 start 0', '40 restart 1', '40 start 1']);
   });
 
-  it('orders what happens at one time by what caused it first', () => {
+  it('orders simultaneous events as they were scheduled', () => {
     const { world: made, log } = world([
       node({ start: () => both(timer('b', 10), timer('a', 10), send(1, 0)) }),
       node({ start: () => send(0, 1) }),
@@ -146,7 +146,7 @@ describe('World', () => {
     }
   });
 
-  it('lets what a node throws through', () => {
+  it('propagates an exception that a node throws', () => {
     const { world: made } = world([
       node({
         start: () => {
@@ -180,7 +180,7 @@ describe('World', () => {
     expect(made.run({ ...ALL, maxEvents: 2 })).toBe('quiet');
   });
 
-  it('takes effects from outside at the time it has reached', () => {
+  it('applies injected effects at the current virtual time', () => {
     const { world: made, log } = world([node(), node()]);
     made.run(ALL);
     made.run({ ...ALL, maxTimeMs: 100 });
@@ -204,7 +204,7 @@ describe('World', () => {
       return toHex(trace.digest);
     };
 
-    it('is the same for the same seed and another for another, on every network', () => {
+    it('is the same for equal seeds and differs for different seeds, on every network', () => {
       const digests = new Set<string>();
       for (const name of ['synchronous', 'wan', 'lossy', 'partition'] as const) {
         expect(digestOf(1, name)).toBe(digestOf(1, name));
@@ -256,7 +256,7 @@ describe('World', () => {
 describe('a node whose host crashes', () => {
   const down = (effects: NodeEffects, downMs: number): NodeEffects => ({ ...effects, downMs });
 
-  it('loses its timers and what is under way to it, hears nothing while it is down, and is told when it is up', () => {
+  it('loses its timers and the messages that arrive while it is down, and gets a restart event', () => {
     const asked = both(send(0, 0, 1), timer('again', 2));
     const { world: made, log } = world([
       node({
@@ -285,7 +285,7 @@ describe('a node whose host crashes', () => {
     ]);
   });
 
-  it('is down until then, and what its links had lost they do not send again', () => {
+  it('stays down for the given time, and does not retransmit lost messages', () => {
     const network = { ...PLAIN, loss: 0.9 };
     const start = (): NodeEffects => down(both(...Array.from({ length: 100 }, () => send(1, 0))), 10_000);
     const { world: made } = world([node({ start }), node()], { network });
@@ -298,7 +298,7 @@ describe('a node whose host crashes', () => {
     expect(made.traffic.sent[0]!.messages).toBe(100);
   });
 
-  it('cannot be down for a time that is none', () => {
+  it('cannot be down for a negative or non-finite time', () => {
     for (const downMs of [-1, Number.NaN, Number.POSITIVE_INFINITY]) {
       const { world: made } = world([node({ start: () => down(NONE, downMs) })]);
       expect(() => made.run(ALL)).toThrow(/cannot happen/);

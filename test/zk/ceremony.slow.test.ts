@@ -93,7 +93,7 @@ function handingIn(number: number, bytes: Buffer, record = transcript.steps[numb
 }
 
 describe('a ceremony', () => {
-  it('held as the guide says gives keys that prove what is true, of their circuit alone', async () => {
+  it('that follows the guide gives keys that prove true statements, and only for their own circuit', async () => {
     const document = complete.json('setup/verification-key.json');
     const key = VerificationKey.decode(fromHex(document.key!));
     const file = complete.at('setup/proving.zkey');
@@ -154,7 +154,7 @@ describe('a ceremony', () => {
     expect(await objection(copyWith(changes()))).toMatch(reason);
   });
 
-  it('names a bank that began anew and made every contribution itself, though its file is sound', async () => {
+  it('names a bank that replaced all earlier contributions with its own, although its file is valid', async () => {
     const circuit = await practiceCircuit();
     const at = (i: number) => complete.at(`alone-${i}`);
     const answers = runJobsSync([
@@ -169,7 +169,7 @@ describe('a ceremony', () => {
     );
   });
 
-  it('names a bank whose points do not follow, in either phase, and nobody contributes to them', async () => {
+  it('names a bank whose points do not follow from the previous step, in either phase, and refuses to build on them', async () => {
     const [powers, key] = [fileAt(2), fileAt(5)];
     sectionsOf(powers, 'ptau', [1, 2, 3, 4, 5, 6, 7], '')[2]!.copyWithin(192, 128, 192);
     zkeySections(key, '')[8]!.copyWithin(0, 64, 128);
@@ -201,7 +201,7 @@ describe('a ceremony', () => {
     }
   });
 
-  it('refuses what cannot be done now, in one line', async () => {
+  it('refuses a command that is invalid in the current state, with a one-line error', async () => {
     const cases: [number, [string, ...string[]], RegExp][] = [
       [0, ['start', '--practice', '--beacon-source', 'x', ...KEYS], /exists already/],
       [1, ['finish', '--beacon', beaconAt(3)], /phase 1 needs contributions of 2 banks, and has 1/],
@@ -215,7 +215,7 @@ describe('a ceremony', () => {
       expect(refusal(await ceremony(copyWith({ steps: first(count) }), ...args), 2)).toMatch(reason);
   });
 
-  it('is as it was after a step is stopped, loses no step taken meanwhile, and takes none twice', async () => {
+  it('is unchanged by an aborted step, keeps a concurrent step, and records no step twice', async () => {
     const copy = copyWith({ steps: [] });
     const folder = copy.at('setup');
     const [stop, before] = [new AbortController(), readdirSync(folder)];

@@ -112,7 +112,7 @@ describe('the circuit of statistics', () => {
     }
   });
 
-  it('takes another true witness that is put together as the forgeries are', async () => {
+  it('control: accepts a valid witness that is built in the same way as the forgeries', async () => {
     const input = altered({ 'values.0.0': -100n, 'values.1.0': 1000n });
     recommit(input);
     expect(await system.brokenBy(input)).toBe(0);

@@ -35,7 +35,7 @@ afterAll(() => {
 });
 
 describe('the prover', () => {
-  it('proves in order over its workers, tells its progress, and blocking makes another proof of the same', async () => {
+  it('returns its workers’ proofs in order, reports progress, and gives a fresh proof from proveSync', async () => {
     const reported: string[] = [];
     const proofs = await prover.prove(witnesses, (done, total) => reported.push(`${done}/${total}`));
     expect(prover.key.bytes).toEqual(developmentKey().bytes);
@@ -49,7 +49,7 @@ describe('the prover', () => {
     expect(again[0]).not.toEqual(proofs[0]);
   });
 
-  it('starts nothing for no witness or a false one', async () => {
+  it('starts no worker for an empty list or a false witness', async () => {
     expect(await prover.prove([])).toEqual([]);
     await expect(prover.prove([{ ...witnesses[2]!, blinding: 1n }])).rejects.toMatchObject({
       code: 'PROOF_WITNESS_FALSE',

@@ -63,7 +63,7 @@ describe('templates', () => {
         );
   });
 
-  it('each kind of hint is held by a constraint, when a generator lies in it and computes all else from the lie', async () => {
+  it('a constraint catches each kind of false hint, even if the rest of the witness is computed from it', async () => {
     const lying = (file: string, hint: string, lie: string) => {
       expect(sourceOf(file)).toContain(hint);
       return { [file]: sourceOf(file).replace(hint, `${lie} : (${hint})`) };

@@ -62,16 +62,19 @@ describe('a server that starts with full buckets', () => {
 });
 
 describe('a bank that exceeds its allowance', () => {
-  it.each([3, 9])('by %i tables is served as soon as the operators add what it names', (tables) => {
-    const consortium = equalBanks();
-    consortium.obtain(0, 2 * ROWS);
-    expect(consortium.obtain(0, tables * ROWS)).toBe(false);
-    expect(consortium.honest[0]!.client.status.short).toEqual([0, 1, 2]);
-    expect(consortium.remedy(0)).toBe(true);
-    expect(consortium.honest[1]!.server.usage()[0]!.left).toBe(0);
-  });
+  it.each([3, 9])(
+    'by %i tables is served as soon as the operators add the tokens that it reports as missing',
+    (tables) => {
+      const consortium = equalBanks();
+      consortium.obtain(0, 2 * ROWS);
+      expect(consortium.obtain(0, tables * ROWS)).toBe(false);
+      expect(consortium.honest[0]!.client.status.short).toEqual([0, 1, 2]);
+      expect(consortium.remedy(0)).toBe(true);
+      expect(consortium.honest[1]!.server.usage()[0]!.left).toBe(0);
+    },
+  );
 
-  it('saves for a whole export, although each day brings another', () => {
+  it('saves tokens until they cover a whole export, although the export changes every day', () => {
     const consortium = equalBanks();
     const served: boolean[] = [];
     for (; consortium.day < 7; consortium.nextDay()) served.push(consortium.obtain(0, 2.9 * ROWS));

@@ -15,7 +15,7 @@ const scenario: Scenario = {
   outages: [{ bank: 0, from: 0, afterMs: 50, until: 2 }],
 };
 
-it('finds out a bank that takes over sealed epochs unverified', async () => {
+it('the campaign detects a bank that adopts sealed epochs without verifying them', async () => {
   vi.spyOn(sealChecks, 'checkSeal').mockReturnValue(undefined as never);
   const { violations } = new EpochCampaign(defaultSuite(await loadBls()), 50).run(scenario);
   expect(violations).toContain('agreement: epoch 2: bank-0 learnt of another root of epoch 1');

@@ -24,7 +24,7 @@ const seeds = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 const share = <T>(of: readonly T[], has: (each: T) => boolean): number => of.filter(has).length / of.length;
 
-describe('the scenarios of seeds', () => {
+describe('scenarios generated from seeds', () => {
   const drawn = seeds(1, 1000).map((seed) => drawScenario(seed));
 
   it('are plain data, the same for the same seed', () => {
@@ -63,7 +63,7 @@ describe('the scenarios of seeds', () => {
     expect(share(drawn, ({ scattered }) => Boolean(scattered))).toBeGreaterThan(0.5);
   });
 
-  it('have networks that there can be', () => {
+  it('have valid network models', () => {
     for (const scenario of drawn)
       expect(() => new Network(networkOf(scenario), scenario.banks, new Random(1))).not.toThrow();
   });
@@ -126,7 +126,7 @@ describe('agreement alone', () => {
     expect(violations.map(guaranteeOf)).toEqual(['termination']);
   });
 
-  it('ends though a bank crashes that is ahead, and what it said of the view before is lost', () => {
+  it('terminates although a bank that is ahead crashes and its messages about the previous view are lost', () => {
     const crash = (bank: number, step: number, during: 'persist' | 'send', downMs: number) =>
       ({ bank, step, during, share: 0.3, downMs }) as const;
     const lossy = { untilMs: 3255, drop: 0.3, late: 0.2, lateMs: 294 };
@@ -151,7 +151,7 @@ describe('agreement alone', () => {
     expect(drawn).toEqual(new Set(CONSENSUS_STRATEGIES));
   });
 
-  it('shrinks a failure to one that is no larger and fails alike', async () => {
+  it('shrinks a failing scenario to a smaller one that fails in the same way', async () => {
     const impatient = new ConsensusCampaign(2000);
     const violations = (scenario: ConsensusScenario) => impatient.run(scenario).violations;
     const failing = {
@@ -187,7 +187,7 @@ describe('whole epochs with real cryptography', () => {
     expect(campaign.run(drawScenario(seed)).violations).toEqual([]);
   });
 
-  it('end at a bank that restarts without the headers of what is decided', async () => {
+  it('terminate at a bank that restarts without the headers of the decided value', async () => {
     const scenario: Scenario = {
       ...calm,
       seed: 986,
@@ -207,7 +207,7 @@ describe('whole epochs with real cryptography', () => {
     expect(campaign.run(scenario)).toMatchObject({ violations: [], crashes: 1, torn: 1 });
   });
 
-  it('are found out when more banks lie than f, and when an adversary throws', async () => {
+  it('report a violation if more than f banks are Byzantine, and an error for an unknown strategy', async () => {
     const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()), 500);
     const scenario: Scenario = {
       ...calm,
@@ -282,7 +282,7 @@ describe('shrink', () => {
     expect(runs).toBeLessThanOrEqual(6);
   });
 
-  it('takes no other failure for the same', async () => {
+  it('does not accept a smaller scenario that fails for a different reason', async () => {
     const other = (scenario: Scenario): string[] =>
       scenario === large ? ['agreement: lost'] : ['termination: stuck'];
     expect(await shrink(large, other, smallerScenarios)).toBe(large);

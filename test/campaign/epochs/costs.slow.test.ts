@@ -11,8 +11,8 @@ import type { Scenario } from './scenario.js';
 
 const HONEST: Cost = { bytes: 1000, ms: 100, views: 1 };
 
-describe('what Byzantine banks cost the others', () => {
-  it('is five times the bytes and three times the time of a run without one at most, in each view', () => {
+describe('the cost that Byzantine banks cause', () => {
+  it('is at most five times the bytes and three times the time of an honest run, per view', () => {
     expect(checkCost({ bytes: 5000, ms: 300, views: 1 }, HONEST, 1)).toEqual([]);
     expect(checkCost({ bytes: 5001, ms: 300, views: 1 }, HONEST, 1)).toEqual([
       expect.stringMatching(/^cost: .* bytes/),
@@ -24,12 +24,12 @@ describe('what Byzantine banks cost the others', () => {
     expect(checkCost({ bytes: 10_001, ms: 601, views: 2 }, HONEST, 1)).toHaveLength(2);
   });
 
-  it('grows by as much with each of them', () => {
+  it('may grow by the same amount with each further Byzantine bank', () => {
     expect(checkCost({ bytes: 9000, ms: 500, views: 1 }, HONEST, 2)).toEqual([]);
     expect(checkCost({ bytes: 9001, ms: 501, views: 1 }, HONEST, 2)).toHaveLength(2);
   });
 
-  it('is compared in a campaign with epochs of the same records, on links that take all of Δ', async () => {
+  it('is compared in a campaign with honest epochs on the same records, on links with a delay of almost Δ', async () => {
     const calm: Scenario = {
       ...quiet,
       disputed: 0.2,

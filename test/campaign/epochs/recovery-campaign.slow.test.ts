@@ -27,7 +27,7 @@ const byzantineBank = (bank: number, strategy: string) => ({
 });
 const run = (changes: Partial<Scenario>): EpochVerdict => campaign.run({ ...calm, ...changes });
 
-describe('the scenarios of seeds', () => {
+describe('scenarios generated from seeds', () => {
   const drawn = Array.from({ length: 1000 }, (_, i) => drawScenario(i + 1));
 
   it('have lost disks, banks that are down through epochs, reconfigurations and both meanings of absence', () => {
@@ -41,7 +41,7 @@ describe('the scenarios of seeds', () => {
     expect(count(({ absence }) => absence === 'abstain')).toBeGreaterThan(200);
   });
 
-  it('count banks without their disk, and banks that are down, to the faults that are borne', () => {
+  it('count lost disks and outages towards the f tolerated faults', () => {
     for (const { banks, faults, byzantine, crashes, outages = [], epochs } of drawn) {
       const gone = [...crashes.filter(({ disk }) => disk), ...outages].map(({ bank }) => bank);
       for (const bank of gone) expect(honestOf(banks, byzantine)).toContain(bank);
@@ -57,7 +57,7 @@ describe('the scenarios of seeds', () => {
   });
 });
 
-it('a bank that was away goes on though a Byzantine bank tells it of one epoch fewer than were sealed', () => {
+it('a bank catches up after an outage although a Byzantine bank hides the last sealed epoch', () => {
   const away = { epochs: 3, records: 8, divergence: 0.1, disputed: 0 };
   for (const seed of [6, 20])
     expect(
@@ -70,8 +70,8 @@ it('a bank that was away goes on though a Byzantine bank tells it of one epoch f
     ).toMatchObject({ violations: [] });
 });
 
-describe('a bank that crashes while it gives back slices', () => {
-  it('gave them back after the inputs were agreed, though its host never heard that they were', () => {
+describe('a bank that crashes while it releases slices', () => {
+  it('is not reported for an early release, although its host never learned that the inputs were agreed', () => {
     const crash = { bank: 1, step: 12, during: 'send', share: 0.3, downMs: 44 } as const;
     const dealt = { seed: 167, divergence: 0, disputed: 0.1, duplicate: 0.5, reorder: 0.1, healsAtMs: 4100 };
     for (const disk of [undefined, 'lost'] as const)
@@ -90,14 +90,14 @@ describe('a bank that lost its disk', () => {
     expect(run(lost)).toMatchObject({ violations: [], lost: 1, crashes: 1 });
   });
 
-  it('is found out when it signs all the same', () => {
+  it('is reported by the invariant checker if it signs instead of abstaining', () => {
     vi.spyOn(WriteAheadLog.prototype, 'abstains').mockReturnValue(false);
     expect(run(lost).violations).toContainEqual(
       expect.stringMatching(/^integrity: .*bank-1 lost its log and signs: /),
     );
   });
 
-  it('finds out by itself, at the latest, when its host takes the empty disk for that of a new bank', () => {
+  it('detects the loss from its own signatures if its host mistakes the empty disk for that of a new bank', () => {
     const unstable = { untilMs: 4000, drop: 0.1, late: 0.5, lateMs: 1200 };
     const replaced = { ...crash, bank: 0, step: 11, disk: 'replaced' as const };
     // Whether anybody shows it a signature of its own depends on the order of messages.
@@ -112,7 +112,7 @@ describe('a bank that lost its disk', () => {
 describe('a bank that is down through epochs', () => {
   const outages = [{ bank: 2, from: 0, afterMs: 50, until: 2 }];
 
-  it('learns what was sealed from whoever is honest, and takes part in the next', () => {
+  it('learns the sealed epochs from honest peers, and takes part in the next one', () => {
     const byzantine = [byzantineBank(0, 'false-history')];
     const verdict = run({ seed: 15, epochs: 3, outages, byzantine });
     expect(verdict).toMatchObject({ violations: [], caughtUp: 1 });
@@ -120,7 +120,7 @@ describe('a bank that is down through epochs', () => {
   });
 });
 
-describe('another manifest', () => {
+describe('a successor manifest', () => {
   const reconfiguration = { joining: 1, leaving: [0], rekeyed: [2], late: [] };
 
   it('is followed by an epoch under it, whoever joins, leaves, or changes its keys', () => {
@@ -130,7 +130,7 @@ describe('another manifest', () => {
     });
   });
 
-  it('and the next epoch under the old one do not both come, whoever is late', () => {
+  it('never takes effect alongside the next epoch of the old manifest, even if banks are late', () => {
     for (const late of [[1], [1, 2]]) {
       const verdict = run({
         reconfiguration: { ...reconfiguration, late },
@@ -140,7 +140,7 @@ describe('another manifest', () => {
     }
   });
 
-  it('is found to come beside that epoch when a promise does not bind', () => {
+  it('is reported as a violation if its signers keep voting under the old manifest', () => {
     vi.spyOn(WriteAheadLog.prototype, 'isMuted').mockReturnValue(false);
     const contested = { ...reconfiguration, late: [1] };
     expect(run({ reconfiguration: contested }).violations.map(guaranteeOf)).toContain('reconfiguration');

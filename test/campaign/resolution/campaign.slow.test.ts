@@ -30,7 +30,7 @@ describe('epochs with a reconcile function', () => {
     expect(campaign.run(campaign.draw(900261)).violations).toEqual([]);
   });
 
-  it('may split the honest executors evenly while the Byzantine bank is no executor', () => {
+  it('may split the honest executors evenly while the Byzantine bank is not an executor', () => {
     expect(campaign.run(campaign.draw(2000270)).violations).toEqual([]);
   });
 

@@ -65,11 +65,11 @@ const timeoutsHold = (proof: TimeoutCertificate, by = fixture): boolean =>
   verifyTimeoutCertificate(by.manifest, by.suite, proof);
 
 describe('a certificate', () => {
-  it('holds for the quorum that signed it', () => {
+  it('is valid for the quorum that signed it', () => {
     for (const certificate of [attested, open, commit]) expect(holds(certificate)).toBe(true);
   });
 
-  it('does not hold with any field altered', () => {
+  it('is invalid with any field altered', () => {
     for (const certificate of [attested, open, commit]) {
       const { slot, value, signature } = certificate;
       const changes: Partial<QuorumCertificate>[] = [
@@ -90,7 +90,7 @@ describe('a certificate', () => {
     }
   });
 
-  it('does not hold for other signers, fewer, more, twice the same, or banks that do not exist', () => {
+  it('is invalid for other signers, fewer, more, twice the same, or banks that do not exist', () => {
     for (const certificate of [attested, open]) {
       const [first, ...rest] = certificate.signers as [number, ...number[]];
       const outsider = [0, 1, 2, 3, 4, 5, 6].find((bank) => !certificate.signers.includes(bank))!;
@@ -109,18 +109,18 @@ describe('a certificate', () => {
     }
   });
 
-  it('does not hold for one bank that signed once for each place in a quorum', () => {
+  it('is invalid if one bank’s signature is repeated to fill a quorum', () => {
     const vote = fixture.sign(0, ballotStatement(ballot, N));
     const signature = fixture.suite.bls.aggregate([vote, vote, vote, vote, vote]);
     expect(holds({ ...open, signers: [0, 0, 0, 0, 0], signature })).toBe(false);
   });
 
-  it('does not hold below a quorum, even of banks that all signed', () => {
+  it('is invalid below a quorum, even of banks that all signed', () => {
     expect(holds(certify(fixture, [0, 1, 2, 3]))).toBe(false);
     expect(holds(certify(fixture, [0, 1, 2, 3], { electorate: [0, 1, 2, 3] }))).toBe(false);
   });
 
-  it('does not turn attestations of part of an electorate into a whole one, nor into open votes', () => {
+  it('is invalid if only part of the electorate attested, or if its attested flag is flipped', () => {
     const electorate = [0, 1, 2, 3, 4, 5];
     const part = certify(fixture, electorate.slice(0, 5), { electorate });
     expect(holds(part)).toBe(false);
@@ -136,7 +136,7 @@ describe('a certificate', () => {
     );
   });
 
-  it('does not hold in another consortium with the same keys', () => {
+  it('is invalid in another consortium with the same keys', () => {
     expect(foreign.manifest.keys.map((key) => key.bytes)).toEqual(
       fixture.manifest.keys.map((key) => key.bytes),
     );
@@ -154,7 +154,7 @@ describe('a certificate', () => {
     }
   });
 
-  it('comes back from its bytes; truncated, longer or with a padding bit they are refused', () => {
+  it('round-trips through its encoding, and is refused if truncated, extended or with a padding bit set', () => {
     for (const certificate of [attested, open, commit]) {
       const encoded = encode(certificateCodec(N), certificate);
       expect(decode(certificateCodec(N), encoded)).toEqual(certificate);
@@ -167,7 +167,7 @@ describe('a certificate', () => {
     }
   });
 
-  it('does not hold with any bit of its bytes flipped', () => {
+  it('is invalid with any bit of its bytes flipped', () => {
     const encoded = encode(certificateCodec(N), attested);
     for (let i = 0; i < encoded.length; i++) {
       const bad = encoded.slice();
@@ -192,14 +192,14 @@ describe('a timeout certificate', () => {
     bare = timeouts(fixture, { 0: null, 1: null, 2: null, 4: null, 6: null }, null);
   });
 
-  it('holds with the certificate of the highest slot in it, and with none when there is none', () => {
+  it('is valid with the certificate of the highest slot in it, and with none when there is none', () => {
     expect(timeoutsHold(proof)).toBe(true);
     expect(timeoutsHold(bare)).toBe(true);
     expect(highestSlot(proof.highSlots)).toEqual(open.slot);
     expect(highestSlot([null, null])).toBeNull();
   });
 
-  it('does not hold without the certificate it speaks of, or with a lower or a forged one', () => {
+  it('is invalid if the reported certificate is missing, lower or forged', () => {
     for (const certificate of [
       null,
       lower,
@@ -214,7 +214,7 @@ describe('a timeout certificate', () => {
     expect(timeoutsHold({ ...bare, certificate: open })).toBe(false);
   });
 
-  it('does not hold with what its signers reported altered', () => {
+  it('is invalid with what its signers reported altered', () => {
     for (const [i, high] of [
       [0, open.slot],
       [1, null],
@@ -235,7 +235,7 @@ describe('a timeout certificate', () => {
     expect(timeoutsHold({ ...proof, highSlots: [...proof.highSlots].reverse() })).toBe(false);
   });
 
-  it('does not hold for another view, epoch or consortium, or for other signers', () => {
+  it('is invalid for another view, epoch or consortium, or for other signers', () => {
     expect(timeoutsHold({ ...proof, view: 2 })).toBe(false);
     expect(timeoutsHold({ ...proof, epoch: 1 })).toBe(false);
     expect(timeoutsHold(proof, foreign)).toBe(false);
@@ -245,23 +245,23 @@ describe('a timeout certificate', () => {
     expect(timeoutsHold({ ...proof, signature: bare.signature })).toBe(false);
   });
 
-  it('does not hold below a quorum', () => {
+  it('is invalid below a quorum', () => {
     expect(timeoutsHold(timeouts(fixture, { 0: null, 1: null, 2: null, 3: null }, null))).toBe(false);
   });
 
-  it('does not hold for one bank that signed once for each place in a quorum', () => {
+  it('is invalid if one bank’s signature is repeated to fill a quorum', () => {
     const { signature: one } = timeouts(fixture, { 0: null }, null);
     const signature = fixture.suite.bls.aggregate([one, one, one, one, one]);
     expect(timeoutsHold({ ...bare, signers: [0, 0, 0, 0, 0], signature })).toBe(false);
   });
 
-  it('does not hold when a signer reports a certificate of a later view', () => {
+  it('is invalid when a signer reports a certificate of a later view', () => {
     const later = certify(fixture, [0, 1, 2, 3, 4], { slot: { view: 2, index: 0 } });
     const forged = timeouts(fixture, { 0: null, 1: null, 2: null, 3: null, 4: later.slot }, later);
     expect(timeoutsHold(forged)).toBe(false);
   });
 
-  it('comes back from its bytes, and from nothing else', () => {
+  it('round-trips through its encoding, and is refused if truncated or extended', () => {
     for (const each of [proof, bare]) {
       const encoded = encode(timeoutCertificateCodec(N), each);
       expect(decode(timeoutCertificateCodec(N), encoded)).toEqual(each);

@@ -250,7 +250,7 @@ describe('timeouts', () => {
       expect(bank.consensus.onTimeout(0, timeoutOf(0, 0, certificate))).toBe(false);
   });
 
-  it('take a bank that is behind into the view of their justification, which others do not check', () => {
+  it('move a lagging bank into their view by their justification, which a bank already in that view does not check', () => {
     const { consensus } = new Driver().start();
     for (const justification of [ended(0), forged(ended(0))]) {
       expect(consensus.onTimeout(0, { ...timeoutOf(0, 1), justification })).toBe(true);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { consortium, DELTA, Net, others } from '../../protocol/fixtures/network.js';
 
-it('a bank that restarts after it gave up on a view that the others have not seen takes them there', async () => {
+it('a bank that restarts after abandoning a view that the others have not reached brings them to that view', async () => {
   const fixture = await consortium(4, 1);
   const [first, second] = [0, 1].map((view) => new Net(fixture).leader(view)) as [number, number];
   const ahead = others(fixture, first, second)[0]!;

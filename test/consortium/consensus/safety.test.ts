@@ -92,14 +92,14 @@ const ended = (
 });
 const signed = (result: Uint8Array | string): boolean => typeof result !== 'string';
 
-describe('a first-phase vote', () => {
-  it('is signed for a fresh draft in view 0, and in a later view whose quorum reports nothing', () => {
+describe('a prepare vote', () => {
+  it('is signed for a fresh draft in view 0, and in a later view whose justification reports no lock', () => {
     expect(signed(new Subject().safety.prepare(ballot(at(0)), null))).toBe(true);
     expect(signed(new Subject().safety.prepare(ballot(at(1)), ended(0)))).toBe(true);
     expect(signed(new Subject().safety.prepare(ballot(at(9, 3)), ended(8)))).toBe(true);
   });
 
-  it('goes to one slot at a time, upwards', () => {
+  it('is signed once per slot, in ascending order of slots', () => {
     const { safety } = new Subject();
     safety.prepare(ballot(at(1, 1)), ended(0));
     for (const slot of [at(1, 1), at(1, 0)]) {
@@ -110,21 +110,21 @@ describe('a first-phase vote', () => {
     expect(signed(safety.prepare(ballot(at(1, 2), B), ended(0)))).toBe(true);
   });
 
-  it('is not given in a slot in which the second phase was signed, or below it', () => {
+  it('is not signed at or below a slot in which a commit vote was signed', () => {
     const { safety } = new Subject();
     safety.commit(prepared(at(0, 2)));
     expect(safety.prepare(ballot(at(0, 2)), null)).toBe('slot-passed');
     expect(safety.prepare(ballot(at(0, 1)), null)).toBe('slot-passed');
   });
 
-  it('is never given against a prepare certificate of the same view', () => {
+  it('is never signed against a prepare certificate of the same view', () => {
     const { safety } = new Subject();
     safety.updateLock(prepared(at(0, 0)));
     expect(safety.prepare(ballot(at(0, 1), B), null)).toBe('against-lock');
     expect(signed(safety.prepare(ballot(at(0, 1), A), null))).toBe(true);
   });
 
-  it('is not given below a view of which a prepare certificate is held', () => {
+  it('is not signed below a view of which a prepare certificate is held', () => {
     const { safety } = new Subject();
     safety.updateLock(prepared(at(0, 0)));
     safety.updateLock(prepared(at(2, 0), B));
@@ -132,7 +132,7 @@ describe('a first-phase vote', () => {
     expect(safety.prepare(ballot(at(1, 0), B), ended(0))).toBe('view-abandoned');
   });
 
-  it('is not given in a view above 0 without its justification', () => {
+  it('is not signed in a view above 0 without its justification', () => {
     const { safety } = new Subject();
     expect(safety.prepare(ballot(at(1)), null)).toBe('unjustified');
     expect(safety.prepare(ballot(at(2)), ended(0))).toBe('unjustified');
@@ -140,7 +140,7 @@ describe('a first-phase vote', () => {
     expect(safety.prepare(ballot(at(2)), ended(1, null, EPOCH + 1))).toBe('unjustified');
   });
 
-  it('is not given against its justification, whatever the lock is', () => {
+  it('is not signed against its justification, whatever the lock is', () => {
     for (const lock of [null, prepared(at(0), B)]) {
       const { safety } = new Subject();
       if (lock) safety.updateLock(lock);
@@ -149,7 +149,7 @@ describe('a first-phase vote', () => {
     }
   });
 
-  it('is given without attestation to a prepared value only', () => {
+  it('needs an attestation unless its justification shows the value as prepared', () => {
     const { safety } = new Subject();
     expect(safety.prepare(ballot(at(0), A, null), null)).toBe('unattested');
     expect(safety.prepare(ballot(at(1), A, null), ended(0))).toBe('unattested');
@@ -158,7 +158,7 @@ describe('a first-phase vote', () => {
     expect(safety.prepare(ballot(at(1), B, null), ended(0, prepared(at(0))))).toBe('against-justification');
   });
 
-  it('is not given in a view that was given up on', () => {
+  it('is not signed in a view that was given up on', () => {
     const { safety } = new Subject();
     safety.abandon(2);
     for (const view of [0, 1, 2])
@@ -167,8 +167,8 @@ describe('a first-phase vote', () => {
   });
 });
 
-describe('a second-phase vote', () => {
-  it('is signed for what a certificate prepared, by attesters and by others', () => {
+describe('a commit vote', () => {
+  it('is signed for a prepared value, whether or not the bank attested it', () => {
     expect(signed(new Subject().safety.commit(prepared(at(0))))).toBe(true);
     const { safety } = new Subject();
     safety.prepare(ballot(at(0)), null);
@@ -182,7 +182,7 @@ describe('a second-phase vote', () => {
     expect(safety.lock).toBeNull();
   });
 
-  it('is not given below a slot in which anything was signed', () => {
+  it('is not signed below a slot in which anything was signed', () => {
     const { safety } = new Subject();
     safety.prepare(ballot(at(0, 1), B), null);
     expect(safety.commit(prepared(at(0, 0)))).toBe('slot-passed');
@@ -190,7 +190,7 @@ describe('a second-phase vote', () => {
     expect(safety.commit(prepared(at(0, 0)))).toBe('slot-passed');
   });
 
-  it('is not given after a timeout for the view or one above', () => {
+  it('is not signed after a timeout for the view or one above', () => {
     for (const view of [0, 3]) {
       const { safety } = new Subject();
       safety.abandon(view);
@@ -199,13 +199,13 @@ describe('a second-phase vote', () => {
     }
   });
 
-  it('is given to one value a slot', () => {
+  it('is signed for only one value per slot', () => {
     const { safety } = new Subject();
     safety.commit(prepared(at(0)));
     expect(safety.commit(prepared(at(0), B))).toBe('already-signed');
   });
 
-  it('locks what it is given to before it is signed', () => {
+  it('is signed only after the lock on its value is logged', () => {
     const subject = new Subject();
     subject.safety.commit(prepared(at(0)));
     expect(subject.entries().map(({ type }) => type)).toEqual(['locked', 'signed']);
@@ -225,7 +225,7 @@ describe('a timeout', () => {
     expect(safety.abandon(2)).toBe('already-signed');
   });
 
-  it('never reports less than a commit vote was given to', () => {
+  it('never reports a slot below that of the bank’s commit vote', () => {
     const { safety } = new Subject();
     safety.commit(prepared(at(1, 1)));
     safety.updateLock(prepared(at(1, 0), B));
@@ -308,7 +308,7 @@ describe('any sequence of calls and restarts', () => {
     fc.record({ call: fc.constant('restart' as const) }),
   );
 
-  it('signs one ballot a place, in order, and nothing the rules of agreement forbid', () => {
+  it('signs at most one ballot per slot and phase, in order, and never breaks the safety rules', () => {
     const quick: Suite = { ...fixture.suite, bls: { ...fixture.suite.bls, sign: () => new Uint8Array(96) } };
     fc.assert(
       fc.property(certified, fc.array(call, { maxLength: 24 }), (values, calls) => {

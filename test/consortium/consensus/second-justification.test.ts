@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { timeoutStatement } from '../../../src/consortium/consensus/certificate.js';
 import { consortium, DELTA, Net, others } from '../../protocol/fixtures/network.js';
 
-it('a bank takes the proof that its leader shows for the end of a view in place of another that it has itself', async () => {
+it('a bank accepts the leader’s timeout certificate in place of a different one that it already has', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const attacker = new Net(fixture).leader(0);
   const leader = new Net(fixture).leader(1);

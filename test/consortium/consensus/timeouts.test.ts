@@ -62,7 +62,7 @@ describe('a collector of timeouts', () => {
     expect(verifyTimeoutCertificate(fixture.manifest, fixture.suite, proof)).toBe(true);
   });
 
-  it('drops signatures that do not hold, and certifies as soon as enough others are here', () => {
+  it('drops signatures that are invalid, and certifies as soon as enough others are here', () => {
     const timeouts = collector();
     for (const bank of [0, 1, 2, 3]) timeouts.add(bank, timeout(bank, 0));
     timeouts.add(4, { ...timeout(4, 0), signature: timeout(4, 1).signature });
@@ -74,7 +74,7 @@ describe('a collector of timeouts', () => {
     expect(verifyTimeoutCertificate(fixture.manifest, fixture.suite, proof)).toBe(true);
   });
 
-  it('counts a bank for the highest view it gave up on, however often and in whatever order it speaks', () => {
+  it('counts each bank only for the highest view that it abandoned, whatever the order of its timeouts', () => {
     const timeouts = collector();
     for (const view of [1, 3, 2, 1]) timeouts.add(0, timeout(0, view));
     for (const bank of [1, 2, 3, 4]) timeouts.add(bank, timeout(bank, 1));
@@ -90,7 +90,7 @@ describe('a collector of timeouts', () => {
     expect(timeouts.certify(1)).toMatchObject({ signers: [1, 2, 3, 5, 6], certificate: null });
   });
 
-  it('lets nobody join a view that f banks alone gave up on', () => {
+  it('makes a view joinable only once f + 1 banks have abandoned it or a later one', () => {
     const timeouts = collector();
     expect(timeouts.joinable).toBe(-1);
     timeouts.add(0, timeout(0, 1_000_000));
@@ -103,11 +103,11 @@ describe('a collector of timeouts', () => {
   });
 });
 
-describe('the times of a view', () => {
+describe('the time limits of a view', () => {
   const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA, ...protocolRules(9) }));
   const all = [deltaIn, firstProposalTimeout, slotTimeout, viewLimit];
 
-  it('are the same however many faults are borne', () => {
+  it('do not depend on the number of tolerated faults', () => {
     for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 30]);
   });
 
@@ -146,7 +146,7 @@ describe('the times of a view', () => {
       expect(slotTimeout(pace, 0)).toBeGreaterThanOrEqual(last);
   });
 
-  it('leave an honest leader all that Byzantine banks can cost it, until everybody has the certificate of the first phase', () => {
+  it('allow for every delay that Byzantine banks can cause an honest leader, until all have the prepare certificate', () => {
     const needed = message + collecting + protocolRules(9).objectionDelays + attested + votes + 3 * message;
     expect(viewLimit({ faults: 2, delta: 1, ...protocolRules(9) }, 0)).toBe(needed);
   });
@@ -171,7 +171,7 @@ describe('a bank', () => {
     }
   });
 
-  it('refuses a timeout whose justification does not hold, and does not move', () => {
+  it('refuses a timeout whose justification is invalid, and does not move', () => {
     const net = new Net(fixture).start();
     const [to, from] = [others(fixture, net.leader(0))[0]!, net.leader(0)] as const;
     const proof = {

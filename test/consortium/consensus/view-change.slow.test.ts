@@ -25,7 +25,7 @@ describe('a view whose leader is silent', () => {
     expect(net.packets('timeout')[0]!.message.view).toBe(0);
   });
 
-  it('is one of at most f in a row', () => {
+  it('can occur f times in a row, and the next leader still decides', () => {
     const silent = [0, 1].map((view) => new Net(seven).leader(view));
     const honest = others(seven, ...silent);
     const net = new Net(seven, { absent: silent }).start();
@@ -69,7 +69,7 @@ describe('a value that was prepared', () => {
     }
   });
 
-  it('and shown to one bank is repeated or given up, but never both', () => {
+  it('and shown to only one bank does not make honest banks decide differently', () => {
     const leader = new Net(four).leader(0);
     for (const only of others(four, leader)) {
       const net = prepared(four, (bank) => bank === only);
@@ -117,7 +117,7 @@ describe('a decided value', () => {
 });
 
 describe('a slow start', () => {
-  it('costs views, each longer than the one before, and no more once messages arrive in time', () => {
+  it('ends in agreement once messages arrive in time', () => {
     const net = new Net(four, { delay: (_, now) => (now < 100_000 ? 100_000 - now + 100 : 100) });
     net.start().run();
     expect(net.sealed([0, 1, 2, 3])).toBe(true);

@@ -89,7 +89,7 @@ describe('a leader’s sign of life', () => {
     expect([gaveUpAt('new-view'), gaveUpAt('commitment')]).toEqual([3 * DELTA, 12 * DELTA]);
   });
 
-  it('is no new-view message that it has not signed', () => {
+  it('cannot be faked by a new-view message with an invalid signature', () => {
     const { message } = new Net(four).start().packets('new-view')[0]!;
     const net = new Net(four, { absent: [leader] }).start();
     net.post({ from: leader, to: third, message: { ...message, signature: new Uint8Array(64) } });

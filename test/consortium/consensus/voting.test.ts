@@ -70,7 +70,7 @@ describe('a collector of votes', () => {
     expect(votes.certify()?.signers).toEqual([0, 1, 2]);
   });
 
-  it('counts no attestation, though its bank signed the value: it says so for one draft only', () => {
+  it('does not count attestations as ordinary votes for the same value', () => {
     const votes = new VoteCollector(fixture.manifest, fixture.suite, ballot());
     for (const bank of everyone) votes.add(bank, voteOf(bank, { electorate: everyone }));
     expect(votes.certify()).toBeNull();

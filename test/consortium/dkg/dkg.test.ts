@@ -100,7 +100,7 @@ describe('the OPRF key', () => {
   it.each([
     ['when a bank leaves', { banks: all.slice(1, 5) }],
     ['on demand', { newKey: true }],
-  ])('is another %s', (_, change) => {
+  ])('is replaced %s', (_, change) => {
     const made = next(change);
     expect([made.terms.version, giveKey(made.shares, 0, 1, 2)]).toEqual([2, false]);
   });

@@ -26,7 +26,7 @@ beforeAll(async () => {
 const sorted = (schedule: readonly number[]): number[] => [...schedule].sort((a, b) => a - b);
 
 describe('the chain of epochs', () => {
-  it('begins with the consortium and an order of all banks that nobody chose', () => {
+  it('starts from the consortium id, the genesis seed and a leader order that contains every bank', () => {
     const chain = genesisChain(fixture.manifest);
     expect(chain.epoch).toBe(0);
     expect(chain.parent).toEqual(fixture.manifest.consortiumId);
@@ -68,7 +68,7 @@ describe('the chain of epochs', () => {
     expect(firsts.size).toBe(N);
   });
 
-  it('has who led a view that came to nothing lead last, and all others in the order that was drawn', () => {
+  it('moves the leaders of failed views to the end, and keeps the drawn order otherwise', () => {
     const chain = genesisChain(fixture.manifest);
     for (let i = 0; i < 10; i++) {
       const drawn = { ...link, leaderOutput: new Uint8Array(64).fill(i) };
@@ -84,7 +84,7 @@ describe('the chain of epochs', () => {
     expect(nextChain(chain, { ...link, view: Number.MAX_SAFE_INTEGER }).schedule).toHaveLength(N);
   });
 
-  it('has who claimed versions that never opened owe as many records, and an eighth less with each epoch', () => {
+  it('gives a bank a disclosure penalty for its unopened versions, which shrinks by an eighth in each epoch', () => {
     let chain = nextChain(genesisChain(fixture.manifest), link);
     expect(chain.disclosurePenalties).toEqual([0, 3, 0, 0, 40]);
     const quiet = { ...link, unopened: [0, 0, 0, 0] };

@@ -118,7 +118,7 @@ it('a restart with the same records derives all of it again', async () => {
   expect(derived(use())).toEqual(derived(use()));
 });
 
-it('a bank of another place, or with another vault, derives other secrets', async () => {
+it('a different bank index or vault gives different secrets', async () => {
   const { manifest, secrets } = await banksOf('one');
   const place = { consortiumId: manifest.consortiumId, bank: BANK, epoch: 0 };
   const of = (vault: Uint8Array, bank: number) =>
@@ -127,7 +127,7 @@ it('a bank of another place, or with another vault, derives other secrets', asyn
   expect(new Set(blindings).size).toBe(3);
 });
 
-it('two commitments of one bank tell nothing of the difference of what they hold', async () => {
+it('two commitments of one bank do not reveal the difference between their values', async () => {
   const datasets = [sampleDataset(), sampleDataset({ 3: 31 })];
   const [a, b] = await Promise.all(
     ['one', 'two'].map(async (name, i) => {
@@ -150,7 +150,7 @@ it('two commitments of one bank tell nothing of the difference of what they hold
   expect(guess).not.toEqual(a!.statisticsCommitment('on'));
 });
 
-it('a share of the genesis seed is another for another nonce, name or vault', async () => {
+it('a share of the genesis seed depends on the nonce, the name and the vault', async () => {
   const { suite, secrets } = await banksOf('one');
   const nonces = [1, 2].map((i) => new Uint8Array(32).fill(i));
   const shares = [

@@ -8,12 +8,12 @@ const share = (banks: number, faults: number, strategy: string): number =>
 const margin = (p: number): number => 4 * Math.sqrt((p * (1 - p)) / EPOCHS);
 const UNSEEN = ['hoarding', 'withholding', 'leading without itself'];
 
-describe('the part of first places that f banks get', () => {
+describe('the share of epochs that a Byzantine bank leads first', () => {
   it.each([
     [4, 1],
     [7, 2],
     [10, 3],
-  ])('of %i banks is theirs of all, whether or not they are inputs, %i lying', (banks, faults) => {
+  ])('is f/n among %i banks with %i Byzantine ones, whether or not they are inputs', (banks, faults) => {
     const honest = share(banks, faults, 'honest');
     expect(Math.abs(honest - faults / banks)).toBeLessThan(margin(faults / banks));
     for (const strategy of UNSEEN) expect(share(banks, faults, strategy)).toBe(honest);
@@ -24,7 +24,7 @@ describe('the part of first places that f banks get', () => {
     [7, 2, 0.34],
     [10, 3, 0.37],
   ])(
-    'of %i banks is lifted only by giving up views, %i lying, and then not above %f',
+    'among %i banks with %i Byzantine ones rises only if they abandon views, and stays below %f',
     (banks, faults, most) => {
       for (const strategy of Object.keys(STRATEGIES).filter((name) => !UNSEEN.includes(name)))
         expect(share(banks, faults, strategy), strategy).toBeLessThan(most + margin(most));

@@ -58,7 +58,7 @@ const cases: readonly ['identity' | 'vrf' | 'x25519', string, (own: Uint8Array) 
   ],
 ];
 
-describe('a manifest has only keys that a secret can have', () => {
+describe('a manifest accepts only public keys that can be derived from a secret key', () => {
   it.each(cases)('%s, %s', (what, _, change, reason) => {
     const changed = withBank(2, { [what]: change(body.banks[2]![what]) });
     const bank = body.banks[2]!.id;
@@ -68,7 +68,7 @@ describe('a manifest has only keys that a secret can have', () => {
     );
   });
 
-  it('the keys of the fixture are such', () => {
+  it('the keys of the fixture are accepted', () => {
     expect(assemble(body).size).toBe(4);
     expect(proposeManifest({ ...body, profile: 'shared' }, fixture.suite.bls).banks).toHaveLength(4);
   });

@@ -41,7 +41,7 @@ const withBank = (index: number, change: Partial<BankEntry>): ManifestBody => ({
 const flip = (bytes: Uint8Array, at = 0): Uint8Array => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
 
 describe('a manifest', () => {
-  it('holds when every bank signed it, and comes back from its bytes', () => {
+  it('is valid when every bank signed it, and round-trips through its encoding', () => {
     const made = assemble(body);
     const read = Manifest.decode(made.encode(), fixture.suite);
     expect(read.encode()).toEqual(made.encode());
@@ -52,7 +52,7 @@ describe('a manifest', () => {
     expect([read.indexOf('bank-2'), read.indexOf('bank-9')]).toEqual([2, -1]);
   });
 
-  it('says which parameter cannot be, and of which protocol version it is, whatever follows', () => {
+  it('names an out-of-range parameter or an unsupported protocol version in its error', () => {
     const { parameters } = body;
     for (const [change, text] of [
       [{ delta: 0 }, 'delta is 0, not from 1'],
@@ -85,7 +85,7 @@ describe('a manifest', () => {
       ).toBe('MANIFEST_DUPLICATE');
   });
 
-  it('is refused when a key is not proven to be its bank’s, or is none', () => {
+  it('is refused if a BLS key is invalid or lacks a valid proof of possession', () => {
     const [first, second] = body.banks as [BankEntry, BankEntry];
     expect(codeOf(() => assemble(withBank(0, { possession: second.possession })))).toBe(
       'BLS_POSSESSION_NOT_PROVEN',
@@ -186,7 +186,7 @@ describe('a manifest', () => {
     expect(codeOf(() => assemble(named('\ud800')))).toBe('ENCODING_OUT_OF_RANGE');
   });
 
-  it('has another id for anything it says', () => {
+  it('gets a different id if any of its contents change', () => {
     const ids = [
       body,
       { ...body, name: 'other' },

@@ -54,7 +54,7 @@ it.each<[RegExp, Partial<ProofTerms>]>([
   [/verification key/, { key: new Uint8Array(1600) }],
   [/maxRows/, { maxRows: 0 }],
   [/provingTime/, { provingTime: 0 }],
-])('a manifest in earnest is refused: %s (%#)', (reason, terms) =>
+])('outside a dry run, a manifest is refused: %s (%#)', (reason, terms) =>
   expect(proving({ ...real, ...terms }, { dryRun: false })).rejects.toThrow(reason),
 );
 
@@ -66,16 +66,16 @@ it('proofs need statistics', async () => {
   ).rejects.toMatchObject({ code: 'OPTION_INVALID' });
 });
 
-it('a simulation never takes the stand-in unasked', () =>
+it('a simulation never uses the stand-in prover by default', () =>
   expect(simulationReport({ records: 1, proofs: 'required' })).rejects.toThrow(/prover is needed/));
 
-it('the default time grows with the proofs that a Byzantine bank can make an honest bank owe', () => {
+it('the default proving time grows with the number of rows above a minimum', () => {
   expect([1, 1024, 1025, 4096].map((rows) => defaultProvingTime(LEDGER, rows))).toEqual([
     180_000, 180_000, 185_625, 720_000,
   ]);
 });
 
-it('lost totals are laid to who lied, and not to the holder of a version that stayed shut', () => {
+it('withheld totals are blamed on the bank with false rows, not on the holder of an unopened version', () => {
   const told = (...states: string[]) =>
     totalsWithheldByProofs(
       { banks: [{ id: 'honest' }, { id: 'byzantine' }] } as never,

@@ -40,11 +40,11 @@ describe('a quorum', () => {
     for (const [n, f] of sizes) expect(quorum(n, f), `n = ${n}, f = ${f}`).toBeLessThanOrEqual(n - f);
   });
 
-  it('holds f + 1 honest banks or more, so that one of them may be wrong about what it holds', () => {
+  it('contains at least f + 1 honest banks', () => {
     for (const [n, f] of sizes) expect(quorum(n, f) - f).toBeGreaterThanOrEqual(f + 1);
   });
 
-  it('is 2f + 1 at n = 3f + 1, and 4 at n = 6, f = 1, where 2f + 1 would let two quorums part', () => {
+  it('is 2f + 1 at n = 3f + 1, but 4 at n = 6, f = 1, where two sets of 2f + 1 could be disjoint', () => {
     for (let f = 0; f <= 33; f++) expect(quorum(3 * f + 1, f)).toBe(2 * f + 1);
     expect(quorum(6, 1)).toBe(4);
     expect(2 * (2 * 1 + 1) - 6).toBe(0);
@@ -56,7 +56,7 @@ describe('the executors', () => {
     for (const [n, f] of sizes) expect(executorCount(f)).toBeLessThanOrEqual(n);
   });
 
-  it('seal by a quorum that the honest ones reach and that shares an honest one with every other', () => {
+  it('have a seal quorum that the honest ones can reach, and any two such quorums share an honest executor', () => {
     for (let f = 0; f <= 33; f++) {
       expect(sealQuorum(f)).toBeLessThanOrEqual(executorCount(f) - f);
       expect(2 * sealQuorum(f) - executorCount(f)).toBeGreaterThanOrEqual(f + 1);
@@ -76,7 +76,7 @@ describe('a consortium', () => {
     }
   });
 
-  it('is refused when its numbers are none', () => {
+  it('is refused if n or f is not a valid count', () => {
     for (const nonsense of [0, -1, -4, 1.5, Number.NaN, Infinity, -Infinity, 2 ** 60]) {
       expect(refuses(nonsense, 0)).toBe(true);
       if (nonsense !== 0) expect(refuses(100, nonsense)).toBe(true);

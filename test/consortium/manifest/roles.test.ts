@@ -26,7 +26,7 @@ const ROLE: Role = {
 };
 
 describe('roles in a manifest', () => {
-  it('are signed by all, and come back from its bytes and its document', () => {
+  it('are signed by all banks, and round-trip through the manifest’s encoding and document', () => {
     const made = assemble({ roles: [ROLE] });
     expect(Manifest.decode(made.encode(), fixture.suite).body.roles).toEqual([ROLE]);
     const document = manifestDocument(made);
@@ -43,7 +43,7 @@ describe('roles in a manifest', () => {
     expect(manifestDocument(fixture.manifest)).not.toHaveProperty('roles');
   });
 
-  it('are refused in any but their one form, and of banks that there are not', () => {
+  it('are refused if they are not canonical or name an unknown bank', () => {
     const other = { ...ROLE, name: 'auditor' };
     for (const roles of [[ROLE, other], [ROLE, ROLE], [{ ...ROLE, banks: [2, 0] }], [{ ...ROLE, name: '' }]])
       expect(codeOf(() => assemble({ roles }))).toBe('ENCODING_OUT_OF_RANGE');
@@ -66,7 +66,7 @@ describe('a file of roles', () => {
     ]);
   });
 
-  it('is refused with a word on what is wrong', () => {
+  it('is refused with ROLES_MALFORMED if it is invalid', () => {
     const role = { name: 'payer', banks: ['east'] };
     for (const json of [
       null,

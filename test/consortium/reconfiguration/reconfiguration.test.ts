@@ -58,7 +58,7 @@ const history = (epochs = CHANGE): ConfigurationHistory => {
 };
 
 describe('a reconfiguration', () => {
-  it('takes a quorum of the old banks, whoever of them leaves', () => {
+  it('needs the signatures of any quorum of the old banks', () => {
     expect(codeOf(() => assemble([0, 1, 2].map((bank) => signed(bank))))).toBe('none');
     expect(codeOf(() => assemble([1, 2, 3].map((bank) => signed(bank))))).toBe('none');
     expect(codeOf(() => assemble([0, 1].map((bank) => signed(bank))))).toBe('RECONFIGURATION_TOO_FEW');
@@ -76,7 +76,7 @@ describe('a reconfiguration', () => {
     expect(codeOf(() => expectCompatibleSuccessor(higher, lower))).toBe('RECONFIGURATION_DOWNGRADE');
   });
 
-  it('is refused with a signature of nobody, of another epoch, successor or predecessor', () => {
+  it('is refused with an invalid signature, or one for another epoch, successor or predecessor', () => {
     const two = [0, 1].map((bank) => signed(bank));
     const forged = [
       { ...signed(2), bank: 3 },
@@ -96,7 +96,7 @@ describe('a reconfiguration', () => {
     );
   });
 
-  it('comes back from its bytes, and not from others', () => {
+  it('round-trips through its encoding, and is refused if truncated or altered', () => {
     const reconfiguration = assemble([0, 1, 2].map((bank) => signed(bank)));
     const encoded = encodeReconfiguration(reconfiguration);
     const decoded = decodeReconfiguration(encoded, old.suite);
@@ -166,7 +166,7 @@ describe('a bank that lost its log', () => {
     return bank;
   };
 
-  it('signs no successor that it may have signed another of, nor does anybody sign one for a later epoch', () => {
+  it('signs no successor for an epoch for which it may already have signed one, and no bank signs too far ahead', () => {
     const { manifest, secrets, suite } = old;
     const before = new Bank({ manifest, index: 1, secrets: secrets[1]!, suite });
     const input = { type: 'reconfigure', successor: next.manifest } as const;
@@ -179,7 +179,7 @@ describe('a bank that lost its log', () => {
       expect(codeOf(() => after.step({ ...input, successor: other.manifest, epoch }))).not.toBe('none');
   });
 
-  it('has no part in a seal of the epoch in which a successor begins that it had signed', () => {
+  it('does not help the old manifest to seal the first epoch of a successor that it had signed', () => {
     const begins = 1;
     const net = new Net(old);
     // Two honest banks and Byzantine bank 3 have signed, and one of the two then lost its log. Bank 3 goes on regardless.
@@ -233,7 +233,7 @@ describe('a consortium that changes', () => {
     expect(codeOf(() => checkSeal(old.manifest, after[0]!.seal, old.suite))).toBe('SEAL_WRONG_CONSORTIUM');
   });
 
-  it('is not followed past the change by an old seal, nor changed before or after its epoch, nor twice', () => {
+  it('refuses an old manifest’s seal after the change, and a reconfiguration that is early, late or repeated', () => {
     const reconfiguration = assemble([0, 1, 2].map((bank) => signed(bank)));
     for (const epochs of [CHANGE - 1, CHANGE + 1])
       expect(codeOf(() => history(epochs).reconfigure(reconfiguration))).toBe('RECONFIGURATION_WRONG_EPOCH');

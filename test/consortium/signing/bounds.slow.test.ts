@@ -36,7 +36,7 @@ const leader = (): number => build(new Map()).runEpoch().sealed[0]!.seal.header.
 const work = ({ work }: EpochRecord, bank: number): number => work[bank]!.verifications;
 
 describe('a leader that sends its draft again and again', () => {
-  it('costs each bank one signature check a copy, not a draft', () => {
+  it('costs a bank at most one signature check for each extra copy', () => {
     const again = defineAdversary({
       name: 'again',
       attack: (outgoing, { decode }) =>
@@ -52,7 +52,7 @@ describe('a leader that sends its draft again and again', () => {
 });
 
 describe('the longest table that the manifest allows', () => {
-  it('has room for all that a leader and each of f + 2 others may differ in: nobody is left out', () => {
+  it('fits nearly the maximum differences between the leader and each of f + 2 banks, so no bank is left out', () => {
     const parameters = { maxDifferences: 128 };
     const { truth } = generate({ banks, records: 500, divergence: 0, random: new Random(2), honest: [0] });
     const same: Dataset[] = Array(banks).fill(truth);

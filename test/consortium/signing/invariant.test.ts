@@ -3,7 +3,7 @@ import { invariant } from '../../../src/consortium/signing/invariant.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { consortium, Net, sampleDataset } from '../../protocol/fixtures/network.js';
 
-it('an invariant that is broken is no message refused: it says what is wrong, and reaches the host', () => {
+it('a broken invariant throws a descriptive error that cannot be mistaken for a refused message', () => {
   expect(() => invariant(true, 'all is well')).not.toThrow();
   let thrown: unknown;
   try {
@@ -15,7 +15,7 @@ it('an invariant that is broken is no message refused: it says what is wrong, an
   expect((thrown as Error).message).toBe('invariant broken: an epoch is decided once');
 });
 
-it('no run of honest banks breaks one', async () => {
+it('no run of honest banks breaks an invariant', async () => {
   const fixture = await consortium(4, 1);
   const net = new Net(fixture, { datasets: [0, 1, 2, 3].map(() => sampleDataset()) });
   expect(() => net.start().run()).not.toThrow();

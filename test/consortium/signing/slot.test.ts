@@ -19,7 +19,7 @@ describe('slots', () => {
     );
   });
 
-  it('come back from six bytes whose order is theirs', () => {
+  it('round-trip through a six-byte encoding that preserves their order', () => {
     fc.assert(
       fc.property(slots, slots, (a, b) => {
         const [x, y] = [encode(slotCodec, a), encode(slotCodec, b)];

@@ -4,7 +4,7 @@ import { statementCodec } from '../../../src/consortium/signing/statement.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { resultStatement } from '../../../src/protocol/seal/seal.js';
 
-test('a result of the most banks there can be, with a hundred million keys unopened of each, is a statement', () => {
+test('a result statement fits the maximum number of banks, each with a hundred million unopened keys', () => {
   const result = resultStatement(Number.MAX_SAFE_INTEGER, {
     value: new Uint8Array(32),
     root: new Uint8Array(32),
@@ -21,7 +21,7 @@ test('a result of the most banks there can be, with a hundred million keys unope
   expect(decode(statementCodec, encode(statementCodec, result))).toEqual(result);
 });
 
-test('a statement that is longer than any is refused: two of them make a proof, which goes to all', () => {
+test('an oversized statement is refused, which bounds the size of evidence', () => {
   const long = { type: 'result', epoch: 1, slot: null, body: new Uint8Array(2 ** 12) } as const;
   expect(() => decode(statementCodec, encode(statementCodec, long))).toThrow('body');
 });

@@ -25,7 +25,7 @@ const base: Statement = {
 };
 const digest = (statement: Statement, id = consortium): string => toHex(statementDigest(id, statement));
 
-describe('what is signed for a statement', () => {
+describe('the signed digest of a statement', () => {
   it('changes with consortium, type, epoch, view, index, and every byte of the body', () => {
     const altered = (at: number): Uint8Array => base.body.map((byte, i) => (i === at ? byte ^ 1 : byte));
     const variants = [
@@ -67,7 +67,7 @@ describe('what is signed for a statement', () => {
     ).toMatchInlineSnapshot(`"679788bb439d61e028fd6909c93930cd41fa02310902ed2a3c53deca6888f721"`);
   });
 
-  it('does not slip from one field into the next', () => {
+  it('changes if bytes move from the slot into the body', () => {
     // A body that begins with what the slot's bytes would have been.
     const slot = Uint8Array.of(1, 0, 0, 0, 2, 0, 1);
     expect(digest({ ...base, slot: null, body: Uint8Array.of(...slot, ...base.body) })).not.toBe(
@@ -77,7 +77,7 @@ describe('what is signed for a statement', () => {
 });
 
 describe('a statement', () => {
-  it('comes back from its bytes, and from nothing shorter or longer', () => {
+  it('round-trips through its encoding, and is refused if truncated or extended', () => {
     fc.assert(
       fc.property(statements, (statement) => {
         const encoded = encode(statementCodec, statement);

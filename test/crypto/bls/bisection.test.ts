@@ -35,13 +35,13 @@ describe('bisection', () => {
       }
   });
 
-  it('asks neither about the whole nor about what follows from its other half', () => {
+  it('checks neither the whole set nor a half whose result follows from the other half', () => {
     expect(find(1, new Set([0])).questions).toEqual([]);
     expect(find(2, new Set([1])).questions).toEqual([[0]]);
     expect(find(4, new Set([3])).questions).toEqual([[0, 1], [2]]);
   });
 
-  it('finds nothing in nothing', () => {
+  it('returns nothing for an empty list, without any check', () => {
     expect(bisect([], () => expect.fail('asked'))).toEqual([]);
   });
 });

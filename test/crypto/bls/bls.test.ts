@@ -74,31 +74,34 @@ describe.each(backends)('$name', (bls) => {
     expect(bls.fastAggregateVerify(keys.slice(0, 1), message, signatures[0]!)).toBe(true);
   });
 
-  test('the empty message is a message', () => {
+  test('signs and verifies the empty message', () => {
     const empty = new Uint8Array(0);
     const signature = bls.sign(scalar(11n), empty);
     expect(bls.verify(keys[0]!, empty, signature)).toBe(true);
     expect(bls.verify(keys[0]!, message, signature)).toBe(false);
   });
 
-  test.each(Object.entries(notKeys))('no key is proven from an encoding: %s', (_, bytes) => {
+  test.each(Object.entries(notKeys))('proveKey refuses an invalid key encoding: %s', (_, bytes) => {
     expect(() => bls.proveKey(bytes, possession)).toThrow(coded('BLS_KEY_INVALID'));
   });
 
-  test('something that is no bytes is no key', () => {
+  test('proveKey refuses a key that is not a byte array', () => {
     expect(() => bls.proveKey('key' as never, possession)).toThrow(coded('BLS_KEY_INVALID'));
     expect(() => bls.proveKey(undefined as never, possession)).toThrow(coded('BLS_KEY_INVALID'));
   });
 
-  test.each(Object.entries(notSignatures))('no signature, proof or part of an aggregate: %s', (_, bytes) => {
-    expect(bls.verify(keys[0]!, message, bytes)).toBe(false);
-    expect(bls.fastAggregateVerify(keys, message, bytes)).toBe(false);
-    expect(bls.aggregateVerify([keys[0]!], [message], bytes)).toBe(false);
-    expect(() => bls.proveKey(keys[0]!.bytes, bytes)).toThrow(coded('BLS_POSSESSION_NOT_PROVEN'));
-    expect(() => bls.aggregate([signatures[0]!, bytes])).toThrow(
-      expect.objectContaining({ detail: { code: 'BLS_SIGNATURE_INVALID', index: 1 } }),
-    );
-  });
+  test.each(Object.entries(notSignatures))(
+    'refuses an invalid encoding as a signature, a proof or part of an aggregate: %s',
+    (_, bytes) => {
+      expect(bls.verify(keys[0]!, message, bytes)).toBe(false);
+      expect(bls.fastAggregateVerify(keys, message, bytes)).toBe(false);
+      expect(bls.aggregateVerify([keys[0]!], [message], bytes)).toBe(false);
+      expect(() => bls.proveKey(keys[0]!.bytes, bytes)).toThrow(coded('BLS_POSSESSION_NOT_PROVEN'));
+      expect(() => bls.aggregate([signatures[0]!, bytes])).toThrow(
+        expect.objectContaining({ detail: { code: 'BLS_SIGNATURE_INVALID', index: 1 } }),
+      );
+    },
+  );
 
   test('possession is not proven by another key`s proof, nor by a signature on the key', () => {
     const key = keys[1]!.bytes;
@@ -146,7 +149,7 @@ describe.each(backends)('$name', (bls) => {
     expect(bls.aggregateVerify(keys, [...messages, message], aggregate)).toBe(false);
   });
 
-  test('nobody signs nothing', () => {
+  test('refuses an empty list of signers or signatures', () => {
     for (const signature of [infiniteSignature, signatures[0]!, new Uint8Array(96)]) {
       expect(bls.fastAggregateVerify([], message, signature)).toBe(false);
       expect(bls.aggregateVerify([], [], signature)).toBe(false);
@@ -154,7 +157,7 @@ describe.each(backends)('$name', (bls) => {
     expect(() => bls.aggregate([])).toThrow(coded('BLS_AGGREGATE_EMPTY'));
   });
 
-  test('keys that cancel out have signed nothing together', () => {
+  test('an aggregate does not verify for keys that cancel out', () => {
     const pair = [prove(5n), prove(r - 5n)];
     const parts = [5n, r - 5n].map((secret) => bls.sign(scalar(secret), message));
     const cancelled = bls.aggregate(parts);
@@ -177,14 +180,14 @@ describe.each(backends)('$name', (bls) => {
     ['33 bytes', new Uint8Array(33).fill(1)],
     ['empty', new Uint8Array(0)],
     ['no bytes', '11' as never],
-  ])('no secret key: %s', (_, secret) => {
+  ])('refuses an invalid secret key: %s', (_, secret) => {
     for (const use of [bls.publicKey, bls.provePossession, (s: Uint8Array) => bls.sign(s, message)])
       expect(() => use(secret)).toThrow(
         expect.objectContaining({ detail: { code: 'BLS_SECRET_KEY_INVALID' } }),
       );
   });
 
-  test('verifiers answer false, not with a throw, to what is no bytes and no key', () => {
+  test('verifiers return false instead of throwing for arguments of the wrong type', () => {
     const junk = [undefined, null, 7, 'text', {}, [], { bytes: keys[0]!.bytes }] as never[];
     for (const value of junk) {
       expect(bls.verify(keys[0]!, message, value)).toBe(false);

@@ -52,14 +52,14 @@ describe('a certificate', () => {
   const holds = (change: unknown = {}, threshold = 7, by: Bls = bls, list: readonly ProvenKey[] = keys) =>
     verifyCertificate(by, list, threshold, message, { ...certificate, ...(change as object) });
 
-  it('holds for its signers up to the threshold they reach, with either backend', () => {
+  it('is valid for its signers up to the threshold they reach, with either backend', () => {
     for (const by of [bls, nobleBls]) expect(holds({}, 7, by)).toBe(true);
     expect(holds({}, 1)).toBe(true);
     for (const threshold of [8, N, N + 1, Number.POSITIVE_INFINITY, undefined, Number.NaN, '8', {}])
       expect(verifyCertificate(bls, keys, threshold as number, message, certificate)).toBe(false);
   });
 
-  it('does not hold for other signers, fewer, more, twice the same, in disorder or unknown', () => {
+  it('is invalid if signers are replaced, missing, added, repeated, unsorted or unknown', () => {
     for (const others of [
       signers.slice(1),
       [...signers, 1].sort((a, b) => a - b),
@@ -75,7 +75,7 @@ describe('a certificate', () => {
       expect(holds({ signers: others }, 1), String(others)).toBe(false);
   });
 
-  it('does not hold for another message, signature or keys', () => {
+  it('is invalid for another message, signature or keys', () => {
     expect(verifyCertificate(bls, keys, 7, utf8('other'), certificate)).toBe(false);
     for (const signature of [good[0], malformed, infinity, certificate.signature.subarray(1), ...NONSENSE])
       expect(holds({ signature })).toBe(false);
@@ -100,7 +100,7 @@ describe('a certificate', () => {
     expect(verifyCertificate(bls, [keys[0]!, keys[0]!, keys[1]!], 3, message, three)).toBe(false);
   });
 
-  it('is no certificate when it is no object, and nobody is thrown at', () => {
+  it('fails verification without throwing if it or the message has the wrong type', () => {
     for (const junk of NONSENSE) {
       expect(verifyCertificate(bls, keys, 1, message, junk as never)).toBe(false);
       expect(verifyCertificate(bls, keys, 1, junk as never, certificate)).toBe(false);
@@ -112,7 +112,7 @@ describe('the encoding of a certificate', () => {
   const certificate = certify([0, 1, 9]);
   const encoded = encode(certificateCodec(N), certificate);
 
-  it('is two bytes, the bitmap and the signature, and comes back', () => {
+  it('is two bytes, the bitmap and the signature, and round-trips', () => {
     for (const members of [1, 8, 9, 100, MAX_MEMBERS]) {
       const one = { signers: [members - 1], signature: good[0]! };
       const bytes = encode(certificateCodec(members), one);
@@ -134,7 +134,7 @@ describe('the encoding of a certificate', () => {
       expect(codeOf(() => decode(certificateCodec(members), encoded))).toBe('ENCODING_NOT_CANONICAL');
   });
 
-  it('has one certificate for each byte string: no other bits verify', () => {
+  it('does not verify if any of its bytes is changed', () => {
     for (let i = 0; i < encoded.length; i++) {
       const bad = encoded.with(i, encoded[i]! ^ (1 << (i % 8)));
       let read: Certificate | null = null;
@@ -145,7 +145,7 @@ describe('the encoding of a certificate', () => {
     }
   });
 
-  it('is not made for signers that are none, or numbers of members out of bounds', () => {
+  it('is refused for an invalid list of signers or number of members', () => {
     for (const signers of [[N], [-1], [1, 0], [2, 2], [0.5], null])
       expect(
         codeOf(() => encode(certificateCodec(N), { ...certificate, signers: signers as number[] })),
@@ -189,7 +189,7 @@ describe('a collector of signatures', () => {
     expect(count.checks).toBe(1);
   });
 
-  it('does not suspect again what held before', () => {
+  it('excludes signatures that it has already verified from the search for a bad one', () => {
     const { count, counting } = counted();
     const votes = collector(counting);
     for (const signer of everyone.slice(0, 9)) votes.add(signer, good[signer]!);
@@ -201,7 +201,7 @@ describe('a collector of signatures', () => {
     expect(count.checks).toBe(2);
   });
 
-  it('keeps the first signature of a signer, and never another of one that was bad', () => {
+  it('keeps a signer’s first signature, and accepts no replacement for a bad one', () => {
     const votes = collector();
     for (const signer of [0, 1, 2]) votes.add(signer, good[signer]!);
     votes.add(0, wrong[0]!);
@@ -213,7 +213,7 @@ describe('a collector of signatures', () => {
     expect(votes.bad).toEqual([3]);
   });
 
-  it('takes errors that cancel out for what they are: a sum that both signed', () => {
+  it('accepts two swapped signatures, because their aggregate is valid', () => {
     // Each of the two signatures is wrong, their sum is right: exchanged, they say the same as in order.
     const votes = collector();
     votes.add(0, good[1]!);
@@ -221,7 +221,7 @@ describe('a collector of signatures', () => {
     expect(votes.aggregate(2)!.signers).toEqual([0, 1]);
   });
 
-  it('has no place for a signer without a key, and needs at least one', () => {
+  it('refuses an unknown signer, and makes no aggregate without signatures', () => {
     for (const signer of [-1, N, 0.5, ...NONSENSE])
       expect(codeOf(() => collector().add(signer as number, good[0]!))).toBe('BLS_SIGNER_UNKNOWN');
     for (const needed of [0, 1, Number.NaN]) expect(collector().aggregate(needed)).toBeNull();

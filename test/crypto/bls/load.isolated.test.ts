@@ -114,7 +114,7 @@ describe('loadBls', () => {
     },
   );
 
-  test('gives blst over an unharmed copy of it: the faults above are what is found', async () => {
+  test('control: gives blst for an unmodified copy of the native library', async () => {
     const loaded = await loadedOver(() => ({ default: { ...blst } }));
     expect(loaded.name).toBe('blst');
     expect(loaded.sign(scalar(11n), message)).toEqual(signatures[0]);

@@ -21,7 +21,7 @@ const sets = fc
   .map(([banks, members]) => [banks, members.sort((a, b) => a - b)] as const);
 
 describe('a set of banks', () => {
-  it('comes back from its ⌈n/8⌉ bytes', () => {
+  it('round-trips through a bitmap of ⌈n/8⌉ bytes', () => {
     fc.assert(
       fc.property(sets, ([banks, members]) => {
         const encoded = encode(bitmapCodec(banks), members);
@@ -32,7 +32,7 @@ describe('a set of banks', () => {
     );
   });
 
-  it('has one encoding: of all byte strings of its length, those without padding bits, each another set', () => {
+  it('has exactly one encoding, and byte strings with padding bits are refused', () => {
     for (const banks of [1, 3, 7, 8]) {
       const seen = new Set<string>();
       let refused = 0;
@@ -80,12 +80,12 @@ describe('a set of banks', () => {
     expect(() => decode(bitmapCodec(size, 2), three)).toThrow(/too large/);
   });
 
-  it('is not written when it is no ascending list of banks', () => {
+  it('cannot be encoded unless it is an ascending list of valid indices', () => {
     for (const members of [[4], [-1], [1, 0], [2, 2], [0, 1, 4]])
       expect(() => encode(bitmapCodec(4), members), `${members}`).toThrow(/out of range/);
   });
 
-  it('is written as an ascending list of indices, and nothing else is one', () => {
+  it('passes areAscending only as a strictly ascending array of valid indices', () => {
     for (const members of [[], [0], [0, 6], [0, 1, 2, 3, 4, 5, 6]])
       expect(areAscending(members, 7)).toBe(true);
     const holes = [0, 1];

@@ -28,7 +28,7 @@ function thrown(run: () => unknown): ConcordatError {
 }
 
 describe('hexadecimal', () => {
-  it('comes back in either case', () => {
+  it('round-trips in upper and lower case', () => {
     fc.assert(
       fc.property(anyBytes, (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(bytes);
@@ -48,7 +48,7 @@ describe('hexadecimal', () => {
 });
 
 describe('expectBytes', () => {
-  it('returns what has the length, and names the argument of what has not', () => {
+  it('returns bytes of the right length, and otherwise names the argument in its error', () => {
     const key = new Uint8Array(4);
     expect(expectBytes(key, 4, 'key')).toBe(key);
     const error = thrown(() => expectBytes(new Uint8Array(3), 4, 'key'));
@@ -67,7 +67,7 @@ describe('expectBytes', () => {
 });
 
 describe('order and equality', () => {
-  it('are those of unsigned bytes, a beginning before what it begins', () => {
+  it('compare bytes as unsigned, and sort a prefix first', () => {
     fc.assert(
       fc.property(anyBytes, anyBytes, (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b));
@@ -126,13 +126,13 @@ describe('equality of secrets', () => {
     }
   });
 
-  it('is not found by a comparison that stops at the first difference', () => {
+  it('control: the ordinary equalBytes stops at the first difference', () => {
     const [a, b] = [counted(new Uint8Array(32)), counted(new Uint8Array(32).fill(1))];
     expect(equalBytes(a.proxy, b.proxy)).toBe(false);
     expect(a.reads.reduce((sum, count) => sum + count)).toBe(1);
   });
 
-  it('tells bytes of another length apart without a look at them', () => {
+  it('is false for different lengths, without reading any byte', () => {
     const a = counted(new Uint8Array(31));
     expect(equalSecrets(a.proxy, new Uint8Array(32))).toBe(false);
     expect(a.reads).toEqual(new Array(31).fill(0));
@@ -179,7 +179,7 @@ describe('ConcordatError', () => {
     ]);
   });
 
-  it('is told from other errors, and by its code', () => {
+  it('is recognised by isConcordatError, optionally by its code', () => {
     expect(isConcordatError(error)).toBe(true);
     expect(isConcordatError(error, 'SOME_FAILURE')).toBe(true);
     expect(isConcordatError(error, 'OTHER_FAILURE')).toBe(false);
@@ -187,7 +187,7 @@ describe('ConcordatError', () => {
       expect(isConcordatError(other)).toBe(false);
   });
 
-  it('tells facts of any type in a message that is short, and no bytes, which may be a secret', () => {
+  it('formats details of any type as a short message, and omits bytes because they may be secret', () => {
     const circle: Record<string, unknown> = {};
     circle.circle = circle;
     const told = (fact: unknown) => messageOf({ code: 'SOME_FAILURE', fact } as { code: string });

@@ -163,14 +163,14 @@ describe('bool, oneOf and union', () => {
     }
   });
 
-  it('refuse a name that is none of theirs when writing', () => {
+  it('refuse to encode an unknown case', () => {
     expect(unencodable(sides, 'up' as 'left')).toBe('OUT_OF_RANGE');
     expect(unencodable(cases, { type: 'c', n: 1 } as never)).toBe('OUT_OF_RANGE');
   });
 });
 
 describe('bytes and text', () => {
-  it('stand after their length', () => {
+  it('are prefixed with their length', () => {
     expect(toHex(encode(bytes(4), fromHex('0a0b')))).toBe('020a0b');
     expect(toHex(encode(text(8), 'é'))).toBe('02c3a9');
     expect(decode(text(8), fromHex('00'))).toBe('');
@@ -235,7 +235,7 @@ describe('list and nullable', () => {
 });
 
 describe('a codec of many parts', () => {
-  it('gives back every value', () => {
+  it('round-trips every value', () => {
     fc.assert(
       fc.property(arbitrary, (value) => {
         expect(decode(everything, encode(everything, value))).toEqual(value);

@@ -96,15 +96,15 @@ describe('sums', () => {
   });
 });
 
-describe('where a field of 256 elements ends', () => {
-  it.each([254, 255, 256, 257, 1000])('a secret is shared among %i all the same', (n) => {
+describe('around the size limit of GF(256)', () => {
+  it.each([254, 255, 256, 257, 1000])('a secret can still be shared among %i holders', (n) => {
     const threshold = Math.floor((n - 1) / 3) + 1;
     const shares = split(7n, { threshold, shares: n, coefficients: wide(n, threshold) });
     expect(combine(shares.slice(-threshold), threshold)).toBe(7n);
     expect(codeOf(() => combine(shares.slice(-threshold + 1), threshold))).toBe('SHAMIR_WRONG_COUNT');
   });
 
-  it('a secret is not shared among more than there are places', () => {
+  it('a secret cannot be split into more than MAX_SHARES shares', () => {
     const among = (shares: number) =>
       codeOf(() => split(7n, { threshold: 2, shares, coefficients: wide(1, 2) }));
     expect(among(MAX_SHARES + 1)).toBe('SHAMIR_BAD_THRESHOLD');
@@ -119,7 +119,7 @@ describe('where a field of 256 elements ends', () => {
     expect(erasure.decode(new Map(last), k, n, payload.length)).toEqual(payload);
   });
 
-  it('no payload is coded in more, and none is dealt to more', () => {
+  it('a payload cannot be coded or dealt in more than 256 fragments', () => {
     for (const n of [257, 258, 300, 65_536]) {
       expect(codeOf(() => erasure.encode(new Uint8Array(9), 2, n))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
       expect(codeOf(() => erasure.decode(new Map(), 2, n, 9))).toBe('ERASURE_TOO_MANY_FRAGMENTS');
@@ -187,7 +187,7 @@ describe('a codec', () => {
     ],
   ] as never;
 
-  it.each(values)('%s gives back what was put in, and refuses it cut or longer', (_, codec, arbitrary) => {
+  it.each(values)('%s round-trips, and refuses truncated or extended input', (_, codec, arbitrary) => {
     fc.assert(
       fc.property(arbitrary, fc.nat(), (value, cut) => {
         const encoded = encode(codec, value as never);
@@ -199,7 +199,7 @@ describe('a codec', () => {
     );
   });
 
-  it.each(values)('%s takes no bytes but those it would write', (_, codec) => {
+  it.each(values)('%s decodes only canonical encodings', (_, codec) => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (noise) => {
         let value: never;
@@ -223,7 +223,7 @@ describe('a codec', () => {
 });
 
 describe('the message of an error', () => {
-  it('says the code in words and the facts, of whatever type they are', () => {
+  it('contains the code in words and details of any type', () => {
     expect(messageOf({ code: 'AREA_WHAT' })).toBe('area what: {}');
     const facts = { code: 'AREA_WHAT', index: 3n, size: Number.NaN, what: undefined, name: 'a' };
     expect(messageOf(facts)).toBe('area what: {"index":"3n","size":null,"name":"a"}');

@@ -72,7 +72,7 @@ describe('the subgroup of prime order', () => {
     expect(found.out).toBeGreaterThan(120);
   });
 
-  it('has the points that arithmetic of another language says, of all eight cosets', () => {
+  it('agrees with vectors computed in another language, for points of all eight cosets', () => {
     const vectors = new URL('../../vectors/babyjubjub-subgroup/points.json', import.meta.url);
     const points: [x: string, y: string, isElement: boolean][] = JSON.parse(readFileSync(vectors, 'utf8'));
     const judged = points.map(([x, y]) =>

@@ -61,7 +61,7 @@ describe('hash', () => {
     );
   });
 
-  it('tells no part from an empty part', () => {
+  it('distinguishes a missing part from an empty one', () => {
     const digests = [
       hash('key'),
       hash('key', new Uint8Array()),
@@ -119,7 +119,7 @@ describe('keyedHash', () => {
     );
   });
 
-  it('refuses what is not bytes: it would be hashed as zeros, or cut, and meet something else', () => {
+  it('refuses input that is not bytes, because coercing it could cause collisions', () => {
     const odd: unknown[] = ['alice', 7, [256], Uint16Array.of(256), { length: 5 }, undefined, null];
     for (const part of odd) {
       expect(() => hash('record', part as Uint8Array)).toThrow(

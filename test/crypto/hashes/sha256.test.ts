@@ -39,7 +39,7 @@ describe('sha256', () => {
     for (const [text, digest] of EXAMPLES) expect(toHex(sha256(Buffer.from(text)))).toBe(digest);
   });
 
-  it('is that of another implementation at every length up to four blocks, and beyond its memory', () => {
+  it('matches another implementation at every length up to four blocks, and for messages larger than its buffer', () => {
     for (const length of [...Array(257).keys(), MAX_WRITTEN, MAX_WRITTEN + 1, 1_100_003]) {
       const message = pattern(length, length);
       expect(toHex(sha256(message))).toBe(expected(message));
@@ -87,7 +87,7 @@ describe('the memory that hashes are taken in', () => {
 });
 
 describe('sha256Each', () => {
-  it('gives every message its own digest, whatever lengths stand beside one another', () => {
+  it('gives the right digest for each message in a batch of mixed lengths', () => {
     const lengths = fc.array(fc.oneof(fc.nat(200), fc.nat(5000)), { maxLength: 40 });
     fc.assert(
       fc.property(lengths, (each) => {

@@ -111,7 +111,7 @@ describe('edge cases of Ed25519', () => {
     }
   });
 
-  it('have some that OpenSSL refuses and noble accepts: it cannot have the last word', () => {
+  it('include some that OpenSSL refuses and noble accepts, so a refusal by OpenSSL is not final', () => {
     expect(disputed.some((each) => !byOpenssl(each) && byNoble(each))).toBe(true);
   });
 

@@ -61,7 +61,7 @@ describe('verify', () => {
     }
   });
 
-  test('answers false to what is no bytes', () => {
+  test('returns false for arguments that are not byte arrays', () => {
     for (const junk of [undefined, null, 1, 'text', {}, toHex(key)] as never[]) {
       expect(identity.verify(junk, message, signature)).toBe(false);
       expect(identity.verify(key, junk, signature)).toBe(false);
@@ -87,7 +87,7 @@ describe('verify', () => {
   });
 });
 
-test('a secret key of another length is refused by name', () => {
+test('a secret key of the wrong length is refused with an error that names the argument', () => {
   const refused = expect.objectContaining({
     code: 'BYTES_WRONG_LENGTH',
     detail: expect.objectContaining({ argument: 'secretKey' }),

@@ -134,7 +134,7 @@ describe('BankSecrets', () => {
     expect(text).not.toMatch(/(\d+[, ]+){8}|[0-9a-f]{32}/i);
   });
 
-  test('say what they are', () => {
+  test('are printed as "BankSecrets [redacted]"', () => {
     expect(`${secrets}`).toBe('BankSecrets [redacted]');
     expect(inspect(secrets)).toBe('BankSecrets [redacted]');
     expect(JSON.stringify(secrets)).toBe('"BankSecrets [redacted]"');
@@ -177,7 +177,7 @@ describe('BankSecrets', () => {
   });
 
   test.each(['', 'BLS', 'toString', '__proto__', 'constructor', undefined, null, 7, Symbol('bls')])(
-    'are not lent for a purpose that there is not: %s',
+    'cannot be used for an unknown purpose: %s',
     (purpose) => expect(() => secrets.use(purpose as never, () => 1)).toThrow(coded('KEYS_PURPOSE_UNKNOWN')),
   );
 });
@@ -189,12 +189,12 @@ describe('erased secrets', () => {
   expect(erased.isErased).toBe(false);
   erased.erase();
 
-  test.each(purposes)('are refused by name, never given as zeros: %s', (purpose) => {
+  test.each(purposes)('throw KEYS_ERASED instead of returning zeros: %s', (purpose) => {
     expect(() => erased[purpose]).toThrow(coded('KEYS_ERASED'));
     expect(() => erased.use(purpose, () => 1)).toThrow(coded('KEYS_ERASED'));
   });
 
-  test('make no public keys, and no secrets of another object', () => {
+  test('cannot be used to derive public keys or to construct new BankSecrets', () => {
     expect(() => publicKeys(nobleBls, erased)).toThrow(coded('KEYS_ERASED'));
     expect(() => new BankSecrets(erased)).toThrow(coded('KEYS_ERASED'));
   });
@@ -209,12 +209,12 @@ describe('erased secrets', () => {
     ]);
   });
 
-  test('are gone from every copy that was handed out, and stay in what they were made of', () => {
+  test('are zeroed in every copy that was handed out, but not in the constructor’s input', () => {
     expect(handed).toEqual(new Uint8Array(32));
     for (const purpose of purposes) expect(kept[purpose]).toEqual(secrets[purpose]);
   });
 
-  test('take along what was made of them and is told to them, however much that is', () => {
+  test('also erase every object that was registered with alsoErase', () => {
     const own = new BankSecrets(kept);
     const made = Array.from({ length: 200 }, () => ({ isErased: false, erase: () => {} }));
     for (const each of made) {

@@ -47,7 +47,7 @@ describe('a keystore', () => {
     );
   });
 
-  test('never has salt, IV, name or bytes of another one of the same secret', () => {
+  test('gets a fresh UUID, salt and ciphertext each time that the same secret is encrypted', () => {
     const other = encryptKeystore(secret, cheap);
     expect(other.uuid).not.toBe(keystore.uuid);
     expect(other.crypto.kdf.params.salt).not.toBe(keystore.crypto.kdf.params.salt);
@@ -152,13 +152,14 @@ describe('a keystore', () => {
   });
 
   test.each([9, 23, 10.5, Number.NaN, Number.POSITIVE_INFINITY, -1, '18' as never, null as never])(
-    'no cost of %s can be allowed',
+    'refuses a maxCost of %s',
     (maxCost) =>
       expect(() => decryptKeystore(keystore, password, { maxCost })).toThrow(coded('KEYSTORE_COST_INVALID')),
   );
 
-  test.each([null, undefined, 4, 'text', [], {}, [keystore]])('is not %j', (document) =>
-    expect(() => decryptKeystore(document, password)).toThrow(coded('KEYSTORE_MALFORMED')),
+  test.each([null, undefined, 4, 'text', [], {}, [keystore]])(
+    'is refused as malformed if it is %j',
+    (document) => expect(() => decryptKeystore(document, password)).toThrow(coded('KEYSTORE_MALFORMED')),
   );
 
   test('a refusal repeats nothing of the file', () => {
@@ -171,7 +172,7 @@ describe('a keystore', () => {
     );
   });
 
-  test('is not made at a cost, from a secret, under a password or from a source that will not do', () => {
+  test('cannot be created with an invalid cost, secret, password or random source', () => {
     for (const cost of [9, 21, 10.5, Number.NaN, -1, Number.POSITIVE_INFINITY])
       expect(() => encryptKeystore(secret, { ...cheap, cost })).toThrow(coded('KEYSTORE_COST_INVALID'));
     for (const length of [0, 65])
@@ -198,7 +199,7 @@ describe('the length of a password', () => {
     ['\ufdfa', 1],
     ['\ufb03', 1],
     ['😀😀', 2],
-  ])('%j counts for %i', (text, length) => expect(passwordLength(text)).toBe(length));
+  ])('%j has the length %i', (text, length) => expect(passwordLength(text)).toBe(length));
 });
 
 describe('a bank’s keystore', () => {
@@ -238,19 +239,19 @@ describe('a bank’s keystore', () => {
     ),
   );
 
-  test('is not a validator’s keystore: there the public key is that of the secret', () => {
+  test('refuses a validator’s keystore, whose public key belongs to the stored secret itself', () => {
     const validator = encryptKeystore(secrets.bls, { ...cheap, pubkey: nobleBls.publicKey(secrets.bls) });
     expect(() => open(validator)).toThrow(coded('KEYSTORE_NOT_OPENED'));
   });
 
-  test('is not made of words that are no mnemonic, nor shows them', () => {
+  test('refuses an invalid mnemonic without quoting it', () => {
     const refusal = { code: 'KEYS_MNEMONIC_INVALID', message: expect.not.stringContaining('hunter2') };
     expect(() => createBankKeystore('hunter2 words', nobleBls, cheap)).toThrow(
       expect.objectContaining(refusal),
     );
   });
 
-  test('what could not be read back is not written', () => {
+  test('refuses to write a keystore that could not be read back', () => {
     const secret = random(32);
     const options = { ...cheap, description: 'x'.repeat(1024) };
     expect(decryptKeystore(encryptKeystore(secret, options), password).secret).toEqual(secret);

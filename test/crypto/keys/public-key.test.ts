@@ -13,7 +13,7 @@ const small = Array.from({ length: 8 }, (_, i) => (i === 0 ? Point.ZERO : TORSIO
 const secrets = Array.from({ length: 12 }, (_, i) => randomness(`secret ${i}`, 32));
 
 describe('a public key on edwards25519', () => {
-  it('is taken whenever a secret makes it', () => {
+  it('is accepted if it is derived from a secret key', () => {
     for (const secret of secrets) expect(edwardsKeyFault(ed25519.getPublicKey(secret))).toBeNull();
   });
 
@@ -42,7 +42,7 @@ describe('a public key on edwards25519', () => {
 describe('a public key of X25519', () => {
   const coordinate = (u: bigint): Uint8Array => numberToBytesLE(u, 32);
 
-  it('is taken whenever a secret makes it', () => {
+  it('is accepted if it is derived from a secret key', () => {
     for (const secret of secrets) expect(montgomeryKeyFault(x25519.getPublicKey(secret))).toBeNull();
   });
 

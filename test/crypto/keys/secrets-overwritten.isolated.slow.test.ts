@@ -11,7 +11,7 @@ const words = generateMnemonic(marked(32));
 const password = 'correct horse';
 const cheap = { password, random: (length: number) => randomness('random', length), cost: 10 };
 
-describe('what is overwritten', () => {
+describe('secrets that are overwritten after use', () => {
   afterEach(() => {
     vi.doUnmock('@noble/hashes/scrypt.js');
     vi.doUnmock('@noble/ciphers/aes.js');
@@ -205,7 +205,7 @@ describe('what is overwritten', () => {
     expectErased({ password: 1, key: 1 });
   });
 
-  it('what a proof is made of: the expanded key and the nonce', async () => {
+  it('the expanded key and the nonce of a VRF proof', async () => {
     vi.resetModules();
     const [expanded, nonces]: Uint8Array[][] = [[], []];
     vi.doMock('@noble/curves/ed25519.js', async (original) => {
@@ -238,7 +238,7 @@ describe('what is overwritten', () => {
     for (const bytes of [...expanded!, ...nonces!]) expect(bytes).toEqual(new Uint8Array(bytes.length));
   });
 
-  it('what a dispersal is made of: its seed, its coefficients and its key, also when it is opened', async () => {
+  it('the seed, coefficients and key of a dispersal, after dealing and after opening', async () => {
     vi.resetModules();
     const [derived, dealt]: Uint8Array[][] = [[], []];
     vi.doMock('../../../src/crypto/hashes/hash.js', async (original) => {

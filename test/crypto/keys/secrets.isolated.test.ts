@@ -158,7 +158,7 @@ describe('no error shows a secret', () => {
     secretless(told(thrown as Error));
   });
 
-  it('would show them to this test if it did', () => {
+  it('control: this test detects an error that contains a secret', () => {
     for (const leak of [toHex(marked(32)), String(big), words, password, String(marked(32))])
       expect(() => secretless(told(new ConcordatError({ code: 'LEAK', leak }, `leak ${leak}`)))).toThrow();
   });
@@ -184,7 +184,7 @@ describe('a bank’s secrets', () => {
     ['a replacer', () => JSON.stringify({ secrets }, (_, value) => value)],
   ])('are not shown by %s', (_, show) => secretless(show()));
 
-  it('are copies of what they were made of and of what they give, also where that is a Buffer', () => {
+  it('are copied on input and output, even from a Buffer', () => {
     const given = { bls: 1, identity: 2, vrf: 3, x25519: 4, vault: 5 };
     const buffers = Object.fromEntries(
       Object.entries(given).map(([purpose, byte]) => [purpose, Buffer.alloc(32, byte)]),
@@ -229,13 +229,13 @@ describe('a secret key that blst signs with', () => {
     return made;
   }
 
-  it('is made no text and no integer of: neither could be overwritten', () => {
+  it('is never converted to a string or a bigint, which could not be overwritten', () => {
     const bls = blstBls(blst);
     expect(madeOf((secret) => bls.sign(secret, random(8)))).toEqual([]);
     expect(madeOf((secret) => bls.publicKey(secret))).toEqual([]);
   });
 
-  it('is by the JavaScript backend, which this test sees', () => {
+  it('control: this test detects that the JavaScript backend converts the key to a bigint', () => {
     expect(madeOf((secret) => nobleBls.sign(secret, random(8)))).toContain('BigInt');
     expect(madeOf((secret) => String(secret))).toEqual(['toString']);
   });

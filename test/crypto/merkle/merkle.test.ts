@@ -101,13 +101,13 @@ describe('MerkleTree', () => {
       );
   });
 
-  it('hashes nothing to SHA-256 of nothing, and one leaf to itself', () => {
+  it('has SHA-256 of the empty string as the root of no leaves, and the leaf as the root of one', () => {
     expect(toHex(root([]))).toBe('e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855');
     expect(root([many[0]!])).toEqual(many[0]);
     expect(leafHash(new Uint8Array(0))).toEqual(sha256(Uint8Array.of(0)));
   });
 
-  it('is not changed by who changes its leaves, its root or its proofs', () => {
+  it('is unaffected if the caller mutates its leaves, root or proofs', () => {
     const leaves = leavesOf(1500);
     const tree = new MerkleTree(leaves);
     const expected = treeHash(leaves);
@@ -155,7 +155,7 @@ describe('verifyInclusion', () => {
     for (const size of [8, 10, 16, 17, 18, 4096]) expect(refusal({ ...claim, size })).not.toBe('accepted');
   });
 
-  it('refuses an index at or above the size, and numbers that are none', () => {
+  it('refuses an index or size that is out of range or not an integer', () => {
     const claim = inclusion(8, 3);
     for (const index of [-1, 8, 11, 3.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53])
       expect(refusal({ ...claim, index })).toBe('MERKLE_INDEX_OUT_OF_RANGE');
@@ -212,7 +212,7 @@ describe('verifyInclusion', () => {
     });
   });
 
-  it('refuses hashes of another length, and what is no bytes', () => {
+  it('refuses hashes of the wrong length or type', () => {
     const claim = inclusion(4, 1);
     for (const bad of [new Uint8Array(0), new Uint8Array(31), new Uint8Array(33), undefined, null, 'x', 7]) {
       const hash = bad as Uint8Array;

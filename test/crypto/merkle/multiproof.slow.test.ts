@@ -126,7 +126,7 @@ describe('a multiproof', () => {
     },
   );
 
-  it('holds for any leaves of up to 3000, and no longer with any bit changed', () => {
+  it('is valid for any leaves of up to 3000, and no longer with any bit changed', () => {
     const asked = fc
       .integer({ min: 1, max: 3000 })
       .chain((size) =>
@@ -173,7 +173,7 @@ describe('a multiproof', () => {
     }
   });
 
-  it('is not changed by who changes an earlier one', () => {
+  it('is unaffected if the caller mutates an earlier proof', () => {
     const tree = new MerkleTree(many.slice(0, 2500));
     const indices = [3, 1030, 2499];
     for (const hash of tree.multiproof(indices)) hash.fill(0);
@@ -181,7 +181,7 @@ describe('a multiproof', () => {
     expect(tree.root).toEqual(treeHash(many.slice(0, 2500)));
   });
 
-  it('is made for no list of places but an ascending one of leaves that are there', () => {
+  it('needs a non-empty, ascending list of valid leaf indices', () => {
     const tree = new MerkleTree(many.slice(0, 5));
     expect(codeOf(() => tree.multiproof([]))).toBe('MERKLE_INDICES_EMPTY');
     for (const wrong of [
@@ -290,7 +290,7 @@ describe('verifyMultiproof', () => {
     }
   });
 
-  it('refuses a claim of nothing, even with the root as its proof', () => {
+  it('refuses an empty list of indices, even with the root as its proof', () => {
     const { size, root } = claim(5, [0]);
     const nothing = { indices: [], size, leaves: [], root };
     expect(refusal({ ...nothing, proof: [root] })).toBe('MERKLE_INDICES_EMPTY');
@@ -316,7 +316,7 @@ describe('verifyMultiproof', () => {
     );
   });
 
-  it('refuses indices and sizes that are none', () => {
+  it('refuses invalid indices and sizes', () => {
     const claimed = claim(8, [2, 5]);
     for (const wrong of [
       -1,
@@ -336,7 +336,7 @@ describe('verifyMultiproof', () => {
       expect(refusal({ ...claimed, size: wrong as number })).toBe('MERKLE_INDEX_OUT_OF_RANGE');
   });
 
-  it('refuses hashes of another length, and what is no bytes', () => {
+  it('refuses hashes of the wrong length or type', () => {
     const claimed = claim(5, [1, 4]);
     for (const bad of [new Uint8Array(0), new Uint8Array(31), new Uint8Array(33), undefined, null, 'x', 7]) {
       const hash = bad as Uint8Array;
@@ -370,7 +370,7 @@ describe('verifyMultiproof', () => {
   });
 
   it.each([2 ** 40, 2 ** 40 + 1, 2 ** 52 + 1, 2 ** 53 - 1])(
-    'follows the walk in a tree of %i leaves, its other subtrees made up',
+    'verifies a proof in a synthetic tree of %i leaves',
     (size) => {
       const indices = [0, 5, 2 ** 31 + 7, 2 ** 39 + 2 ** 32, 2 ** 39 + 2 ** 32 + 1, size - 1];
       const proof: Uint8Array[] = [];
@@ -391,7 +391,7 @@ describe('verifyMultiproof', () => {
     },
   );
 
-  it('ends under a forged size, its steps bounded by the indices', () => {
+  it('terminates and refuses the proof if the size is forged to be huge', () => {
     const claimed = claim(
       3000,
       range(1000).map((i) => i * 3),

@@ -125,7 +125,7 @@ describe('the backends of ristretto255', () => {
       }
   });
 
-  it('weigh as they sum', () => {
+  it('give the same result from weightedSum as from sum', () => {
     for (const length of [0, 1, 3, 32, 33, 70]) {
       const elements = Array.from({ length }, (_, i) => sodium.multiplyBase(scalar(i)));
       const weights = elements.map((_, i) =>

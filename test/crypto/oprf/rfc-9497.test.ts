@@ -61,7 +61,7 @@ describe('a single server', () => {
     expect(finalize(inputs[0]!, oprfElements.subarray(0, 32))).toEqual(output);
   });
 
-  it('proves nothing but its own evaluation, in one form', () => {
+  it('fails verification if its evaluation or proof is altered or not canonical', () => {
     const { evaluated, proof } = blindEvaluate(group, key, blinded);
     const parts = unpack(evaluated, 'evaluated');
     const unreduced = numberToBytesLE(bytesToNumberLE(proof.subarray(32)) + ORDER, 32);
@@ -106,7 +106,7 @@ describe('a shared key', () => {
   const combined = (shares: typeof all) => combine(group, commitments, batch, blinded, shares);
   const five = all.slice(2);
 
-  it("gives the whole key's OPRF elements from any 5 of 7, by the check alone", () => {
+  it('gives the full key’s OPRF elements from any 5 of 7 shares, without needing their proofs', () => {
     const unproven = all.map((share) => ({ ...share, proof: new Uint8Array(64) }));
     for (let a = 0; a < 7; a++)
       for (let b = 0; b < a; b++)

@@ -38,7 +38,7 @@ const shifted = (claim: Claim, by = G): Claim => ({
 });
 
 describe('the verifier of Groth16', () => {
-  it('accepts true claims alone, and in batches of none and of more than one loop takes', () => {
+  it('accepts true claims singly, in an empty batch, and in a batch that needs several loops', () => {
     expect([key.verify(claims[0]!), key.verifyBatch([], SECRET), key.verifyBatch(claims, SECRET)]).toEqual([
       true,
       true,

@@ -137,7 +137,7 @@ describe('a proof of statistics', () => {
       expect(claimsOf(subject, { ...proof, ...change } as StatisticsProof)).toBeNull();
   });
 
-  it('uses no blinding twice, whatever of rows, binding and secret differs', () => {
+  it('uses different blindings if the rows, the binding or the secret differ', () => {
     const others = [
       prepareStatistics(subject, rows.with(32, { ...rows[32]!, values: [1n, 2n, 3n] }), BLINDING, SECRET),
       prepareStatistics({ ...subject, binding: seeded(1) }, rows, BLINDING, SECRET),
@@ -148,7 +148,7 @@ describe('a proof of statistics', () => {
     ).toBe(16);
   });
 
-  it('uses no nonce twice, whatever of context, opening and secret differs', () => {
+  it('uses different nonces if the context, the opening or the secret differs', () => {
     // The response to a figure of zero is its nonce.
     const nonces = [
       [0, 0, 0],
@@ -161,14 +161,14 @@ describe('a proof of statistics', () => {
     expect(new Set(nonces).size).toBe(12);
   });
 
-  it('tells absence from zero and column from column, and does not show that two pairs are equal', () => {
+  it('has row commitments that distinguish null from zero and one column from another, and hide equal pairs of columns', () => {
     const of = (...values: ProofRow['values']) => toHex(rowCommitment({ salt: SECRET, values }));
     expect(
       new Set([of(0n, null), of(null, 0n), of(0n, 0n), of(null, null), of(0n, 0n, 0n, 0n).slice(64)]).size,
     ).toBe(5);
   });
 
-  it('is not made of what the circuit refuses', () => {
+  it('cannot be made from values or bounds that the circuit refuses', () => {
     const prepare = (values: ProofRow['values'], max = 9n) =>
       codeOf(() =>
         prepareStatistics(

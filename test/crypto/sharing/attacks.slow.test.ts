@@ -34,7 +34,7 @@ describe('a rogue key', () => {
   const victims = [1, 2, 3].map(keyOf);
   const rogue = victims.reduce((total, key) => total.subtract(key), keyOf(66));
 
-  it('lets its maker sign alone for everybody, where keys are added as they come', () => {
+  it('lets its owner forge an aggregate of all signers if keys are not checked', () => {
     expect(unchecked([...victims, rogue], signedBy(66))).toBe(true);
   });
 
@@ -62,7 +62,7 @@ describe('a rogue key', () => {
 });
 
 describe('the key at infinity', () => {
-  it('has signed everything that anybody signs, where it is a key', () => {
+  it('would count as a signer of any signed message if keys were not checked', () => {
     expect(unchecked([keyOf(1), G1.ZERO], signedBy(1))).toBe(true);
   });
 
@@ -79,7 +79,7 @@ describe.each(backends)('padding the list of signers, $name', (bls) => {
   const proven = [1, 2].map((n) => bls.proveKey(keyOf(n).toBytes(), bls.provePossession(secret(n))));
   const [a, b] = [proven[0]!, proven[1]!];
 
-  it('with those who did not sign, or did once, fails', () => {
+  it('with a non-signer or a repeated signer fails', () => {
     for (const keys of [[a, b], [a, a], [b], [a, b, b], [a, a, b]])
       expect(bls.fastAggregateVerify(keys, message, signedBy(1))).toBe(false);
     const both = bls.aggregate([signedBy(1), signedBy(2)]);
@@ -93,7 +93,7 @@ describe.each(backends)('padding the list of signers, $name', (bls) => {
       expect(bls.fastAggregateVerify(keys, message, both)).toBe(false);
   });
 
-  it('with one who signed twice succeeds: that signers are distinct is checked by who counts them', () => {
+  it('with a signer that signed twice succeeds, so the caller must check that signers are distinct', () => {
     const twice = bls.aggregate([signedBy(1), signedBy(1)]);
     expect(bls.fastAggregateVerify([a, a], message, twice)).toBe(true);
     expect(bls.fastAggregateVerify([a], message, twice)).toBe(false);
@@ -112,7 +112,7 @@ describe('a point of small order', () => {
     }
   });
 
-  it('vanishes from a pairing, so that a key would have many encodings, where none is checked', () => {
+  it('does not affect a pairing, so an unchecked key would have many encodings', () => {
     const shifted = blst.PublicKey.fromBytes(encodeG1(keyOf(1).add(torsionG1)), false);
     const right = blst.Signature.fromBytes(signedBy(1), true, true);
     expect(blst.verify(message, shifted, right)).toBe(true);
@@ -137,16 +137,19 @@ describe('a point of small order', () => {
 describe('keys of one owner that cancel out', () => {
   const pair = [secret(5), bls12_381.fields.Fr.toBytes(r - 5n)];
 
-  it.each(backends)('sign nothing by themselves, and for nobody else, $name', (bls) => {
-    const [a, b] = pair.map((s) => bls.proveKey(bls.publicKey(s), bls.provePossession(s)));
-    const honest = bls.proveKey(keyOf(1).toBytes(), bls.provePossession(secret(1)));
-    for (const signature of [infinity.signature, signedBy(1)]) {
-      expect(bls.fastAggregateVerify([a!, b!], message, signature)).toBe(false);
-      expect(bls.aggregateVerify([a!, b!], [message, message], signature)).toBe(false);
-    }
-    expect(bls.fastAggregateVerify([a!, b!, honest], message, infinity.signature)).toBe(false);
-    expect(bls.fastAggregateVerify([a!, b!, honest], utf8('not signed'), signedBy(1))).toBe(false);
-  });
+  it.each(backends)(
+    'verify no aggregate on their own, and cannot forge an honest signature, $name',
+    (bls) => {
+      const [a, b] = pair.map((s) => bls.proveKey(bls.publicKey(s), bls.provePossession(s)));
+      const honest = bls.proveKey(keyOf(1).toBytes(), bls.provePossession(secret(1)));
+      for (const signature of [infinity.signature, signedBy(1)]) {
+        expect(bls.fastAggregateVerify([a!, b!], message, signature)).toBe(false);
+        expect(bls.aggregateVerify([a!, b!], [message, message], signature)).toBe(false);
+      }
+      expect(bls.fastAggregateVerify([a!, b!, honest], message, infinity.signature)).toBe(false);
+      expect(bls.fastAggregateVerify([a!, b!, honest], utf8('not signed'), signedBy(1))).toBe(false);
+    },
+  );
 });
 
 describe('scalars from bytes', () => {
@@ -175,14 +178,14 @@ describe('scalars from bytes', () => {
   });
 });
 
-describe('a dealer that lies', () => {
+describe('a Byzantine dealer', () => {
   const options = (threshold: number) => ({
     threshold,
     shares: 7,
     coefficients: randomness(`dealer ${threshold}`, (threshold - 1) * WIDE_LENGTH),
   });
 
-  it('of a higher degree leads every three banks to another secret, where none verify', () => {
+  it('with a polynomial of too high a degree makes banks recover different secrets if shares are not verified', () => {
     const shares = split(42n, options(4));
     const secrets = subsets(3, 7).map((set) =>
       combine(
@@ -196,7 +199,7 @@ describe('a dealer that lies', () => {
     expect(secrets).not.toContain(42n);
   });
 
-  it('of a higher degree is refused with its commitments, and its shares without the last one', () => {
+  it('with a polynomial of too high a degree is refused, even if it drops the last commitment', () => {
     const { commitments, shares } = deal(feldman(), [42n], options(4));
     expect(codeOf(() => SharingCommitments.decode(feldman(), 3, commitments))).toBe('SHARING_WRONG_DEGREE');
     const cut = SharingCommitments.decode(feldman(), 3, commitments.slice(0, 3));
@@ -204,7 +207,7 @@ describe('a dealer that lies', () => {
     expect(cut.recover(shares)).toBeUndefined();
   });
 
-  it('at x = 0 would dictate the secret: the interpolation itself has no defence', () => {
+  it('cannot dictate the secret with a share at x = 0', () => {
     // Lagrange at zero of the places 0, 1, 2 is the share at 0 alone.
     expect(
       codeOf(() =>

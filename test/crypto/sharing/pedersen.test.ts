@@ -150,7 +150,7 @@ describe('generators', () => {
       expect(codeOf(() => generators(count))).toBe('PEDERSEN_TOO_MANY_VALUES');
   });
 
-  it('follow their labels', () => {
+  it('differ for different labels', () => {
     expect(hashToGroup('a').equals(hashToGroup('b'))).toBe(false);
     expect(onCurve(hashToGroup('').toAffine())).toBe(true);
   });
@@ -171,7 +171,7 @@ describe('commit', () => {
     expect(ORDER).toBe(L);
   });
 
-  it('takes zeros, and nothing at all', () => {
+  it('accepts zeros and an empty list of values', () => {
     const neutral = encode(ZERO);
     expect(commit([], 0n)).toEqual(neutral);
     expect(commit([0n, 0n], 0n)).toEqual(neutral);
@@ -201,7 +201,7 @@ describe('commit', () => {
     expect(verify(commit([], 1n), long, 1n)).toBe(false);
   });
 
-  it('does not bind the number of values: a trailing zero changes nothing, a leading one all', () => {
+  it('does not bind the number of values: a trailing zero leaves the commitment unchanged, unlike a leading one', () => {
     expect(commit([5n, 0n], 3n)).toEqual(commit([5n], 3n));
     expect(commit([0n, 5n], 3n)).not.toEqual(commit([5n], 3n));
   });
@@ -231,7 +231,7 @@ describe('commit', () => {
     );
   });
 
-  it('opens to what was committed to and to nothing beside', () => {
+  it('opens only to the committed values and blinding', () => {
     fc.assert(
       fc.property(fc.array(scalar, { minLength: 1, maxLength: 3 }), scalar, fc.nat(), (values, r, pick) => {
         const commitment = commit(values, r);
@@ -356,7 +356,7 @@ describe('validate', () => {
     expect(refused).toBeGreaterThan(10);
   });
 
-  it('refuses other lengths and what is no bytes', () => {
+  it('refuses input of the wrong length or type', () => {
     const commitment = commit([7n], 8n);
     const bad = [new Uint8Array(0), commitment.slice(0, 31), concatBytes(commitment, Uint8Array.of(0))];
     for (const bytes of bad) expect(reason(bytes)).toBe('not 32 bytes');

@@ -60,12 +60,12 @@ describe('split', () => {
     expect(one!.y).toBe(3n);
   });
 
-  it('hands out the secret itself where one share is to suffice', () => {
+  it('gives the secret itself as every share if the threshold is 1', () => {
     const shares = split(7n, { threshold: 1, shares: 3, coefficients: new Uint8Array() });
     expect(shares.map(({ y }) => y)).toEqual([7n, 7n, 7n]);
   });
 
-  it('refuses thresholds that cannot be', () => {
+  it('refuses an invalid threshold or number of shares', () => {
     const cases: [unknown, unknown][] = [
       [0, 3],
       [-1, 3],
@@ -131,7 +131,7 @@ describe('combine', () => {
     );
   });
 
-  it('reaches to the greatest place', () => {
+  it('accepts the share at x = MAX_SHARES', () => {
     const shares = split(3n, { threshold: 2, shares: MAX_SHARES, coefficients: random('far', 2) });
     expect(combine([shares[0]!, shares.at(-1)!], 2)).toBe(3n);
     expect(shares.at(-1)!.x).toBe(MAX_SHARES);
@@ -144,7 +144,7 @@ describe('combine', () => {
     expect(codeOf(() => combine([a, b, { x: 0, y: 666n }], 3))).toBe('SHAMIR_X_OUT_OF_RANGE');
   });
 
-  it('refuses every other x that is no place, above all one that is 0 modulo the order', () => {
+  it('refuses every other invalid x, especially one that is 0 modulo the order', () => {
     for (const x of [-1, 0.5, MAX_SHARES + 1, 2 ** 53, Number(ORDER), -0, ORDER, 3n, '3', ...NONSENSE])
       expect(codeOf(() => combine([a, b, { x: x as number, y: 1n }], 3))).toBe('SHAMIR_X_OUT_OF_RANGE');
   });
@@ -166,7 +166,7 @@ describe('combine', () => {
 });
 
 describe('f shares', () => {
-  it('are as likely under every secret: one choice of the other coefficients gives them', () => {
+  it('are consistent with every possible secret', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 6 }),
@@ -190,7 +190,7 @@ describe('f shares', () => {
     );
   });
 
-  it('and one more are those of one secret only', () => {
+  it('plus one more determine the polynomial', () => {
     const shares = split(5n, { threshold: 3, shares: 4, coefficients: wide(17n, 23n) });
     const points = shares.slice(1).map(({ x, y }) => [BigInt(x), y] as const);
     expect(through(points)).toEqual([5n, 17n, 23n]);

@@ -71,7 +71,7 @@ describe('commitments', () => {
     expect(checked.opens([10n, 20n, 30n, 40n])).toBe(true);
   });
 
-  it('of Feldman tell a guess from a miss, those of Pedersen are the same for other values', () => {
+  it('confirm a guessed value in Feldman’s scheme, but fit any value in Pedersen’s', () => {
     const amount = dealt(feldman(), [5n], 2, 4, 'guess').checked;
     expect([4n, 5n, 6n].map((guess) => amount.opens([guess]))).toEqual([false, true, false]);
     // With the discrete logarithm of G to H, which nobody has, any value would open it. Here G = d·H is made up.
@@ -164,7 +164,7 @@ describe('decode', () => {
     expect(accept([...commitments, neutral])).toBe('SHARING_WRONG_DEGREE');
   });
 
-  it('refuses one of lower degree, as it is and padded with zeros, which f banks could', () => {
+  it('refuses a polynomial of lower degree, even if padded with zeros, because f banks could solve it', () => {
     const lower = deal(feldman(), [7n], options('low', 2, 4)).commitments;
     expect(accept(lower)).toBe('SHARING_WRONG_DEGREE');
     expect(accept([...lower, neutral])).toBe('SHARING_DEGREE_TOO_LOW');
@@ -177,7 +177,7 @@ describe('decode', () => {
     expect(accept([neutral, neutral, commitments[2]!])).toBe('accepted');
   });
 
-  it('counts before it decodes, and takes nothing for no list', () => {
+  it('checks the number of commitments before decoding them, and refuses an empty list or a non-list', () => {
     const garbage = new Array<Uint8Array>(1e5).fill(new Uint8Array(32).fill(255));
     expect(accept(garbage)).toBe('SHARING_WRONG_DEGREE');
     expect(accept([], 0)).toBe('SHARING_WRONG_DEGREE');
@@ -209,7 +209,7 @@ describe('decode', () => {
         expect(accept(commitments.with(at, bytes as Uint8Array))).toBe('SHARING_POINT_INVALID');
   });
 
-  it('would else let a small-order part decide at which places shares verify', () => {
+  it('refuses a small-order component, which would make shares verify only at some x', () => {
     const shifted = decodePoint(commitments[1]!).add(TORSION);
     // x·TORSION vanishes at multiples of 8 and nowhere else.
     expect(TORSION.multiplyUnsafe(8n).is0()).toBe(true);
@@ -239,7 +239,7 @@ describe('verify', () => {
     expect(checked.verify(other.shares[0]!)).toBe(false);
   });
 
-  it('is false at x = 0 even for what is shared, and at every other x that is no place', () => {
+  it('is false at x = 0, even for the shared secret, and at every other invalid x', () => {
     expect(checked.opens([1n, 2n, 3n])).toBe(true);
     for (const x of [0, -0, -1, 1.5, 1 + MAX_SHARES, 2 ** 53, 1n, '1', ...NONSENSE])
       expect(checked.verify({ x: x as number, ys: [1n, 2n, 3n] })).toBe(false);
@@ -290,7 +290,7 @@ describe('recover', () => {
     for (const set of subsets(3, 7)) expect(checked.recover(set.map((i) => shares[i]!))).toEqual([11n, 12n]);
   });
 
-  it('gives it whoever of the others lies, at one place twice even', () => {
+  it('gives the secret despite false shares, even at the same x as true ones', () => {
     for (const byzantine of subsets(4, 7)) {
       const candidates = shares.map((share, i) => (byzantine.includes(i) ? lie(share) : share));
       expect(checked.recover(candidates)).toEqual([11n, 12n]);
@@ -298,7 +298,7 @@ describe('recover', () => {
     expect(checked.recover([...shares.map(lie), ...shares])).toEqual([11n, 12n]);
   });
 
-  it('passes over shares at x = 0, doubles and anything malformed', () => {
+  it('ignores shares at x = 0, duplicates and malformed shares', () => {
     const noise = [
       { x: 0, ys: [11n, 12n] },
       { x: 1, ys: [1n] },
@@ -330,7 +330,7 @@ describe('sharings of several dealers', () => {
   const total = SharingCommitments.sum(dealers.map(({ checked }) => checked));
   const summed = [0, 1, 2, 3].map((i) => addShares(dealers.map(({ shares }) => shares[i]!)));
 
-  it('add up: shares of the sums, which open to the totals and to no addend', () => {
+  it('add up to a sharing of the totals, under which a single dealer’s share does not verify', () => {
     for (const share of summed) expect(total.verify(share)).toBe(true);
     expect(total.recover(summed)).toEqual([250n, 24n, 6n]);
     expect(total.threshold).toBe(2);
@@ -380,7 +380,7 @@ describe('sharings of several dealers', () => {
 });
 
 describe('the encoding of a scalar', () => {
-  it('is 32 bytes big-endian and comes back', () => {
+  it('is 32 bytes big-endian and round-trips', () => {
     fc.assert(
       fc.property(scalar, (value) => {
         const bytes = encode(scalarCodec, value);
@@ -390,7 +390,7 @@ describe('the encoding of a scalar', () => {
     );
   });
 
-  it('is refused from the order on, cut or with more behind it', () => {
+  it('is refused if it is not below the group order, is truncated or has trailing bytes', () => {
     const of = (value: bigint) => fromHex(value.toString(16).padStart(64, '0'));
     for (const value of [ORDER, ORDER + 1n, (1n << 256n) - 1n])
       expect(codeOf(() => decode(scalarCodec, of(value)))).toBe('ENCODING_NOT_CANONICAL');
@@ -401,7 +401,7 @@ describe('the encoding of a scalar', () => {
   });
 });
 
-describe('shares that are checked by those before them', () => {
+describe('shares that are checked against earlier shares', () => {
   const threshold = 3;
   const basis = pedersen(2);
   const { commitments, shares } = deal(basis, [11n, 22n, 33n], {
@@ -414,7 +414,7 @@ describe('shares that are checked by those before them', () => {
     ys: share.ys.with(i, (share.ys[i]! + 1n) % ORDER),
   });
 
-  it('are judged as they are by themselves, in whatever order they come', () => {
+  it('get the same verdict as when checked alone, in any order', () => {
     const order = fc.shuffledSubarray(shares, { minLength: 9 });
     fc.assert(
       fc.property(order, fc.nat(2), (ordered, i) => {

@@ -122,7 +122,7 @@ describe('encode', () => {
     expect(fragments.every((f) => f.length === 3)).toBe(true);
   });
 
-  it('codes nothing into empty fragments, and less than k bytes into one byte each', () => {
+  it('gives empty fragments for an empty payload, and one-byte fragments for fewer than k bytes', () => {
     expect(encode(new Uint8Array(), 2, 4).map((f) => f.length)).toEqual([0, 0, 0, 0]);
     expect(encode(Uint8Array.of(9), 3, 4).map((f) => [...f])).toEqual(
       [[9], [0], [0], reference(Uint8Array.of(9), 3, 4)[3]].map((f) => [...f!]),
@@ -190,7 +190,7 @@ describe('decode', () => {
     }
   });
 
-  it('rebuilds it from any k of n, n from 1 to 100, whatever comes on top and in any order', () => {
+  it('rebuilds the payload from any k or more of n fragments in any order, for n from 1 to 100', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 100 }),
@@ -254,7 +254,7 @@ describe('decode', () => {
       expect(refused(some(fragments, [0, 1, 2]), length)).toBe('ERASURE_WRONG_FRAGMENT_LENGTH');
   });
 
-  it('does not see a wrong fragment: the result is another for other sets', () => {
+  it('does not detect a corrupt fragment, so different subsets give different results', () => {
     const tampered = fragments.with(
       1,
       fragments[1]!.map((byte) => byte ^ 1),
@@ -277,7 +277,7 @@ describe('the coder', () => {
     expect(module.equals(reedSolomonModule()), 'run tools/inline-reed-solomon.mjs').toBe(true);
   });
 
-  it('stays whole over many codings of changing shape, and its memory does not grow with them', async () => {
+  it('stays correct and within bounded memory over many calls with different parameters', async () => {
     const real = (globalThis as unknown as { WebAssembly: Compiler }).WebAssembly;
     const memories: { readonly buffer: ArrayBuffer }[] = [];
     class Watched {

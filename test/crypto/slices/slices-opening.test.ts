@@ -27,7 +27,7 @@ describe('checkSlice', () => {
   const check = (over: Partial<Record<keyof Slice, unknown>>) =>
     checkSlice(dispersal, { ...good, ...over } as Slice);
 
-  it('refuses an index that is none', () => {
+  it('refuses an invalid index', () => {
     for (const index of [-1, 7, 8, 0.5, 2 ** 53, '2', 2n, ...NONSENSE])
       expect(check({ index })).toBe('wrong-index');
     for (const bad of NONSENSE) expect(checkSlice(dispersal, bad as Slice)).toBe('wrong-index');
@@ -53,7 +53,7 @@ describe('checkSlice', () => {
     for (const bad of NONSENSE) expect(check({ fragment: bad })).toBe('wrong-fragment');
   });
 
-  it('refuses a proof of which any sibling was changed, dropped, added, swapped or is none', () => {
+  it('refuses a proof with a changed, missing, extra, swapped or malformed sibling', () => {
     const { proof } = good;
     proof.forEach((sibling, at) => {
       expect(check({ proof: proof.with(at, flip(sibling)) })).toBe('wrong-fragment');
@@ -66,7 +66,7 @@ describe('checkSlice', () => {
       expect(check({ proof: bad })).toBe('wrong-fragment');
   });
 
-  it('refuses the share of another, one changed, one not reduced, zero and none', () => {
+  it('refuses a share that is another receiver’s, altered, unreduced, zero or of the wrong type', () => {
     for (const share of [
       slices[3]!.share,
       (good.share + 1n) % ORDER,
@@ -103,7 +103,7 @@ describe('checkSlice', () => {
     expect(open(cheat.dispersal, cheat.slices)).toEqual({ verdict: 'incomplete' });
   });
 
-  it('is told apart by the leaf: binding, index and fragment are all in it', () => {
+  it('relies on a leaf hash that covers the binding, the index and the fragment', () => {
     const leaf = (binding: Uint8Array, index: number, fragment: Uint8Array) =>
       toHex(fragmentLeaf(binding, index, fragment));
     const { binding } = dispersal;
@@ -146,7 +146,7 @@ describe('open', () => {
     expect(open(dispersal, [...unshared, slices[0]!])).toEqual({ verdict: 'opened', payload });
   });
 
-  it('passes over what Byzantine banks send, at any places and together with the true slices', () => {
+  it('ignores false slices at any index, even when mixed with the true ones', () => {
     const lies: ((slice: Slice) => Slice)[] = [
       (slice) => ({ ...slice, fragment: flip(slice.fragment) }),
       (slice) => ({ ...slice, share: (slice.share + 1n) % ORDER }),
@@ -162,7 +162,7 @@ describe('open', () => {
     }
   });
 
-  it('gives the committed secret or none, also where false shares lie on one line with it', () => {
+  it('gives the committed payload if false shares still interpolate to the committed secret', () => {
     // x is added to each share: all are wrong, and any three still meet in the secret.
     const cheat = dealer({
       shares: (shares) => shares.map(({ x, ys }) => ({ x, ys: [(ys[0]! + BigInt(x)) % ORDER] })),
@@ -205,7 +205,7 @@ describe('open', () => {
     },
   };
 
-  it('finds fragments that are no codeword, alike from every k of them and from all', () => {
+  it('detects fragments that are not a codeword, from any k of them and from all', () => {
     // With 1000 + 16 bytes in 3 fragments there is padding: 1 byte.
     expect(3 * dispersal.fragmentLength - dispersal.codedLength).toBeGreaterThan(0);
     for (const [name, code] of Object.entries(notCodewords)) {
@@ -220,13 +220,13 @@ describe('open', () => {
     }
   });
 
-  it('finds no codeword whichever shares came along', () => {
+  it('reports not-codeword even if the key shares are wrong', () => {
     const cheat = dealer({ code: notCodewords['random bytes']! });
     const wrong = cheat.slices.map((slice) => ({ ...slice, share: 1n }));
     expect(open(cheat.dispersal, wrong)).toEqual({ verdict: 'not-codeword' });
   });
 
-  it('would else be led to different payloads by different slices', () => {
+  it('needs the codeword check, because different subsets would otherwise decode to different payloads', () => {
     const cheat = dealer({ code: notCodewords['one fragment changed']! });
     const decoded = subsets(3, 7).map((set) => {
       const fragments = new Map(set.map((i) => [i, cheat.slices[i]!.fragment]));

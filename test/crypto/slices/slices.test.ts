@@ -70,12 +70,12 @@ describe('a dispersal', () => {
     );
   });
 
-  it('takes no payload at all', () => {
+  it('supports an empty payload', () => {
     const { dispersal, slices } = dealt({ payload: new Uint8Array() });
     expect(open(dispersal, slices)).toEqual({ verdict: 'opened', payload: new Uint8Array() });
   });
 
-  it('is what the description says: a dealer written apart is opened, and opens it', () => {
+  it('opens when dealt by an independent implementation of the specification', () => {
     const { dispersal, slices } = dealer();
     for (const slice of slices) expect(checkSlice(dispersal, slice)).toBe('valid');
     expect(open(dispersal, slices)).toEqual({ verdict: 'opened', payload });
@@ -154,7 +154,7 @@ describe('a dispersal', () => {
   });
 });
 
-describe('what a receiver is sent', () => {
+describe('the data that a receiver is sent', () => {
   const sent = (n: number, k: number, f: number, length: number) => {
     const { header, slices } = deal({ n, k, f, payload: new Uint8Array(length), context, entropy });
     const header_ = encode(headerCodec, header).length;
@@ -194,7 +194,7 @@ describe('what a receiver is sent', () => {
         );
   });
 
-  it('comes back from its bytes', () => {
+  it('round-trips through its encoding', () => {
     const { header, slices } = dealt();
     expect(decode(headerCodec, encode(headerCodec, header))).toEqual(header);
     for (const slice of slices) expect(decode(sliceCodec, encode(sliceCodec, slice))).toEqual(slice);
@@ -221,7 +221,7 @@ describe('what a receiver is sent', () => {
     }
   });
 
-  it('is refused when it is cut, longer or asks for more than there is', () => {
+  it('is refused if it is truncated, is extended or declares an excessive length', () => {
     const bytes = encode(sliceCodec, dealt().slices[0]!);
     for (const length of [0, 1, 2, 100, bytes.length - 1])
       expect(codeOf(() => decode(sliceCodec, bytes.subarray(0, length)))).toBe('ENCODING_TRUNCATED');
@@ -275,12 +275,12 @@ describe('a header', () => {
       expect(accept({ length: length as number })).toBe('DISPERSAL_MALFORMED');
   });
 
-  it('with a root that is none is refused', () => {
+  it('with a root of the wrong length is refused', () => {
     for (const fragmentRoot of [new Uint8Array(0), new Uint8Array(31), new Uint8Array(33)])
       expect(accept({ fragmentRoot })).toBe('DISPERSAL_MALFORMED');
   });
 
-  it('has a root of its own for every field and context', () => {
+  it('has a root that depends on every field and on the context', () => {
     const base = toHex(dealt().dispersal.root);
     const roots = [
       Dispersal.accept({ ...header, length: 999 }, context, shape, LIMIT),

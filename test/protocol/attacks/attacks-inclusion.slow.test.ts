@@ -56,7 +56,7 @@ describe('a Byzantine bank that does not attest', () => {
       return message.type === 'slices' && from === dealer && to === lacking ? null : 100;
     };
 
-  it('is taken in by its inclusion request, and holds nobody up whatever it acknowledges', () => {
+  it('is included by its inclusion request, and cannot stall the epoch with false acknowledgements', () => {
     const leader = leaderOf(four);
     const attacker = others(four, leader)[0]!;
     const observer = others(four, leader, attacker)[0]!;
@@ -88,7 +88,7 @@ describe('a Byzantine bank that does not attest', () => {
     }
   });
 
-  it('costs an honest leader no more time than the others do together, on links that all but break Δ', () => {
+  it('cannot delay an honest leader’s decision beyond 28Δ, even with an accomplice and delays of almost Δ', () => {
     const leader = leaderOf(seven);
     const [left, mute, observer] = others(seven, leader) as [number, number, number];
     // One is left out and objects to one bank, the other attests nothing and acknowledges to one bank: each just in time.
@@ -120,7 +120,7 @@ describe('a Byzantine bank that does not attest', () => {
   });
 });
 
-describe('a Byzantine bank that has an honest leader propose two things at once', () => {
+describe('a Byzantine bank that tries to make an honest leader propose two values at once', () => {
   /**
    * Returns an omitted bank's refusal, which reaches the leader too late for it to object to its own draft.
    */
@@ -145,7 +145,7 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
     return ['inclusion-request', 'commitment'].includes(packet.message.type) ? [] : null;
   };
 
-  it('by objecting to a draft that all have attested, ends its view no later', () => {
+  it('cannot stall the view by objecting to a draft that all have attested', () => {
     const leader = leaderOf(four);
     const attacker = others(four, leader)[0]!;
     expectEnded(four, [attacker], {
@@ -161,7 +161,7 @@ describe('a Byzantine bank that has an honest leader propose two things at once'
     });
   });
 
-  it('by attesting a draft when the next one is there, ends its view no later', () => {
+  it('cannot stall the view by attesting a draft after the next one is proposed', () => {
     const leader = leaderOf(seven);
     const [left, late, far] = others(seven, leader) as [number, number, number];
     let first: Packet | null = null;
@@ -203,7 +203,7 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
     ];
   };
 
-  it('have the agreed slices proposed again for as long as honest banks may refuse it, not one after the other', () => {
+  it('cause only one further proposal of the agreed slices, not one each', () => {
     const leader = leaderOf(seven);
     const [first, second] = others(seven, leader) as [number, number];
     const proposed: number[] = [];
@@ -223,7 +223,7 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
     expect(proposed.length).toBe(2);
   });
 
-  it('do not lose a vote for the last agreed slices of a bank that hears of the one before it later', () => {
+  it('do not cost the last proposal the vote of a bank that receives the previous proposal after it', () => {
     const leader = leaderOf(seven);
     const [first, second, slow] = others(seven, leader) as [number, number, number];
     const net = expectEnded(seven, [first, second], {
@@ -240,7 +240,7 @@ describe('Byzantine banks that vote for nothing and show late which slices they 
   });
 });
 
-describe('a Byzantine bank that refuses', () => {
+describe('a Byzantine bank that sends a refusal', () => {
   /** Two votes for two values, which prove their bank faulty. */
   const contradictions = (fixture: Fixture, bank: number, to: number): Packet[] =>
     [1, 2].map((fill) => {
@@ -280,7 +280,7 @@ describe('a Byzantine bank that refuses', () => {
     };
   };
 
-  it('in its own name, proven faulty, does not keep its leader waiting for it', () => {
+  it('in its own name after it is proven faulty does not keep the leader waiting', () => {
     const leader = leaderOf(four);
     const attacker = others(four, leader)[0]!;
     const net = expectEnded(four, [attacker], {
@@ -296,7 +296,7 @@ describe('a Byzantine bank that refuses', () => {
     expect(net.output(leader, 'evidence').map(({ evidence }) => evidence.accused)).toEqual([attacker]);
   });
 
-  it('in the name of another that is proven faulty does not keep its leader waiting for either', () => {
+  it('in the name of another bank that is proven faulty does not keep the leader waiting', () => {
     const leader = leaderOf(seven);
     const [first, second] = others(seven, leader) as [number, number];
     const net = expectEnded(seven, [first, second], {
@@ -314,7 +314,7 @@ describe('a Byzantine bank that refuses', () => {
 });
 
 describe('a bank whose records differ much', () => {
-  it('is an input all the same: a partial draft that leaves it out is not attested', () => {
+  it('is an input nevertheless: a partial draft that leaves it out is not attested', () => {
     const leader = leaderOf(four);
     const victim = others(four, leader)[0]!;
     const net = expectEnded(four, [], {

@@ -59,7 +59,7 @@ function repeatOf(fixture: Fixture, draft: DraftProposal, slot = draft.header.sl
 }
 
 describe('a Byzantine leader', () => {
-  it('cannot have contents agreed that no input attested, by calling them a repetition', () => {
+  it('cannot get unattested contents agreed by presenting them as a reproposal', () => {
     for (const view of [0, 1]) {
       const attacker = leaderOf(four, view);
       const lies: string[] = [];
@@ -92,7 +92,7 @@ describe('a Byzantine leader', () => {
     }
   });
 
-  it('gets room for one proposal a slot, however many it signs', () => {
+  it('has only one proposal per slot accepted, however many it signs', () => {
     const attacker = leaderOf(four, 0);
     const refused: string[] = [];
     const victim = others(four, attacker)[0]!;
@@ -164,7 +164,7 @@ describe('a Byzantine leader', () => {
     expect(sealed!.outcome).toEqual(net.output(honest, 'sealed')[0]!.outcome);
   });
 
-  it('cannot keep the seal from a bank that has no vote to collect', () => {
+  it('cannot withhold the seal from a bank that is not an executor', () => {
     const leader = leaderOf(six, 0);
     const outsiders = new Net(six).banks[0]!.chain.schedule.slice(6 - 2);
     const net = new Net(six, {
@@ -202,7 +202,7 @@ describe('a Byzantine leader', () => {
     expect(rest).toEqual([first, first]);
   });
 
-  it('cannot turn late requests for symbols into two sketches signed in one place', () => {
+  it('cannot use late requests for symbols to make a bank sign conflicting sketches', () => {
     const leader = leaderOf(four, 0);
     const victim = others(four, leader)[0]!;
     const net = new Net(four).start().run();
@@ -224,7 +224,7 @@ describe('a Byzantine leader', () => {
     expect(distinct.size).toBeLessThanOrEqual(1);
   });
 
-  it('cannot part the views by letting one bank into the next before the others have a quorum', () => {
+  it('cannot split the banks across views by moving one into the next view early', () => {
     const [first, second] = [leaderOf(seven, 0), leaderOf(seven, 1)];
     const honest = others(seven, first, second);
     const early = honest[0]!;
@@ -276,7 +276,7 @@ describe('a Byzantine leader', () => {
     expect(net.output(third, 'agreed')[0]!.slot.view).toBe(1);
   });
 
-  it('cannot keep an epoch from a bank: the next epoch tells it to ask', () => {
+  it('cannot hide a seal from a bank, which requests it when the next epoch starts', () => {
     // A consortium in which the second epoch has another leader than the first.
     const fixture = [four, six, seven].find((each) => secondLeader(each) !== leaderOf(each, 0))!;
     const attacker = leaderOf(fixture, 0);
@@ -374,7 +374,7 @@ describe('a slow network', () => {
     expect(net.sealed(others(four, silent))).toBe(true);
   });
 
-  it('does not part views for good: who says a timeout again shows how it came into its view', () => {
+  it('does not split the banks across views permanently, because a repeated timeout carries its justification', () => {
     const absent = leaderOf(four, 1);
     const [ahead, ...behind] = others(four, absent) as [number, number, number];
     const net = new Net(four, {

@@ -91,7 +91,7 @@ describe('two records of one bank with one id', () => {
     expect([header.slot.view, has(first), has(second)]).toEqual([0, true, true]);
   });
 
-  it('cost the view, and no record, when all banks have them', () => {
+  it('cause a view change but both reach the result if all banks hold them', () => {
     collide();
     const { header, has } = epoch(BANKS.map(() => dataset('first', 'second')));
     expect(header.slot.view).toBe(1);
@@ -113,7 +113,7 @@ describe('two records of one bank with one id', () => {
     },
   );
 
-  it('are attested by nobody who has both, whether the table has their id or not', () => {
+  it('make a bank that holds both refuse the draft, whether or not the table has their id', () => {
     collide();
     for (const attacker of [dataset('first', 'second'), dataset('first'), dataset()]) {
       const datasets = BANKS.map((bank) => (bank === 0 ? attacker : dataset('first', 'second')));
@@ -155,7 +155,7 @@ describe('two records of one bank with one id', () => {
     }
   });
 
-  it('are opened as the one that is held, so that nobody can accuse their bank', () => {
+  it('are opened as the record that the bank claimed, so the bank cannot be accused', () => {
     collide();
     const { context } = testBankOf(fixture, 3, dataset('first', 'second'));
     const keyed = context.own.keyed(key);
@@ -169,7 +169,7 @@ describe('two records of one bank with one id', () => {
 });
 
 describe('records of two banks with one id', () => {
-  it('are taken for versions of one key: that of the fewer is in no result of that view, and nobody is accused', () => {
+  it('count as versions of one key: the minority’s record is missing from the result, and nobody is accused', () => {
     collide();
     const { header, has } = epoch(BANKS.map((bank) => dataset(bank === 3 ? 'second' : 'first')));
     expect([header.slot.view, header.inputs]).toEqual([0, BANKS]);

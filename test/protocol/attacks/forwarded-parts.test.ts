@@ -56,8 +56,8 @@ describe("a Byzantine bank that passes on an honest leader's draft with other pa
     });
 });
 
-describe('a leader that shows a bank it takes in the draft without its inclusion requests', () => {
-  it('does not keep what that bank deals out of the agreed slices', () => {
+describe('a leader that strips the inclusion requests from the draft that it sends to the requesting bank', () => {
+  it('cannot keep that bank’s dispersal out of the agreed slices', () => {
     const leader = new Net(four).leader(0);
     const victim = others(four, leader)[0]!;
     const net = new Net(four, {

@@ -196,7 +196,7 @@ function leaderOfViewZero(): number {
   return new Net(fixture).leader(0);
 }
 
-describe('a Byzantine leader that wants an honest bank left out', () => {
+describe('a Byzantine leader that tries to leave out an honest victim', () => {
   it('control: has its partial draft refused when it does nothing else', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2] = honest as [number, number, number];
@@ -207,7 +207,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).toEqual([]);
   });
 
-  it('cannot displace the notice of slot 1 with that of slot 0 before it has begun', () => {
+  it('cannot replace the notice of slot 1 with that of slot 0 before the victim has started', () => {
     const { net, leader, honest, draft, post, attesters, same } = scripted({ starting: [0, 1] });
     const [h1, h2, victim] = honest as [number, number, number];
     const higher = draft(1, [leader, h1, h2]);
@@ -222,7 +222,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(net.packets('refusal').map(({ message }) => message.slot.index)).toEqual([1, 1]);
   });
 
-  it('cannot make its inclusion request late by withholding the draft, on links that all but break Δ', () => {
+  it('cannot make the inclusion request late by withholding the draft, even with delays of almost Δ', () => {
     const { net, leader, honest, draft, post, attesters } = scripted({ delay: () => DELTA - 1 });
     const [h1, h2] = honest as [number, number, number];
     const without = draft(0, [leader, h1, h2]);
@@ -232,7 +232,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(net.packets('refusal')).toHaveLength(2);
   });
 
-  it('has its draft requested all the same by an omitted bank that holds both the draft and evidence', () => {
+  it('cannot stop the victim from requesting the draft by giving it both the draft and evidence', () => {
     const { net, leader, honest, draft, post } = scripted({
       delay: ({ message }) => (['evidence', 'timeout'].includes(message.type) ? null : 100),
     });
@@ -246,7 +246,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(net.packets('forward-request').map(({ from, to }) => [from, to])).toEqual([[victim, h1]]);
   });
 
-  it('cannot keep its inclusion request away by proposing another draft of the slot to it', () => {
+  it('cannot suppress the inclusion request by sending the victim a different draft for the slot', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([victim], draft(0, [leader, h1, h2, victim]));
@@ -257,7 +257,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot prove itself faulty to it alone, so that it has nothing to tell those who show it the draft', () => {
+  it('cannot silence the victim by giving evidence only to it, because the victim passes the evidence on', () => {
     const { net, leader, honest, draft, post } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const other = draft(0, [leader, h1, h2, victim]);
@@ -286,7 +286,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(shown(h2, forward)).toContainEqual({ to: h2, type: 'evidence' });
   });
 
-  it('cannot keep its inclusion request away by opening the view to it with another proof', () => {
+  it('cannot suppress the inclusion request by sending the victim a different new-view proof', () => {
     const { net, leader, honest, draft, post, attesters } = scripted({ twoOpens: true });
     const [h1, h2] = honest as [number, number, number];
     const without = draft(0, [leader, h1, h2]);
@@ -295,7 +295,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot keep it from attesting, or its inclusion request away, by showing it the later slot first', () => {
+  it('cannot suppress the inclusion request by showing the victim a later slot first', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([victim], draft(1, [leader, h1, h2, victim]));
@@ -306,7 +306,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot have it spent by leaving itself out and telling it alone so', () => {
+  it('fails if it first omits itself and sends its own inclusion request only to the victim', () => {
     const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     post([h1, h2, victim], draft(0, [h1, h2, victim]));
@@ -318,7 +318,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot have it give up on the view before it is shown the draft', () => {
+  it('fails if it sends the draft just before the victim’s view times out', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2] = honest as [number, number, number];
     net.run(11850 - net.now);
@@ -331,7 +331,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
       expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot have its refusal come before the draft that it is of', () => {
+  it('fails if it makes the victim’s refusal arrive before the refused draft', () => {
     const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const back = draft(0, [h1, h2, victim]);
@@ -346,7 +346,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot use up its one inclusion request, or have it taken for silent, with a first draft that hardly anybody sees', () => {
+  it('cannot use up the inclusion request, or make the victim seem silent, with a first draft that only one bank sees', () => {
     for (const shown of [0, 1, 2]) {
       const { net, leader, honest, draft, post, attesters } = scripted();
       const [h1, h2, victim] = honest as [number, number, number];
@@ -359,7 +359,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     }
   });
 
-  it('cannot have it show the higher slot before the others have begun', () => {
+  it('fails if it shows the victim a later slot before the other banks have started', () => {
     const { net, leader, honest, draft, post, attesters, same, open, commitments } = scripted({
       starting: [2],
     });
@@ -403,7 +403,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot have it refuse for a bank that the others take for spent', () => {
+  it('fails if it first omits itself and sends its own inclusion request to all banks', () => {
     const { net, leader, honest, draft, post, attesters, requestInclusion } = scripted();
     const [h1, h2] = honest as [number, number, number];
     post(honest, draft(0, honest));
@@ -415,7 +415,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(without)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot push out the draft that it requests inclusion', () => {
+  it('cannot use a second draft to displace the one for which the victim requests inclusion', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2, victim] = honest as [number, number, number];
     const [first, second] = [draft(0, [leader, h1, h2]), draft(1, honest, victim)];
@@ -425,7 +425,7 @@ describe('a Byzantine leader that wants an honest bank left out', () => {
     expect(attesters(first)).not.toEqual(expect.arrayContaining([h1, h2]));
   });
 
-  it('cannot have it refuse a draft that lists the leader falsely', () => {
+  it('fails if it first provokes refusals with a draft that misstates its own records', () => {
     const { net, leader, honest, draft, post, attesters } = scripted();
     const [h1, h2] = honest as [number, number, number];
     post(honest, draft(0, [leader, ...honest], leader));

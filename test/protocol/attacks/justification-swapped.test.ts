@@ -4,7 +4,7 @@ import { TimeoutCollector } from '../../../src/consortium/consensus/pacemaker.js
 import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, Net, others } from '../fixtures/network.js';
 
-it('nobody but the leader of a view says what justifies it', async () => {
+it('only the leader of a view can choose that view’s justification', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' }, votes: 'leader' });
   const { manifest, suite } = fixture;
   const attacker = new Net(fixture).leader(0);
@@ -124,14 +124,14 @@ async function overtaken(known: boolean) {
   return { net, victim, seal: net.output(victim, 'sealed')[0]!.seal };
 }
 
-it('a bank that was told first that a value must be repeated commits all the same, and shows the true proof', async () => {
+it('a bank that first gets a swapped justification that requires a reproposal still commits, and forwards the leader’s', async () => {
   const { net, victim, seal } = await overtaken(false);
   expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([1, 1]);
   const shown = net.packets('forward').filter(({ from }) => from === victim);
   expect(shown.map(({ message }) => message.newView.justification!.certificate)).toEqual([null]);
 });
 
-it('a bank that was told first that none must be votes for a repetition that overtook the true new-view message', async () => {
+it('a bank that first gets a swapped justification without a lock still votes for a reproposal that arrives early', async () => {
   const { seal } = await overtaken(true);
   expect([seal.header.slot.view, seal.commit.slot.view]).toEqual([0, 1]);
 });

@@ -46,8 +46,8 @@ const plainRoot = (dataset: Dataset): Uint8Array => {
   const kept = dataset.rows.filter((row) => dataset.store.entry(row).values[0] !== 3n);
   return claimsRoot(wholeClaims(dataset.subset(kept)));
 };
-describe('whoever has a seal and the manifest, and all records but one', () => {
-  it('finds the one among guesses by no root or digest in the seal, which a bank does that has the salt', () => {
+describe('an outsider with a seal, the manifest and all records but one', () => {
+  it('cannot test guesses of that record against the seal, unlike a bank that has the salt', () => {
     const { header } = seal;
     const salt = draftSalt(draft.saltProof);
     const right = guesses.filter((dataset) =>
@@ -78,7 +78,7 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
     expect(rootOf(outcome.salt)).toEqual(seal.root);
   });
 
-  it('does not get the key of the view by the proof in the header', () => {
+  it('cannot derive the sketch key from the VRF proof in the header', () => {
     const { manifest, suite } = fixture;
     const chain = genesisChain(manifest);
     const opened = verifyDraftProofs({ manifest, suite, chain }, draft)!;
@@ -88,12 +88,12 @@ describe('whoever has a seal and the manifest, and all records but one', () => {
     expect(opened.saltProof).toEqual(open.saltProof);
   });
 
-  it('is shown no result whose salt opens the draft', () => {
+  it('cannot use the result’s salt as the draft’s salt', () => {
     expect(outcome.salt).toEqual(resultSalt(draft.saltProof));
     expect(equalBytes(outcome.salt, draftSalt(draft.saltProof))).toBe(false);
   });
 
-  it('is given nothing that a bank takes with another salt', () => {
+  it('cannot change the salt proof of a draft without invalidating it', () => {
     expect(matchesHeader(draft)).toBe(true);
     const bent = draft.saltProof.map((byte, i) => (i === 0 ? byte ^ 1 : byte));
     expect(matchesHeader({ ...draft, saltProof: bent })).toBe(false);

@@ -21,7 +21,7 @@ import { dealingConsortium, Net, others, sampleDataset } from '../fixtures/netwo
 import { placeOf } from '../fixtures/slice-fixture.js';
 import { wholeClaims } from '../fixtures/whole-claims.js';
 
-it('what a bank dealt to others before they had the new-view message is not lost, whatever else it dealt since', async () => {
+it('slices that arrive before the new-view message are kept, even if their dealer then deals under another draft', async () => {
   const fixture = await dealingConsortium(7, 2);
   const { manifest, suite, secrets } = fixture;
   const same = sampleDataset();

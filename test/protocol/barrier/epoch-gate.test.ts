@@ -55,13 +55,13 @@ describe('a withdrawal of another bank', () => {
     [NOON - 1, NOON],
     [NOON, NOON + 1],
     [NOON + 7, NOON + 1],
-  ])('calls for a retry unless it is from an earlier run: %i', (run, wish) => {
+  ])('triggers a retry unless it is from an earlier run: %i', (run, wish) => {
     const bank = new Driver().at(NOON).hear([ready(), withdrawn(run), null]);
     expect(bank.at(NOON + RUN_MS).tick().status.wish).toBe(NOON);
     expect(bank.at(NOON + RUN_MS + 1).tick().status.wish).toBe(wish);
   });
 
-  it('calls for nothing at a bank that no longer has a run', () => {
+  it('triggers no retry at a bank that no longer has a run', () => {
     const bank = new Driver().hear([waiting(requestedRun(NOON - DAY / 2)), null, null], {
       isRequested: true,
     });

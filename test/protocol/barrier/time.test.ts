@@ -61,8 +61,11 @@ describe('the wait for the remaining banks', () => {
     [20, 30, 150],
     [20, 999, 170],
     [0, 30, 130],
-  ])('of %i ms follows up to 50 of the %i ms of their OPRF evaluations', (gatherMs, allowedMs, end) => {
-    const timeout = new StragglerTimeout(100, gatherMs, 50);
-    expect([end - 1, end].map((now) => timeout.isOver(now, allowedMs))).toEqual([false, true]);
-  });
+  ])(
+    'of %i ms is extended by at most 50 ms of the %i ms allowed for their OPRF evaluations',
+    (gatherMs, allowedMs, end) => {
+      const timeout = new StragglerTimeout(100, gatherMs, 50);
+      expect([end - 1, end].map((now) => timeout.isOver(now, allowedMs))).toEqual([false, true]);
+    },
+  );
 });

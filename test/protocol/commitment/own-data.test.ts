@@ -25,7 +25,7 @@ beforeAll(() => {
 const ids = (...places: number[]): Uint8Array[] => places.map((place) => fromHex(own.keyed(KEY).ids[place]!));
 
 describe('openings', () => {
-  it('hang under the data root, in whatever order they were asked for', () => {
+  it('verify against the data root, in whatever order they were requested', () => {
     for (const places of [[0], [49], [31, 2, 17], [5, 4, 3, 2, 1, 0], dataset.entries.map((_, i) => i)]) {
       const { records, proof, items } = own.openings(KEY, ids(...places));
       expect(records.map(({ index }) => index)).toEqual(places);
@@ -56,7 +56,7 @@ describe('openings', () => {
     expect(new Set(salts).size).toBe(9);
   });
 
-  it('of none are none, and of an unknown id are refused', () => {
+  it('are empty for no ids, and are refused for an unknown or repeated id', () => {
     expect(own.openings(KEY, [])).toEqual({ records: [], vouched: [], items: [], proof: [] });
     const code = (run: () => unknown) => {
       try {
@@ -73,7 +73,7 @@ describe('openings', () => {
 });
 
 describe('the data root', () => {
-  it('is the same each time, and another for another vault, epoch or record', () => {
+  it('is deterministic, and depends on the vault, the epoch and the records', () => {
     expect(own.dataRoot()).toEqual(
       new OwnData(wholeClaims(sampleDataset({ 3: -5000 }, 50)), vault, at()).dataRoot(),
     );
@@ -105,14 +105,14 @@ describe('the statistics commitment', () => {
     expect(pedersen.verify(negative.statisticsCommitment('on'), plus, blinding)).toBe(false);
   });
 
-  it('is to nothing in mode none', () => {
+  it('commits to no values if statistics are off', () => {
     const { values, blinding } = own.statistics('none');
     expect(values).toEqual([]);
     expect(pedersen.verify(own.statisticsCommitment('none'), [], blinding)).toBe(true);
     expect(own.statisticsCommitment('none')).not.toEqual(own.statisticsCommitment('on'));
   });
 
-  it('hides: another epoch or vault blinds it otherwise', () => {
+  it('has a different blinding for each epoch and vault', () => {
     const blindings = [
       own,
       new OwnData(wholeClaims(dataset), vault, at({ epoch: 3 })),
@@ -123,7 +123,7 @@ describe('the statistics commitment', () => {
 });
 
 describe('entropy', () => {
-  it('is the same again, and another for another purpose, context, epoch or vault', () => {
+  it('is deterministic, and depends on the purpose, context, epoch and vault', () => {
     const made = [
       own.entropy('payload', KEY),
       own.entropy('statistics', KEY),
@@ -139,7 +139,7 @@ describe('entropy', () => {
 });
 
 describe('a record found by its key id', () => {
-  it('is told with its place', () => {
+  it('is returned with its index and version', () => {
     const keyed = own.keyed(KEY);
     for (const index of [0, 20, 49]) {
       const entry = dataset.entries[index]!;

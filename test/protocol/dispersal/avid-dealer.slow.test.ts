@@ -101,7 +101,7 @@ describe('a dealer', () => {
     }
   });
 
-  it('shares neither key nor statistics alike in another place, under another draft, or by another vault', async () => {
+  it('shares its key and statistics afresh for each epoch, slot, draft, dealer and set of records', async () => {
     const fixture = await dealers(4, 1, 'on');
     const places = [
       {},
@@ -172,7 +172,7 @@ describe('a dealer', () => {
     expect(codeOf(() => dealSlices({ ...deal, ids: [id!] }))).toBe('nothing thrown');
   });
 
-  it('does not deal beside a commitment to other records or statistics, which would prove it faulty', async () => {
+  it('refuses to deal records or statistics that contradict its commitment', async () => {
     const fixture = await dealers(4, 1, 'on');
     const { manifest } = fixture;
     const deal = { manifest, draft: DRAFT, slot: SLOT, key: KEY, ids: idsOf(fixture, 1, [3]) };
@@ -201,7 +201,7 @@ describe('a dealer', () => {
       expect(codeOf(() => dealSlices({ ...deal, ...other }))).toBe('DEALER_OTHER_COMMITMENT');
   });
 
-  it('does not deal more than every receiver takes', async () => {
+  it('refuses to deal a payload above the size limit', async () => {
     const fixture = await dealers(4, 1, 'none');
     /** A bank with records as long as any, of which it opens `count`. */
     class Hoard extends OwnData {
@@ -227,7 +227,7 @@ describe('a dealer', () => {
     expect(attempt(most)).toBe('nothing thrown');
   });
 
-  it('deals what survives the wire', async () => {
+  it('deals slices that are still valid after encoding and decoding', async () => {
     for (const mode of STATISTICS_MODES) {
       const fixture = await dealers(5, 1, mode);
       const { signed, envelopes, commitment } = honest(fixture);

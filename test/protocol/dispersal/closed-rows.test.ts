@@ -13,7 +13,7 @@ const schema = defineSchema({
   fields: { id: { type: 'integer' }, amount: { type: 'integer' } },
 });
 
-it('the winner of a settled row that the rate limit closed is neither asked for nor handed out, to whoever asks', async () => {
+it('the winning record of a settled row that the rate limit closed is neither requested nor disclosed', async () => {
   for (const disclosureRateLimit of [0, 5]) {
     const parameters = { disclosureRateLimit, statistics: 'none' } as const;
     const fixture = await consortium(4, 1, { parameters, schema });

@@ -24,7 +24,7 @@ const forged = (index: number, fragment: number, view = 0, epoch = 0): MessageOf
   },
 });
 
-it('no fragment is longer than the longest payload makes it among so many banks, in any message', async () => {
+it('the size limit of a fragment fits the largest payload, and messages cannot exceed it', async () => {
   for (const [banks, faults] of [
     [1, 0],
     [4, 1],
@@ -43,7 +43,7 @@ it('no fragment is longer than the longest payload makes it among so many banks,
   expect(codeOf(() => fixture.encode(forged(0, maxFragment(4) + 1)))).toBe('ENCODING_TOO_LARGE');
 });
 
-it('slices before their new-view message, before their draft and of the next epoch count together, and only against who sent them', async () => {
+it('all kinds of early slices count towards one byte limit per sender', async () => {
   const fixture = await dealingConsortium(4, 1);
   const net = new Net(fixture);
   const leader = leaderOf(net.banks[0]!.chain, 0);

@@ -25,8 +25,8 @@ beforeAll(async () => {
 
 const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;
 
-describe('a slice that is given back', () => {
-  it('counts for its own holder only: nobody gives back that of another bank, however true', async () => {
+describe('a released slice', () => {
+  it('counts only if its own holder sends it, even if it is valid', async () => {
     // Under protocol 8 all slices are released unasked.
     const pushing = await dealingConsortium(N, 1, { parameters: { statistics: 'none' }, protocol: 8 });
     const byzantine = 0;
@@ -94,7 +94,7 @@ describe('a header that is shown to a bank that lacks it', () => {
     expect(net.sealed([bank])).toBe(true);
   });
 
-  it('is passed over with any part of it altered, signed by its dealer or not, and without its signature', () => {
+  it('is ignored if it is unsigned or altered, even if the dealer signed the altered header', () => {
     type Part = MessageOf<'draft-copy'>['dispersals'][number]['part'];
     const longer = (part: Part): Part => ({
       ...part,

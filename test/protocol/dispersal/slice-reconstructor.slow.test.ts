@@ -56,7 +56,7 @@ function askAgain(net: Net, from: number, to: number, value: Uint8Array, signer 
 }
 
 describe('slices', () => {
-  it('are given back by nobody before the inputs are agreed, whoever asks', () => {
+  it('are never released before the inputs are agreed, even on request', () => {
     const value = run().output(0, 'agreed')[0]!.value;
     const net = new Net(fixture, { datasets }).start();
     while (net.outputs.every((outputs) => outputs.every(({ type }) => type !== 'agreed'))) {
@@ -123,7 +123,7 @@ describe('slices', () => {
     expectSame(net);
   });
 
-  it('of another place than their sender, of nobody, or made up, are passed over', () => {
+  it('are ignored if they have the wrong index, an unknown dealer or forged contents', () => {
     const byzantineBanks = others(fixture, leader).slice(0, 2);
     const changes: Parameters<typeof tamper>[0][] = [
       (message) => ({
@@ -179,7 +179,7 @@ describe('slices', () => {
     expect(send).toEqual([]);
   });
 
-  it('are given back to one bank that asks again twice at once, signed and for the agreed value', () => {
+  it('are resent to a bank at most twice in a burst, and only on a signed request for the agreed value', () => {
     const net = run();
     const { value } = net.output(1, 'agreed')[0]!;
     expect(askAgain(net, 0, 1, value, 2).refused).toEqual(['release-request-invalid']);
@@ -203,7 +203,7 @@ describe('slices', () => {
     expect(net.output(lacking, 'reconcile')[0]!.request.statistics!.banks).toContain(`bank-${dealer}`);
   });
 
-  it('of a dealer whose header is shown falsely are opened all the same, by the next who shows it', () => {
+  it('still open if one bank supplies a false header, by using the next bank’s copy', () => {
     const [dealer, lacking, byzantine] = others(fixture, leader) as [number, number, number];
     const net = run({
       delay: ({ from, to, message }) =>

@@ -47,8 +47,8 @@ function bundle(): Attestations {
   return votes.bundle([])!;
 }
 
-describe('attestations that are alike', () => {
-  it('are a prepare certificate that anybody takes, once all inputs attested and not before', () => {
+describe('identical attestations', () => {
+  it('form a valid prepare certificate only once all inputs have attested', () => {
     const votes = tally();
     for (const bank of C) {
       expect(votes.certify()).toBeNull();
@@ -64,7 +64,7 @@ describe('attestations that are alike', () => {
     expect(votes.missing).toEqual([]);
   });
 
-  it('count nobody who is no input', () => {
+  it('count nobody who is not an input', () => {
     const votes = tally();
     votes.add(3, says(3));
     for (const bank of C.slice(1)) votes.add(bank, says(bank));
@@ -74,7 +74,7 @@ describe('attestations that are alike', () => {
 });
 
 describe('attestations that differ', () => {
-  it('are a bundle that anybody reads alike, and no certificate', () => {
+  it('form a verifiable bundle instead of a certificate', () => {
     const votes = tally();
     const lists = new Map(C.map((bank) => [bank, full.slice(bank % 3)] as const));
     for (const bank of C) votes.add(bank, says(bank, lists.get(bank)));
@@ -85,7 +85,7 @@ describe('attestations that differ', () => {
     expect(attested.agreed).not.toEqual(agreedUnanimously(fixture.manifest, full));
   });
 
-  it('come back from their bytes, and from no others', () => {
+  it('round-trip through their encoding, and are refused if truncated, extended or padded', () => {
     const encoded = encode(attestationsCodec(N), bundle());
     expect(decode(attestationsCodec(N), encoded)).toEqual(bundle());
     const step = 7;
@@ -203,7 +203,7 @@ describe('a tally of attestations', () => {
     }
   });
 
-  it('is not led by false attestations that others pass on in the name of a bank', () => {
+  it('does not let a forged attestation displace the bank’s real one', () => {
     const forged = { ...says(0, full.slice(2)), signature: says(1).signature };
     const before = without0();
     before.add(0, forged);
@@ -223,7 +223,7 @@ describe('a tally of attestations', () => {
     expect(found.certify()).not.toBeNull();
   });
 
-  it('takes one of two attestations that both hold, and is done with it', () => {
+  it('keeps only one of several valid attestations from the same bank', () => {
     const votes = without0();
     votes.add(0, says(0));
     expect(votes.certify()).not.toBeNull();

@@ -64,7 +64,7 @@ describe('a detector that sees votes unverified', () => {
   const said = (body: Uint8Array): Statement => ({ ...statement('prepare'), body });
   const unsigned = (body: Uint8Array) => ({ statement: said(body), signature: new Uint8Array(96).fill(7) });
 
-  it('proves a double vote though the first vote came with a signature that does not hold, before it came with one', () => {
+  it('proves a double vote although the first vote initially arrived with an invalid signature', () => {
     for (const verified of [false, true]) {
       const detector = statementDetector(fixture.manifest, fixture.suite);
       expect(detector.observe(2, unsigned(Uint8Array.of(1)), false)).toBeNull();
@@ -75,7 +75,7 @@ describe('a detector that sees votes unverified', () => {
     }
   });
 
-  it('keeps a first signature that holds, whatever comes after it', () => {
+  it('does not replace a valid signature with a later invalid one', () => {
     const detector = statementDetector(fixture.manifest, fixture.suite);
     detector.observe(2, signedBy(2, said(Uint8Array.of(1))), false);
     detector.observe(2, unsigned(Uint8Array.of(1)), false);
@@ -83,7 +83,7 @@ describe('a detector that sees votes unverified', () => {
     expect(reasonOf(evidence)).toBe('holds');
   });
 
-  it('accuses nobody of words that were never signed', () => {
+  it('accuses nobody on the basis of a vote without a valid signature', () => {
     const detector = statementDetector(fixture.manifest, fixture.suite);
     detector.observe(2, unsigned(Uint8Array.of(1)), false);
     detector.observe(2, { ...unsigned(Uint8Array.of(1)), signature: new Uint8Array(96) }, false);
@@ -93,15 +93,15 @@ describe('a detector that sees votes unverified', () => {
 });
 
 describe('evidence', () => {
-  it('holds for two statements of every kind of which one bank may sign one', () => {
+  it('is valid for two statements of every kind of which one bank may sign one', () => {
     for (const type of UNIQUE) expect(reasonOf(proof(type)), type).toBe('holds');
   });
 
-  it('is none of two requests, of which a bank may sign many', () => {
+  it('is invalid for two statements of a repeatable type, such as requests', () => {
     for (const type of REPEATABLE) expect(reasonOf(proof(type)), type).toBe('not-in-conflict');
   });
 
-  it('is none of the same statement twice, or of statements in different places', () => {
+  it('is invalid for identical statements, and for statements of different epochs, slots or types', () => {
     for (const type of UNIQUE) {
       const good = proof(type);
       expect(reasonOf({ ...good, second: good.first })).toBe('not-in-conflict');
@@ -129,7 +129,7 @@ describe('evidence', () => {
     }
   });
 
-  it('falls with either signature, and with one of the other scheme', () => {
+  it('is invalid if either signature is wrong or uses the wrong scheme', () => {
     for (const type of UNIQUE) {
       const good = proof(type);
       const flipped = good.first.signature.map((byte, i) => (i === 40 ? byte ^ 1 : byte));
@@ -155,7 +155,7 @@ describe('evidence', () => {
     }
   });
 
-  it('has a name, and one byte form', () => {
+  it('has a name for each type of statement, and round-trips through its encoding', () => {
     expect(UNIQUE.map((type) => evidenceName(proof(type)))).toEqual([
       'two-opens',
       'two-commitments',
@@ -219,7 +219,7 @@ describe('a detector', () => {
     }
   });
 
-  it('is not led by a signature that does not hold, whichever comes first', () => {
+  it('ignores a statement with an invalid signature, whether it arrives first or second', () => {
     const bad = new Uint8Array(96);
     const early = statementDetector(fixture.manifest, fixture.suite);
     expect(observe(early, statement('prepare'), false, bad)).toBeNull();
@@ -231,7 +231,7 @@ describe('a detector', () => {
     expect(late.isProven(2)).toBe(false);
   });
 
-  it('sees no fault in what one bank says in different places, or several say in one', () => {
+  it('sees no conflict between statements of different epochs, slots or banks', () => {
     const detector = statementDetector(fixture.manifest, fixture.suite);
     for (const type of UNIQUE)
       for (const [i, change] of [{}, { epoch: 5 }, { slot: { view: 2, index: 0 } }, { slot: null }].entries())

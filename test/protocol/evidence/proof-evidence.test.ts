@@ -39,9 +39,9 @@ function honest() {
   return { leader, open, from, commitment: message.commitment };
 }
 
-describe('a VRF proof that does not hold for the seed beside it', () => {
+describe('an invalid VRF proof', () => {
   it.each(['proof', 'saltProof'] as const)(
-    'proves a leader faulty by the %s of its new-view message to whoever is shown it',
+    'in the %s of a new-view message is verifiable evidence against the leader',
     (which) => {
       const byzantine = new Net(fixture).leader(0);
       const net = new Net(fixture, {
@@ -69,7 +69,7 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
     },
   );
 
-  it('is not what an honest bank signs, whatever is made of its words', () => {
+  it('cannot be attributed to an honest bank, even by altering its statements', () => {
     const { leader, open, from, commitment } = honest();
     const opening = newViewStatement(open);
     const committed = commitmentStatement(commitment);
@@ -86,7 +86,7 @@ describe('a VRF proof that does not hold for the seed beside it', () => {
       expect(reasonOf(badProof(leader, { statement, signature }))).toBe('signature');
   });
 
-  it('is looked for in a new-view message only, of its signer, in the form that it has', () => {
+  it('is evidence only in a well-formed new-view statement that the accused bank signed', () => {
     const { leader, open, from, commitment } = honest();
     const opening = newViewStatement(open);
     for (const statement of [

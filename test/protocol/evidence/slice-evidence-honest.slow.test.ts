@@ -54,7 +54,7 @@ describe('an honest dealer', () => {
     expect(reasonOf(badShares(dealing.signed, dealing.commitment), fixture)).toBe('no-fault');
   });
 
-  it('cannot be accused with what it dealt elsewhere, mixed', async () => {
+  it('cannot be accused by mixing parts of different dealings', async () => {
     const fixture = await dealers(4, 1, 'on');
     const base = honest(fixture);
     const places = [

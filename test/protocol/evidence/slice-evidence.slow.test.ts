@@ -145,8 +145,8 @@ describe.each(LIES)('a dealer whose slices are %s', (_, mode, kind, lie) => {
   });
 });
 
-describe('a proof by slices', () => {
-  it('is made of true shares where Byzantine banks released others before', async () => {
+describe('evidence made of slices', () => {
+  it('uses the valid shares even if Byzantine banks released false ones first', async () => {
     const fixture = await dealers(5, 1, 'none');
     const { k } = dispersalShape(fixture.manifest);
     const dealing = lying(fixture, { payload: () => new Uint8Array(50) });
@@ -160,7 +160,7 @@ describe('a proof by slices', () => {
     expect(proofOf(fixture, dealing, [...bent.slice(0, 4), ...slices.slice(4)])).toBeNull();
   });
 
-  it('weighs as much as the payload, not as all slices of it', async () => {
+  it('is about the size of the payload, not of all its slices', async () => {
     const fixture = await dealers(7, 2, 'none');
     const records = Array.from({ length: 24 }, (_, i) => i);
     const longest = payloadLimit(fixture.manifest, records.length);
@@ -256,7 +256,7 @@ describe('a dealer that sends a wrong slice or share under its signature', () =>
 });
 
 describe('evidence about slices', () => {
-  it('has one byte form: cut, or with bytes after it, it is none', async () => {
+  it('round-trips through its encoding, and is refused if truncated or extended', async () => {
     const fixture = await dealers(4, 1, 'none');
     const dealing = lying(fixture, otherKey(fixture));
     const { signed, commitment, envelopes } = dealing;

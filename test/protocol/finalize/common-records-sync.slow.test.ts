@@ -101,7 +101,7 @@ describe('a bank that was left out', () => {
     expect(fetched.flatMap(({ message }) => message.ids)).toHaveLength(42);
   });
 
-  it('asks the next input when one gives it no symbols, others, too few, too many, or those of no set', () => {
+  it('asks the next input if one sends no symbols, too few, too many or corrupt ones', () => {
     const symbolsOf = (change: (symbols: Uint8Array) => Uint8Array | null) =>
       lying((message) => {
         if (message.type !== 'common-sketch') return message;
@@ -143,7 +143,7 @@ describe('a bank that was left out', () => {
     }
   });
 
-  it('listens to one input for 12 Δ and four rounds, though that drips symbols of no set just before each wait ends', () => {
+  it('gives up on an input after 12Δ or four rounds, even if it sends junk symbols just before each timeout', () => {
     const rounds: number[] = [];
     for (const fill of [1, 7, 255])
       for (const late of [3.8 * DELTA, 100]) {
@@ -192,7 +192,7 @@ describe('a bank that was left out', () => {
     expect(asked.filter(({ to }) => to === holder).length).toBeGreaterThan(1);
   });
 
-  it('asks nobody for symbols where those of the draft list what it lacks', () => {
+  it('requests no symbols if those in the draft suffice to decode its differences', () => {
     const close = datasets.map((dataset, bank) => (bank === behind ? sampleDataset({ 7: 1 }, 101) : dataset));
     const net = run({ datasets: close });
     expectCaughtUp(net);
@@ -241,7 +241,7 @@ describe('a bank that was left out', () => {
 });
 
 describe('an input', () => {
-  it('compares with no other input, with nobody before a decision, and for the agreed value only', () => {
+  it('answers sketch requests only from omitted banks, after the decision and for the agreed value', () => {
     const before = new Net(fixture, { datasets }).start();
     expect(compare(before, behind, holder)).toMatchObject({ answers: [], refused: [] });
     const net = run();
@@ -259,7 +259,7 @@ describe('an input', () => {
     expect(compare(net, behind, holder)).toMatchObject({ answers: ['common-sketch'], refused: [] });
   });
 
-  it('serves one bank no more than the list of the common records, twice at once', () => {
+  it('sends a bank at most twice the size of the list of common records in a burst', () => {
     const net = run();
     const limit = symbolsForBound(fixture.manifest.parameters.maxDifferences);
     for (const change of [

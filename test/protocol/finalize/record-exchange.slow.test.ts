@@ -64,7 +64,7 @@ describe('a holder of settled records', () => {
     expect(disclosed).toHaveLength(1);
   });
 
-  it('hands out nothing disputed, nothing unvouched, and nothing it does not hold as the result has it', () => {
+  it('discloses only settled records of which it holds the winning version', () => {
     const net = agreed();
     const classes = new Set(net.output(0, 'sealed')[0]!.table!.rows.map((row) => row.classification.class));
     expect([...classes].sort()).toEqual(['disputed', 'settled']);
@@ -111,7 +111,7 @@ describe('a holder of settled records', () => {
     expect(ask(net, 0, 5, idsOf(done), value).records).toHaveLength(1);
   });
 
-  it('counts what it sent unasked against what it may be asked for', () => {
+  it('counts records that it sent unrequested towards the receiver’s request limit', () => {
     const ids = idsOf(agreed());
     const net = new Net(fixture, { datasets }).start();
     while (net.output(1, 'agreed').length === 0) net.run(100);
@@ -205,7 +205,7 @@ describe('the rate limit on what a bank can be made to disclose', () => {
     }
   });
 
-  it('has nobody hand out, to whoever asks, a record of a key that is closed', async () => {
+  it('stops a bank from disclosing the record of a closed key to any requester', async () => {
     const net = await epoch(0);
     const rows = net
       .output(0, 'sealed')[0]!

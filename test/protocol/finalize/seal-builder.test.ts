@@ -57,7 +57,7 @@ describe('a seal', () => {
     expect(net.sealed(others(fixture))).toBe(true);
   });
 
-  it('with one executor too few is never made, and a bank that has none asks on', () => {
+  it('is not made if there is one executor too few', () => {
     const silent = others(fixture, leader).slice(0, 3);
     const net = new Net(fixture, {
       delay: ({ from, message }) =>
@@ -70,7 +70,7 @@ describe('a seal', () => {
     expect(net.outputs.flat().some(({ type }) => type === 'sealed')).toBe(false);
   });
 
-  it('is refused by a bank when it does not hold, and changes nothing', () => {
+  it('is refused by a bank when it is invalid, and changes nothing', () => {
     const good = new Net(fixture).start().run().packets('seal')[0]!.message.seal;
     const net = new Net(fixture).start();
     for (const seal of [
@@ -159,7 +159,7 @@ describe('an executor that was left out and lacks the data', () => {
       if (out().includes(from)) expect(toHex(message.root)).toBe(root);
   });
 
-  it('is not led by votes that only claim to be signed, or are sent by banks that are no inputs', () => {
+  it('ignores result votes with invalid signatures', () => {
     const net = leftOut({}, inputs()).start();
     net.run(5 * DELTA);
     const [asked] = out() as [number];

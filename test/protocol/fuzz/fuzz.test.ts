@@ -10,7 +10,7 @@ import type { Target } from './target.js';
 const suite = defaultSuite(await loadBls(), await loadRistretto());
 const corpora = await Promise.all(ROUTES.map(async (route) => [route, await makeCorpus(route)] as const));
 
-describe.each(corpora)('a reader of what others made, with totals by %s', (_, corpus) => {
+describe.each(corpora)('a decoder of untrusted input, with totals by %s', (_, corpus) => {
   const targets = fuzzTargets(corpus, suite);
 
   it('takes every sample as it is', () => {
@@ -20,7 +20,7 @@ describe.each(corpora)('a reader of what others made, with totals by %s', (_, co
     }
   });
 
-  it('takes or refuses mutated samples, and does nothing else', () => {
+  it('accepts or refuses mutated samples, and never fails in another way', () => {
     const fuzzer = new DecoderFuzzer(targets, 1);
     fuzzer.run(4000);
     expect(fuzzer.failures).toEqual([]);
@@ -28,7 +28,7 @@ describe.each(corpora)('a reader of what others made, with totals by %s', (_, co
       if (inputs > 20) expect(refused, name).toBeGreaterThan(0);
   });
 
-  it('is found out when it throws anything else', () => {
+  it('is reported by the fuzzer if it throws an untyped error', () => {
     const target: Target = {
       name: 'faulty',
       weight: 1,
@@ -45,7 +45,7 @@ describe.each(corpora)('a reader of what others made, with totals by %s', (_, co
 });
 
 describe.each(corpora)('a bank, with totals by %s', (_, corpus) => {
-  it('throws nothing at messages that make no sense, signed again or not, at any moment', () => {
+  it('never throws on mutated messages, whether or not they are signed again', () => {
     const fuzzer = new BankFuzzer(corpus, suite, 1);
     for (let life = 0; life < 12; life++) fuzzer.live(life, 80);
     expect(fuzzer.failures).toEqual([]);

@@ -39,7 +39,7 @@ describe('reconcile', () => {
     expect(new Set(ofConsortium).size).toBe(4);
   });
 
-  it('gives the same again under a seed, and refuses one that is none', async () => {
+  it('is deterministic for a seed, and refuses an invalid seed', async () => {
     const [once, again] = [
       await reconcile({ schema, datasets, seed: 1 }),
       await reconcile({ schema, datasets, seed: 1 }),
@@ -71,7 +71,7 @@ describe('a consortium with all keys in one process', () => {
 });
 
 describe('simulate', () => {
-  it('keeps seed 1 where none is given: it makes data, and nobody relies on its seal', async () => {
+  it('uses seed 1 by default', async () => {
     const small = { banks: 4, records: 20 };
     const [left, said] = [await simulationReport(small), await simulationReport({ ...small, seed: 1 })];
     expect(left.seed).toBe(1);

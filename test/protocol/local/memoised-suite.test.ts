@@ -50,7 +50,7 @@ describe('a memoised suite', () => {
     expect(asked()).toBe(5);
   });
 
-  it('takes no two different questions for one', () => {
+  it('never shares a cache entry between different calls', () => {
     const { suite, asked } = askedSuite();
     const { identity, bls } = memoisedSuite(suite);
     const questions = [
@@ -116,7 +116,7 @@ describe('dispersal in a memoised suite', () => {
     expect(asked()).toBe(2);
   });
 
-  it('takes no two different questions for one', () => {
+  it('never shares a cache entry between different calls', () => {
     const { dispersal, asked } = askedDispersal();
     const questions = [
       () => dispersal.dealing(header(4), bytes(1), shape, 9),
@@ -135,7 +135,7 @@ describe('dispersal in a memoised suite', () => {
     expect(asked()).toBe(questions.length);
   });
 
-  it('does not take a fault of its own for a refusal', () => {
+  it('rethrows an internal error instead of treating it as a refusal', () => {
     const broken = { dealing: () => (undefined as unknown as bigint[])[0] };
     const { full } = askedDispersal();
     const { dispersal } = memoisedSuite({ ...full, dispersal: broken } as unknown as Suite);
@@ -143,7 +143,7 @@ describe('dispersal in a memoised suite', () => {
       expect(() => dispersal.dealing(header(4), bytes(1), shape, 9)).toThrow(TypeError);
   });
 
-  it('passes a counting suite uncounted', () => {
+  it('is not counted by a counting suite', () => {
     const { full } = askedDispersal();
     const work = { signatures: 0, verifications: 0 };
     countingSuite(full, work).dispersal.statistics(2, 3, [bytes(1)]);

@@ -79,7 +79,7 @@ describe('Random', () => {
     );
   });
 
-  it('draws every integer alike, where the remainder of a division would not', () => {
+  it('draws integers uniformly, without modulo bias', () => {
     const random = new Random(11);
     // A third of 2^32 and a half: without rejection, the lower third would come twice as often.
     const bound = 3 * 2 ** 30;
@@ -98,7 +98,7 @@ describe('Random', () => {
     expect(drawn.some((x) => x % 2 ** 32 !== x)).toBe(true);
   });
 
-  it('refuses bounds and lengths that are none', () => {
+  it('refuses invalid bounds and lengths', () => {
     const random = new Random(1);
     for (const bound of [0, -1, 1.5, Number.NaN, Infinity, 2 ** 53])
       expect(() => random.int(bound)).toThrow(expect.objectContaining({ code: 'RANDOM_BOUND_INVALID' }));
@@ -112,7 +112,7 @@ describe('Random', () => {
     expect(new Set(random.bytes(4096)).size).toBe(256);
   });
 
-  it('lets the impossible never happen and the certain always, at the same cost', () => {
+  it('gives false for chance(0) and true for chance(1), and advances the stream as for any probability', () => {
     const random = new Random(1);
     const twin = new Random(1);
     for (let i = 0; i < 200; i++) {
@@ -135,7 +135,7 @@ describe('Random', () => {
     );
   });
 
-  it('shuffles into every order alike', () => {
+  it('shuffles into every order with equal probability', () => {
     const random = new Random(2);
     const counts = new Map<string, number>();
     for (let i = 0; i < 6000; i++) {
@@ -146,7 +146,7 @@ describe('Random', () => {
     for (const count of counts.values()) expect(Math.abs(count - 1000)).toBeLessThan(150);
   });
 
-  it('picks every item, and nothing from nothing', () => {
+  it('can pick every item, and throws for an empty list', () => {
     const random = new Random(2);
     const picked = new Set(Array.from({ length: 100 }, () => random.pick(['a', 'b', 'c'])));
     expect([...picked].sort()).toEqual(['a', 'b', 'c']);

@@ -26,7 +26,7 @@ it('a bank that is sent a false part of a table takes the draft from another ban
   expect(net.output(victim, 'sealed')[0]!.seal.commit.slot).toEqual({ view: 0, index: 0 });
 });
 
-it('signers of a result complete the very seal that others are sent, and none from a false aggregate', async () => {
+it('signers of a result rebuild the full seal from a compact seal, and refuse a false aggregate signature', async () => {
   const fixture = await dealingConsortium(4, 1);
   const calm = new Net(fixture).start().run();
   const { seal } = calm.packets('seal')[0]!.message;

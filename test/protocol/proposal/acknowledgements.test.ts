@@ -47,7 +47,7 @@ describe('a bundle of attestations', () => {
     return { header, list, good: tally.bundle([acknowledgement(fixture, TAKEN_IN, header, list)])! };
   }
 
-  it('is one only with acknowledgements that their banks signed, of this draft and as they stand in it', () => {
+  it('is valid only if each acknowledgement is unaltered and signed by its bank for this draft', () => {
     const { header, list, good } = bundle();
     const verified = (change: Partial<Attestations>) =>
       verifyAttestations(fixture.manifest, fixture.suite, header, { ...good, ...change });
@@ -80,7 +80,7 @@ function acknowledgingOf(context: TestBank['context']): AcknowledgementSender {
   return new AcknowledgementSender(context, slices, new ProofDeadlines(context, slices));
 }
 
-describe('the waits of a draft that takes a bank in', () => {
+describe('the timeouts of a draft that includes a bank by request', () => {
   it('are 2Δ for that bank, until it says which slices it holds', () => {
     const { context } = members[TAKEN_IN]!;
     context.outbox.take();
@@ -89,7 +89,7 @@ describe('the waits of a draft that takes a bank in', () => {
     expect(context.outbox.take().timers).toEqual([{ id: `${ACKNOWLEDGE_TIMER}1`, after: 2 * DELTA }]);
   });
 
-  it('are 4Δ for those who wait for its word: Δ to show the draft, its 2Δ, and Δ for the word to come', () => {
+  it('are 4Δ for the other banks: Δ to forward the draft, that bank’s 2Δ, and Δ for its acknowledgement', () => {
     const { context } = members[1]!;
     context.outbox.take();
     new AcknowledgementTracker(context, () => false).begin(taking().read.draft.header, [TAKEN_IN]);
@@ -124,7 +124,7 @@ describe('the waits of a draft that takes a bank in', () => {
 });
 
 describe('an acknowledgement', () => {
-  it('stands as it was first said, whatever its bank says later', () => {
+  it('is not replaced by a later one from the same bank', () => {
     const { context } = members[1]!;
     const { header } = taking().read.draft;
     const awaiting = new AcknowledgementTracker(context, () => false);
@@ -135,7 +135,7 @@ describe('an acknowledgement', () => {
     expect(awaiting.received(header)).toEqual([first]);
   });
 
-  it('is said again to a bank that shows the draft, once, and to none before it was said', () => {
+  it('is resent once to each bank that forwards the draft, but only after it was broadcast', () => {
     const member = testBankOf(fixture, TAKEN_IN, sampleDataset());
     const { read, forward } = taking();
     const acknowledging = acknowledgingOf(member.context);

@@ -71,7 +71,7 @@ function scene(fixture: Fixture, bank: number) {
 const ALL = [0, 1, 2, 3];
 const THREE = [0, 1, 2];
 
-describe('a bank with a draft that it found right', () => {
+describe('a bank that has validated a draft', () => {
   it('attests at once when nothing is dealt and nobody is left out, to the leader alone', () => {
     const { see, votes } = scene(bare, 1);
     const read = see(0, ALL);
@@ -80,7 +80,7 @@ describe('a bank with a draft that it found right', () => {
     expect(votes[0]!.ballot.electorate).toEqual(read.draft.header.inputs);
   });
 
-  it('waits for slices, shows the draft to who has not dealt, waits again, and attests with what it has', () => {
+  it('waits for slices, forwards the draft to banks that have not dealt, waits again, and then attests', () => {
     const { see, attesting: attester, votes, sent } = scene(dealing, 1);
     see(0, ALL);
     expect(votes).toEqual([]);
@@ -180,13 +180,13 @@ describe('a bank with a draft that it found right', () => {
   });
 });
 
-describe('a bank that a draft takes in by its inclusion request', () => {
+describe('a bank that a draft includes by request', () => {
   const acknowledged = (member: ReturnType<typeof scene>) =>
     member
       .sent('acknowledgement')
       .map(({ to, bank, slot, holdings }) => [to, bank, slot.index, holdings.length]);
 
-  it('does not attest it: deals, shows it to who has not dealt, and two delays later says what it holds, to everybody', () => {
+  it('deals, forwards the draft to banks that have not dealt, and broadcasts an acknowledgement instead of attesting', () => {
     const member = scene(dealing, 3);
     member.see(1, ALL, [member.requestOf(0, THREE)]);
     const sent = member.members[3]!.sent();
@@ -200,7 +200,7 @@ describe('a bank that a draft takes in by its inclusion request', () => {
     expect(acknowledged(member)).toEqual([]);
   });
 
-  it('owes this to every draft, also of a slot before one that it has attested', () => {
+  it('acknowledges the draft even if it has already attested a later slot', () => {
     const member = scene(dealing, 3);
     member.see(4, ALL);
     for (let i = 0; i < 2; i++) member.attesting.onTimer(SLICES_TIMER);
@@ -241,14 +241,14 @@ describe('a proposal of the agreed slices', () => {
     return { ...member, read, agreed, voted, said: acknowledgement(dealing, 3, header) };
   }
 
-  it('that has the acknowledgement of everybody taken in gets a vote at once, and the proposal counts it', () => {
+  it('gets a vote at once if it has the acknowledgements of all banks that were included by request', () => {
     const { voted, agreed, slots } = proposed([3]);
     expect(voted()).toBe(1);
     expect(slots()).toEqual([2]);
     expect(agreed.holdings.map(({ dealer }) => dealer)).toEqual([3]);
   });
 
-  it('that lacks one waits for it, four delays at most', () => {
+  it('that lacks an acknowledgement gets a vote only after the wait for it has timed out', () => {
     const { voted, attesting: attester, agreed, read } = proposed([]);
     expect(agreed.holdings).toEqual([]);
     expect(voted()).toBe(0);
@@ -256,7 +256,7 @@ describe('a proposal of the agreed slices', () => {
     expect(voted()).toBe(1);
   });
 
-  it('that lacks one which comes in time is refused with it, to the leader, and gets no vote later', () => {
+  it('is refused if a missing acknowledgement arrives in time, and the refusal carries it to the leader', () => {
     const { voted, attesting: attester, said, sent, read } = proposed([]);
     expect(attester.onAcknowledgement(said)).toBeNull();
     const refusals = sent('refusal');
@@ -267,7 +267,7 @@ describe('a proposal of the agreed slices', () => {
     expect(voted()).toBe(0);
   });
 
-  it('is not held up by what is no acknowledgement of the draft', () => {
+  it('is not delayed by invalid acknowledgements or those of another draft', () => {
     const { voted, attesting: attester, said, read, members } = proposed([]);
     const signed = (change: object) => {
       const changed = { ...said, ...change };

@@ -271,7 +271,7 @@ describe('a draft', () => {
     expect(votes.size).toBe(0);
   });
 
-  it('is whole only with the parts its header names', () => {
+  it('matches its header only with the table and commitments that the header names', () => {
     expect(matchesHeader(honest)).toBe(true);
     expect(matchesHeader({ ...honest, table: flip(honest.table) })).toBe(false);
     expect(matchesHeader({ ...honest, commitments: honest.commitments.slice(1) })).toBe(false);

@@ -79,7 +79,7 @@ function subject(held: Uint8Array[] = []) {
   return { fetcher, outbox, asked };
 }
 
-describe('a draft that is wanted', () => {
+describe('a missing draft', () => {
   it('is asked for after a moment, of one signer after the other but itself', () => {
     const { fetcher, outbox, asked } = subject();
     fetcher.request(certificate(1, 0));
@@ -92,7 +92,7 @@ describe('a draft that is wanted', () => {
     expect(turns.every(({ fill }) => fill === 1)).toBe(true);
   });
 
-  it('is not put off by the same certificate, or by older ones, sent again and again', () => {
+  it('is requested on time although the same or older certificates keep arriving', () => {
     const { fetcher, outbox, asked } = subject();
     fetcher.request(certificate(2, 3));
     outbox.take();
@@ -103,7 +103,7 @@ describe('a draft that is wanted', () => {
     expect(asked()).toEqual([{ to: 1, fill: 2 }]);
   });
 
-  it('gives way to a higher certificate, and to a decision', () => {
+  it('is superseded by the draft of a higher certificate or of a decision', () => {
     const { fetcher, asked } = subject();
     fetcher.request(certificate(2, 3));
     fetcher.request(certificate(4, 5));
@@ -114,7 +114,7 @@ describe('a draft that is wanted', () => {
     expect(asked()).toEqual([{ to: 1, fill: 1 }]);
   });
 
-  it('gives way to any other once it is here', () => {
+  it('is no longer requested once it has arrived, so that any other draft can be fetched', () => {
     const held: Uint8Array[] = [];
     const { fetcher, outbox, asked } = subject(held);
     fetcher.request(certificate(2, 3));
@@ -126,7 +126,7 @@ describe('a draft that is wanted', () => {
     expect(fetcher.isFetching(value(1))).toBe(true);
   });
 
-  it('is asked for again when more of it is needed than was, once it is decided', () => {
+  it('is requested again after the decision if its dispersal headers are still missing', () => {
     const held: Uint8Array[] = [];
     const { fetcher, outbox, asked } = subject(held);
     fetcher.request(certificate(2, 3));

@@ -36,7 +36,7 @@ const anyLists = fc
     lists(...rows.map((row) => row.flatMap((fill, i) => (fill === 0 ? [] : [holding(i, fill)])))),
   );
 
-describe('what is agreed of lists that differ', () => {
+describe('the value agreed from differing lists of holdings', () => {
   it('has every pair that a quorum lists, and none that one attester fewer lists', () => {
     for (const listed of [4, 5]) {
       const held = Array.from({ length: N }, (_, bank) => (bank < listed ? all() : all().slice(1)));
@@ -61,7 +61,7 @@ describe('what is agreed of lists that differ', () => {
     );
   });
 
-  it('sums the dealers whom one quorum of attesters holds without exception, at least a quorum of them', () => {
+  it('sums either no dealers or at least a quorum, all of which one quorum of attesters holds', () => {
     fc.assert(
       fc.property(anyLists, (held) => {
         const { holdings, summed } = agreedFrom(fixture.manifest, held);
@@ -119,8 +119,8 @@ describe('what is agreed of lists that differ', () => {
   });
 });
 
-describe('what is agreed of lists that are alike', () => {
-  it('is that list, as it would be of the lists one by one', () => {
+describe('the value agreed from identical lists of holdings', () => {
+  it('contains that list, and equals the result of the general rule', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(N - 1)), (some) => {
         const list = some.sort((a, b) => a - b).map((dealer) => holding(dealer));
@@ -146,7 +146,7 @@ describe('what is agreed of lists that are alike', () => {
 });
 
 describe('the agreed value', () => {
-  it('is another for another draft, dealer, root, or sum, and tells a list from a sum', () => {
+  it('depends on the draft, the dealers, their roots and the set of summed dealers', () => {
     const one = { holdings: all(), summed: [0, 1, 2, 3, 4] };
     const values = [
       agreedValue(root(1), one),
@@ -164,7 +164,7 @@ describe('the agreed value', () => {
 });
 
 describe('a list of holdings', () => {
-  it('is one for each of some banks, ascending', () => {
+  it('has at most one entry for each allowed dealer, in ascending order', () => {
     expect(areHoldings([], [])).toBe(true);
     expect(areHoldings([holding(0), holding(3, 2)], [0, 1, 3])).toBe(true);
     for (const bad of [
@@ -177,13 +177,13 @@ describe('a list of holdings', () => {
       expect(areHoldings(bad, [0, 1, 3])).toBe(false);
   });
 
-  it('equals no other in dealer, root, order or length', () => {
+  it('equals another only if dealers, roots, order and length all match', () => {
     expect(sameHoldings(all(), all())).toBe(true);
     for (const other of [all(2), all().slice(1), [...all()].reverse(), [...all().slice(0, 6), holding(6, 2)]])
       expect(sameHoldings(all(), other)).toBe(false);
   });
 
-  it('comes back from its bytes; truncated or longer they are refused', () => {
+  it('round-trips through its encoding, and is refused if truncated or extended', () => {
     const encoded = encode(holdingsCodec, all());
     expect(decode(holdingsCodec, encoded)).toEqual(all());
     for (let cut = 0; cut < encoded.length; cut++)

@@ -44,7 +44,7 @@ const errors = (count: number): Record<number, number> =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [i, 1]));
 
 describe('the symbols of an inclusion request', () => {
-  it('are as many as its few differences take, and a bank that pads them is not heeded', () => {
+  it('are few for few differences, and a padded request is refused', () => {
     for (const differing of [0, 1, 5, 20]) {
       const { formed, count } = scene(sampleDataset(errors(differing), 300));
       const allowed = maxRequestSymbols(differing);
@@ -56,7 +56,7 @@ describe('the symbols of an inclusion request', () => {
     }
   });
 
-  it('are as many as the estimate calls for where there are more than the draft’s symbols list', () => {
+  it('follow the estimate if there are more differences than the draft’s symbols can decode', () => {
     for (const more of [250, 1000]) {
       const { formed, count } = scene(sampleDataset({}, 300 + more));
       expect(count).toBeGreaterThan(1.4 * more);
@@ -70,7 +70,7 @@ describe('the symbols of an inclusion request', () => {
     expect(scene(stranger).formed(scene(stranger).count)).toBe(true);
   });
 
-  it("are never more than an honest bank may send, whether or not the draft's symbols list its differences", () => {
+  it('stay within the limit and suffice to decode all differences', () => {
     const random = new Random(1);
     const key = new SketchKey(new Uint8Array(32).fill(5));
     const sketchOf = (count: number) =>
@@ -94,7 +94,7 @@ describe('the symbols of an inclusion request', () => {
       }
   });
 
-  it('are bounded in a draft by its table, for a bank that cannot judge them as well', () => {
+  it('are bounded by the draft’s table, even for a bank that cannot decode them', () => {
     const members = [0, 1, 2, 3].map((bank) =>
       testBankOf(fixture, bank, sampleDataset(bank === OUT ? { 3: 7 } : {}, 300)),
     );
@@ -117,7 +117,7 @@ describe('the symbols of an inclusion request', () => {
   });
 });
 
-it('an estimate is hardly ever above the greatest that a difference gives', () => {
+it('maxEstimate exceeds the true difference, and tightens as more symbols arrive', () => {
   for (const received of [8, 64, 256]) expect(maxEstimate(100, received)).toBeGreaterThan(100);
   expect(maxEstimate(100, 256)).toBeLessThan(maxEstimate(100, 8));
 });

@@ -62,7 +62,7 @@ function versionsBy(
 }
 
 describe('an inclusion request', () => {
-  it('says what its sender holds, to every holder of the common records alike, whatever else they hold', () => {
+  it('tells every holder of the common records exactly which versions its sender holds', () => {
     for (const datasets of [
       undefined,
       [
@@ -88,7 +88,7 @@ describe('an inclusion request', () => {
     }
   });
 
-  it('is not well-formed with fewer symbols than list all differences, or none, or parts of one', () => {
+  it('is malformed if its symbols are missing, truncated or too few to decode all differences', () => {
     const { request, readBy } = scene([
       sampleDataset(),
       sampleDataset(),
@@ -149,7 +149,7 @@ describe('an inclusion request', () => {
     }
   });
 
-  it('is made of a draft whose symbols are anything at all', () => {
+  it('can be made even if the draft’s symbols are garbage', () => {
     const { members, read } = scene();
     for (const symbols of [
       new Uint8Array(0),
@@ -167,7 +167,7 @@ describe('an inclusion request', () => {
   });
 });
 
-describe('a draft that takes a bank in', () => {
+describe('a draft that includes a bank by request', () => {
   function back() {
     const { members, request } = scene();
     const { read: again, forward } = draftOf(fixture, members, [0, 1, 2, 3], 1);
@@ -178,7 +178,7 @@ describe('a draft that takes a bank in', () => {
     return { members, again, forward, fits };
   }
 
-  it('fits its inclusion request when it lists the bank as that says', () => {
+  it('matches the inclusion request if it lists the bank’s versions as requested', () => {
     const { again, fits } = back();
     for (const bank of [0, 1, 2]) expect(fits(again, bank)).toBe(true);
   });
@@ -220,7 +220,7 @@ describe('a draft that takes a bank in', () => {
 });
 
 describe('the digest of all records in an inclusion request', () => {
-  it('is what its rows and symbols must come to: with any other it is not well-formed, and no draft fits it', () => {
+  it('must match the rows and symbols, or the request is malformed and matches no draft', () => {
     const { members, read, request, readBy } = scene();
     const { read: again } = draftOf(fixture, members, [0, 1, 2, 3], 1);
     const { context } = members[0]!;
@@ -232,7 +232,7 @@ describe('the digest of all records in an inclusion request', () => {
     expect(read.rows.size).toBeGreaterThan(0);
   });
 
-  it('does not help who names rows otherwise than it holds them', () => {
+  it('exposes a request whose rows are altered, missing, repeated or reordered', () => {
     const { request, readBy } = scene();
     const { rows } = request;
     const bent = rows.map((row, i) => (i === 0 ? row.map((byte, at) => (at === 20 ? byte ^ 1 : byte)) : row));

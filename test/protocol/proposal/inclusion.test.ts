@@ -46,7 +46,7 @@ function scene(faults: Partial<Record<number, Dataset>> = {}) {
 }
 
 describe('a bank that a partial draft leaves out', () => {
-  it('is notified, and is wrongly left out once its inclusion request of it is here', () => {
+  it('is notified, and counts as wrongly left out once its inclusion request for that draft arrives', () => {
     const { judge, inclusion, see, requestOf, wronged } = scene();
     expect(inclusion.onRequest(X, requestOf(0))).toBeNull();
     see(0, WITHOUT);
@@ -57,7 +57,7 @@ describe('a bank that a partial draft leaves out', () => {
     expect(wronged()).toEqual([X]);
   });
 
-  it('answers whoever shows it a draft, once a slot and always the same, whatever slot it has seen before', () => {
+  it('sends the same inclusion request once per slot to each bank that forwards the draft, in any order of slots', () => {
     const { members, draft } = scene();
     const { context, commitment } = members[X]!;
     const own = new InclusionTracker(context);
@@ -81,13 +81,13 @@ describe('a bank that a partial draft leaves out', () => {
     expect(new Set([...signatures].map((each) => each.split('/')[2])).size).toBe(2);
   });
 
-  it('answers nobody about a draft that has it, or has enough without it', async () => {
+  it('sends no inclusion request for a draft that includes it', async () => {
     const { members, draft } = scene();
     new InclusionTracker(members[X]!.context).answer(0, draft(0, WITH).read, members[X]!.commitment);
     expect(members[X]!.sent()).toEqual([]);
   });
 
-  it('is nobody whom a draft with enough inputs leaves out', async () => {
+  it('is neither notified nor counted as wrongly left out if the draft has enough inputs', async () => {
     const ten = await consortium(10, 1); // q = 6, partial below 7
     const members = Array.from({ length: 10 }, (_, bank) => testBankOf(ten, bank, sampleDataset()));
     for (const [inputs, partial] of [
@@ -106,7 +106,7 @@ describe('a bank that a partial draft leaves out', () => {
     }
   });
 
-  it('is not wrongly left out of a draft of another slot than it speaks of', () => {
+  it('counts as wrongly left out only in the slot of its inclusion request', () => {
     const { inclusion, see, requestOf, wronged } = scene();
     see(1, WITHOUT);
     inclusion.onRequest(X, requestOf(0));
@@ -148,7 +148,7 @@ describe('an inclusion request', () => {
     expect(wronged()).toEqual([X]);
   });
 
-  it('that is not well-formed wrongs nobody, and two of one slot prove their bank faulty', () => {
+  it('does not count if it is malformed, and two for one slot prove their bank faulty', () => {
     const { judge, inclusion, see, requestOf, resigned, wronged } = scene();
     see(0, WITHOUT);
     const good = requestOf(0);
@@ -183,7 +183,7 @@ describe('an inclusion request', () => {
   });
 });
 
-describe('a draft that takes a bank in by its inclusion request', () => {
+describe('a draft that includes a bank by its inclusion request', () => {
   it('is shown to the bank, and fits with that inclusion request and no other', () => {
     const { members, judge, inclusion, requestOf, resigned } = scene();
     const good = requestOf(0);
@@ -208,7 +208,7 @@ describe('a draft that takes a bank in by its inclusion request', () => {
       expect(inclusion.matchesRequests(read, requests), what).toBe(false);
   });
 
-  it('fits in later slots with the same inclusion request, with rows that came since and without rows that went', () => {
+  it('still matches the same request in later slots, after rows were added or removed', () => {
     const { members, inclusion, requestOf } = scene();
     const good = requestOf(0, [0, 1, 2, 3, 4]);
     for (const inputs of [WITH, [0, 1, 2, 3, 6], [1, 2, 3, 4, 5, 6]]) {

@@ -64,12 +64,12 @@ describe('the column of an input that attests nothing', () => {
   const fits = (input: NonAttester, of = read) =>
     [0, 1, 2].map((bank) => matchesSignedColumn(members[bank]!.context, of, input));
 
-  it('is what it signed for, as every other input finds, whoever leads', () => {
+  it('is confirmed by every other input against its signed digest, whichever bank leads', () => {
     expect(silent.versions.length).toBeGreaterThan(0);
     for (const leader of [0, 1, 2]) expect(fits(standing(leader))).toEqual([true, true, true]);
   });
 
-  it('is not, with any row of the table otherwise', () => {
+  it('is refused if it is altered in any row of the table', () => {
     const { inputs } = read.draft.header;
     const rule = classRule(fixture.manifest);
     for (const [at, row] of read.table.rows.entries()) {
@@ -117,7 +117,7 @@ describe('the column of an input that attests nothing', () => {
       expect(verdict, what).toEqual([false, false, false]);
   });
 
-  it('is not shown by other versions than it signed for, by fewer, more, or none', () => {
+  it('is refused with altered, missing or extra versions', () => {
     const { versions, records } = silent;
     const flipped = versions.map((byte, i) => (i === 20 ? byte ^ 1 : byte));
     const shown = read.table.rows.flatMap(({ digests }) => digests.filter((digest) => digest !== null))[0]!;
@@ -144,7 +144,7 @@ describe('attestations of a quorum', () => {
   const verified = (attestations: Attestations) =>
     verifyAttestations(fixture.manifest, fixture.suite, read.draft.header, attestations);
 
-  it('are enough with what the others had signed, and not without, nor are fewer', () => {
+  it('suffice only together with the signed data of the non-attesters, and fewer never suffice', () => {
     expect(tally(0, 1, 2).bundle([])).toBeNull();
     expect(tally(0, 1).bundle([], () => silent)).toBeNull();
     const bundle = tally(0, 1, 2).bundle([], () => silent)!;
@@ -152,7 +152,7 @@ describe('attestations of a quorum', () => {
     expect(verified({ ...bundle, nonAttesters: [] })).toBeNull();
   });
 
-  it('count the list of a non-attesting bank as it signed that', () => {
+  it('count the holdings that a non-attesting bank has acknowledged', () => {
     const said = acknowledgement(fixture, SILENT, read.draft.header, []);
     const bundle = tally(0, 1, 2).bundle([said], () => silent)!;
     expect([...verified(bundle)!.lists.keys()]).toEqual(ALL);
@@ -185,7 +185,7 @@ describe('the digest of all records of a bank', () => {
   const keyed = (errors: Record<number, number>, records: number) =>
     new OwnData(wholeClaims(sampleDataset(errors, records)), KEY, placeOf(fixture, 0, 0)).keyed(KEY);
 
-  it('is found from any other dataset and the differences, and is that of no other records', () => {
+  it('can be computed from any other dataset and the differences, and differs for different records', () => {
     const dataset = fc.record({
       errors: fc.dictionary(fc.nat(90).map(String), fc.integer({ min: 1000, max: 1009 }), { maxKeys: 5 }),
       records: fc.integer({ min: 0, max: 90 }),
@@ -205,7 +205,7 @@ describe('the digest of all records of a bank', () => {
     );
   });
 
-  it('has room for differences that change nothing', () => {
+  it('is unaffected by differences that change nothing', () => {
     const own = keyed({}, 40);
     const none: VersionDifferences = new Map([
       [own.ids[3]!, own.find(own.ids[3]!)!.version],

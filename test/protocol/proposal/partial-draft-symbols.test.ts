@@ -3,7 +3,7 @@ import type { MessageOf } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, Net, others } from '../fixtures/network.js';
 import { resigned } from '../fuzz/hostile.js';
 
-it('a partial draft is attested by nobody with other symbols than those of the common records, by which a bank that it leaves out sizes its inclusion request', async () => {
+it('a partial draft is refused unless its symbols are those of the common records', async () => {
   const fixture = await consortium(4, 1);
   const leader = new Net(fixture).leader(0);
   const [left] = others(fixture, leader) as [number];

@@ -36,7 +36,7 @@ describe('the first sketch', () => {
     expect(epoch(net, datasetsWith(80))).toEqual({ first: [294], asked: 0 });
   });
 
-  it('is taken by a leader that does not know why it is so long', () => {
+  it('is accepted by a restarted leader that has forgotten the differences that determined its length', () => {
     const net = new Net(four);
     epoch(net, datasetsWith(80));
     const chain = net.banks[0]!.next;
@@ -51,7 +51,7 @@ describe('the first sketch', () => {
     expect(epoch(net, datasetsWith(320))).toEqual({ first: [540], asked: 3 });
   });
 
-  it('has a symbol for four records at most, however much the leader differed before', () => {
+  it('has at most one symbol per four records, however large the previous difference was', () => {
     const net = new Net(four);
     epoch(net, datasetsWith(300));
     expect(epoch(net, datasetsWith(1)).first).toEqual([600]);
@@ -72,7 +72,7 @@ describe('a bank that has far fewer records than the leader', () => {
   const small = () => new Net(four).leader(1);
   const uneven = () => datasetsWith(0).with(small(), sampleDataset({}, 20));
 
-  it('lists its items, where symbols would be more', () => {
+  it('sends a list of its items if that is smaller than the symbols', () => {
     const net = new Net(four);
     expect(epoch(net, uneven()).asked).toBe(1);
     expect(net.packets('sketch').map(({ message }) => message.symbols.length)).toEqual([20 * 24]);
@@ -82,7 +82,7 @@ describe('a bank that has far fewer records than the leader', () => {
     ['an item fewer', (list) => list.subarray(24)],
     ['an item twice', (list) => list.slice().copyWithin(24, 0, 24)],
     ['another version than it signed for', (list) => list.with(23, list[23]! ^ 1)],
-  ])('is given up on for a list with %s', (_, alter) => {
+  ])('is left out of the draft if it sends a list with %s', (_, alter) => {
     const lie = (packet: Packet): Packet[] => {
       if (packet.message.type !== 'sketch') return [packet];
       const part = { ...packet.message, symbols: alter(packet.message.symbols) };

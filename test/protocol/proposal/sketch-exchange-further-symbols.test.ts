@@ -42,7 +42,9 @@ function collect([leader, bank]: [Sketch, Sketch], first: number, limit: number)
 }
 
 describe('further symbols', () => {
-  it('list as many altered keys as may differ, from however few first symbols', { timeout: 60_000 }, () => {
+  it('decode the maximum number of altered keys, however small the first sketch is', {
+    timeout: 60_000,
+  }, () => {
     for (const [keys, runs] of [
       [8, 300],
       [60, 100],
@@ -62,7 +64,7 @@ describe('further symbols', () => {
     expect(runs.filter(({ parts }) => parts > 1).length).toBeLessThan(5);
   });
 
-  it('are none beyond the bound', () => {
+  it('stop at the limit for the maximum number of differences', () => {
     const { complete, received } = collect(pair(400, 1), 256, 200);
     expect(complete).toBe(false);
     expect(received).toBeLessThanOrEqual(symbolsForBound(200));
@@ -88,7 +90,7 @@ describe('further symbols', () => {
       }
   });
 
-  it('are none for records that one side lacks on more keys than may differ', () => {
+  it('are not requested if one side lacks more records than may differ', () => {
     expect(furtherSymbols({ estimate: 300, surplus: 300, received: 4000 }, 200)).toBeNull();
     expect(furtherSymbols({ estimate: 300, surplus: 0, received: 256 }, 200)).not.toBeNull();
     expect(estimateDifferingKeys({ estimate: 300, surplus: 300 })).toBe(300);

@@ -60,7 +60,7 @@ function* alterations(json: unknown): Generator<unknown> {
 }
 
 describe('documents', () => {
-  it('that are not what was asked for are called what they are', async () => {
+  it('of the wrong kind are refused with an error that says what was passed', async () => {
     const others = await consortium(7, 2, { name: 'others' });
     expect(() => readSeal(reread(seal), others.manifest)).toThrow('the seal belongs to another manifest');
     expect(() => readSeal(original, fixture.manifest)).toThrow('"format" is "concordat-manifest", not');

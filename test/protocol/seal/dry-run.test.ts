@@ -37,8 +37,8 @@ const both = (): readonly (readonly [Fixture, boolean])[] => [
   [dry, true],
 ];
 
-describe('the mark of a dry run', () => {
-  it('stands under every signature, comes back from the bytes, and is absent unless it is made', () => {
+describe('the dry-run flag', () => {
+  it('is covered by every signature, round-trips through the encoding, and is false by default', () => {
     for (const [{ manifest, suite }, dryRun] of both()) {
       expect(manifest.dryRun).toBe(dryRun);
       expect(Manifest.decode(manifest.encode(), suite).dryRun).toBe(dryRun);
@@ -84,7 +84,7 @@ describe('the mark of a dry run', () => {
     }
   });
 
-  it('is told by whoever verifies a seal, and makes a seal of one no seal of the other', async () => {
+  it('is reported when a seal is verified, and a seal is invalid under the opposite flag', async () => {
     const seals = both().map(([fixture]) => new Net(fixture).start().run().output(0, 'sealed')[0]!.seal);
     for (const [i, [{ manifest, suite }, dryRun]] of both().entries()) {
       expect(checkSeal(manifest, seals[i]!, suite).dryRun).toBe(dryRun);
@@ -94,7 +94,7 @@ describe('the mark of a dry run', () => {
     }
   });
 
-  it('is not made by a setup, whatever its proposal says besides', () => {
+  it('is never set by a real setup, even if the proposal has it', () => {
     const { suite, secrets } = real;
     const banks = secrets.map((each, i) =>
       setupKeys(suite.bls, each, `bank-${i}`, new Uint8Array(32).fill(i + 1)),
@@ -115,7 +115,7 @@ describe('a reconfiguration', () => {
   const succeed = (old: Fixture, successor: Manifest) =>
     assembleReconfiguration(old.manifest, successor, 0, signedBy(old, successor), old.suite);
 
-  it('goes on within dry runs and within setups, and never from one to the other', async () => {
+  it('works between two dry-run manifests or two real ones, but never between the two kinds', async () => {
     const named = { ...options, name: 'next' };
     const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, dryRun: true })];
     for (const [i, [old, dryRun]] of both().entries()) {
@@ -139,7 +139,7 @@ describe('a reconfiguration', () => {
     }
   });
 
-  it('across the mark is signed by no bank, which may sign another then', async () => {
+  it('that changes the dry-run flag is refused by a bank, which can then still sign another', async () => {
     const named = { ...options, name: 'next' };
     const next = [await consortium(5, 1, named), await consortium(5, 1, { ...named, dryRun: true })];
     for (const [i, [{ manifest, secrets, suite }]] of both().entries()) {

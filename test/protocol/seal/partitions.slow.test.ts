@@ -47,7 +47,7 @@ describe('partitions of a schema', () => {
     },
   );
 
-  it('share out the rows of one export, and each says what it passed over', () => {
+  it('split the rows of one export, and each reports how many rows it skipped', () => {
     const tables = partition(whole, 2, ['3']).map((part) =>
       readCsv(part, Buffer.from('id\n1\n2\n3\n'), { file: 'a.csv' }),
     );
@@ -72,7 +72,7 @@ describe('partitions of a schema', () => {
     [3, ['10', '9']],
     [2, ['01']],
     [2, ['x']],
-  ])('are not %d with the bounds %j', (k, bounds) =>
+  ])('are refused for the count %d with the bounds %j', (k, bounds) =>
     expect(() => partition(whole, k, bounds)).toThrow(/schema at partition/),
   );
 });

@@ -79,7 +79,7 @@ describe('a seal', () => {
     expect(verified.evidence).toEqual([]);
   });
 
-  it('does not hold with any field of its header altered', () => {
+  it('is invalid with any field of its header altered', () => {
     const { header } = seal;
     const [first, second, ...rest] = header.schedule as [number, number, ...number[]];
     const changes: Partial<DraftHeader>[] = [
@@ -103,7 +103,7 @@ describe('a seal', () => {
       expect(codeOf({ ...seal, header: { ...header, ...change } }), JSON.stringify(change)).not.toBe('holds');
   });
 
-  it('does not hold with any other field altered', () => {
+  it('is invalid with any other field altered', () => {
     const { commit, totals } = seal;
     const changes: [Partial<Seal>, string][] = [
       [{ consortiumId: flip(seal.consortiumId) }, 'SEAL_WRONG_CONSORTIUM'],
@@ -129,7 +129,7 @@ describe('a seal', () => {
       expect(codeOf({ ...seal, ...change }), JSON.stringify(Object.keys(change))).toBe(code);
   });
 
-  it('does not hold under another manifest, even one with the same keys', () => {
+  it('is invalid under another manifest, even one with the same keys', () => {
     expect(codeOf(seal, foreign)).toBe('SEAL_WRONG_CONSORTIUM');
     expect(codeOf({ ...seal, consortiumId: foreign.manifest.consortiumId }, foreign)).toBe(
       'SEAL_COMMIT_INVALID',
@@ -155,7 +155,7 @@ describe('a seal', () => {
     expect(codeOf(resealed(seal.header, [0, 1, 2], executors))).toBe('SEAL_COMMIT_INVALID');
   });
 
-  it('is none of its header with votes of another epoch, or of the first phase, whoever cast them', () => {
+  it('is invalid with prepare votes or votes of another epoch, even from all banks', () => {
     const everybody = [0, 1, 2, 3, 4, 5];
     const executors = executorsOf(seal.header, 4).sort((a, b) => a - b);
     const good = resealed(seal.header, everybody, executors);
@@ -170,7 +170,7 @@ describe('a seal', () => {
     }
   });
 
-  it('carries no accusation that does not hold', () => {
+  it('carries no accusation that is invalid', () => {
     const said = { type: 'commit', epoch: 0, slot: { view: 0, index: 0 }, body: Uint8Array.of(1) } as const;
     const other = { ...said, body: Uint8Array.of(2) };
     const evidence: Evidence = {
@@ -209,7 +209,7 @@ describe('a seal', () => {
     expect(chosen.map(({ accused }) => accused)).toEqual([1, 3]);
   });
 
-  it('does not hold with any byte of it flipped, cut short or lengthened', () => {
+  it('is invalid with any byte of it flipped, cut short or lengthened', () => {
     const codec = sealCodec(N);
     const encoded = encode(codec, seal);
     expect(toHex(encode(codec, decode(codec, encoded)))).toBe(toHex(encoded));
@@ -237,7 +237,7 @@ describe('the executors of an epoch', () => {
   it('are the first 3f + 1 of the schedule when nobody was left out', () => {
     expect(executorsOf({ schedule, inputs: [0, 1, 2, 3, 4, 5] }, 4)).toEqual([3, 5, 0, 1]);
   });
-  it('are inputs as long as there are any', () => {
+  it('are chosen from the inputs first', () => {
     expect(executorsOf({ schedule, inputs: [0, 1, 2, 4] }, 4)).toEqual([0, 1, 4, 2]);
     expect(executorsOf({ schedule: [1, 0, 3, 2], inputs: [0, 2, 3] }, 4)).toEqual([0, 3, 2, 1]);
   });

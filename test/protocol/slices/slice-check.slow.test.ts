@@ -65,7 +65,7 @@ describe('a header', () => {
     expect(await verdictOf('none', () => ({ statistics: points }))).toBe('statistics-needless');
   });
 
-  it('is of the shape that all dispersals here have, no longer than any, over points of a sharing', async () => {
+  it('is refused if its dispersal has wrong parameters, an excessive length or invalid key commitments', async () => {
     const { manifest } = await dealers(7, 2, 'none');
     const longest = payloadLimit(manifest, 2);
     const dealings: ((dealing: NonNullable<SlicesHeader['dispersal']>) => object)[] = [
@@ -157,7 +157,7 @@ describe('an envelope', () => {
     expect(checkFragment(taken, 0, { slice: null, share: [] })).toBe('wrong-share');
   });
 
-  it('is of the slot, draft, claims and data root that the header is for', async () => {
+  it('is bound to the slot, draft, claims and data root of its header', async () => {
     const fixture = await dealers(4, 1, 'none');
     const dealing = honest(fixture);
     const changes: Partial<SlicesHeader>[] = [
@@ -199,7 +199,7 @@ describe('slices of a Byzantine dealer', () => {
   });
   const record = encodeRecord(LEDGER, [17n, 1n, 'payment 17']);
 
-  it('of no codeword open to nothing, whichever are used', async () => {
+  it('that are not a codeword fail to open, whichever subset is used', async () => {
     const fixture = await dealers(4, 1, 'none');
     for (const damaged of [0, 1, 2, 3])
       expect(await verdictsOf('none', notCodeword(fixture, damaged))).toEqual(only('not-codeword'));
@@ -210,7 +210,7 @@ describe('slices of a Byzantine dealer', () => {
     expect(await verdictsOf('none', otherKey(fixture))).toEqual(only('not-decryptable'));
   });
 
-  it('of what is no payload, or lacks a record, are malformed', async () => {
+  it('are malformed if the payload cannot be decoded or has the wrong number of records', async () => {
     const payloads: ((payload: Payload) => Payload | Uint8Array)[] = [
       () => new Uint8Array(0),
       () => new Uint8Array(1000),
@@ -224,7 +224,7 @@ describe('slices of a Byzantine dealer', () => {
       expect(await verdictsOf('on', { payload })).toEqual(only('malformed'));
   });
 
-  it('of records that are not under the data root are not taken', async () => {
+  it('are refused if their records are not under the data root', async () => {
     const payloads: ((payload: Payload) => Payload)[] = [
       (payload) => changed(payload, { record }),
       (payload) => changed(payload, { salt: zeros.subarray(16) }),
@@ -246,7 +246,7 @@ describe('slices of a Byzantine dealer', () => {
       );
   });
 
-  it('of bytes under its data root that are no record are malformed', async () => {
+  it('are malformed if the committed bytes are not a record', async () => {
     for (const bytes of [new Uint8Array(0), new Uint8Array(9).fill(255), Uint8Array.of(...record, 0)]) {
       const leaf = leafHash(Uint8Array.of(...zeros.subarray(16), ...bytes));
       const lie: Lie = {
@@ -276,7 +276,7 @@ describe('slices of a Byzantine dealer', () => {
     for (const lie of lies) expect(await verdictsOf('none', lie)).toEqual(only('contradicts-claims'));
   });
 
-  it('show a record in another version than claimed as the contradiction it is', async () => {
+  it('contradict the claims if a record has a different version than claimed', async () => {
     const mine = ownData(await dealers(4, 1, 'none'), 2).claims.records.entries;
     const theirs: Entry = entryOf(LEDGER, record);
     const key = new SketchKey(KEY);
@@ -314,15 +314,15 @@ describe('slices of a Byzantine dealer', () => {
       }
     });
 
-    it('are not under the root if they have a proof of nothing', async () => {
+    it('are refused as not-under-root if they carry a superfluous proof', async () => {
       const lie: Lie = { vouched: 3, payload: (payload) => ({ ...payload, proof: [zeros] }) };
       expect(await verdictsOf('none', lie)).toEqual(only('not-under-root'));
     });
   });
 });
 
-describe('slices that are not of a dispersal', () => {
-  it('open nothing and hinder nothing', async () => {
+describe('slices that do not belong to a dispersal', () => {
+  it('neither open it nor prevent valid slices from opening it', async () => {
     const fixture = await dealers(7, 2, 'none');
     const { k } = dispersalShape(fixture.manifest);
     const dealing = honest(fixture);
@@ -339,7 +339,7 @@ describe('slices that are not of a dispersal', () => {
 });
 
 describe('a payload', () => {
-  it('is never thrown over, whatever bytes it is', async () => {
+  it('is refused without an exception if it is truncated, altered or random', async () => {
     const fixture = await dealers(4, 1, 'on');
     const own = ownData(fixture, 1);
     const openings = own.openings(KEY, idsOf(fixture, 1, [5, 6]), 1);
@@ -406,8 +406,8 @@ describe('the shape of a dispersal', () => {
   );
 });
 
-describe('what a dispersal is tied to', () => {
-  it('is every part of its place', async () => {
+describe('the context of a dispersal', () => {
+  it('binds the manifest, epoch, slot, dealer, draft, claims and data root', async () => {
     const { manifest } = await dealers(4, 1, 'none');
     const elsewhere = (await dealers(4, 1, 'on')).manifest;
     const place = { epoch: EPOCH, slot: SLOT, dealer: 1, draft: DRAFT, claims: zeros };

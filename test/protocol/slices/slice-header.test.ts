@@ -40,7 +40,7 @@ describe('the digest of claims', () => {
     expect(digestOf(KEY, [item(1)], 1)).not.toEqual(digestOf(KEY, [item(1)], 0));
   });
 
-  it('is another for another key, order, number or item', () => {
+  it('depends on the key, and on the order, number and contents of the items', () => {
     const lists = [[item(1)], [item(2)], [item(1), item(2)], [item(2), item(1)], [item(1), item(1)]];
     const digests = [zeros, KEY].flatMap((key) => lists.map((items) => String(digestOf(key, items))));
     expect(new Set([String(NO_CLAIMS), ...digests]).size).toBe(11);
@@ -55,14 +55,14 @@ describe('the digest of claims', () => {
     }
   });
 
-  it('is taken over whole items under a whole key only', () => {
+  it('refuses an item or key of the wrong length', () => {
     expect(() => digestOf(KEY, [item(1), item(1).subarray(1)])).toThrow(/item/);
     expect(() => digestOf(KEY.subarray(1), [])).toThrow(/key/);
   });
 });
 
 describe('what a dealer signs', () => {
-  it('names the whole header: a change of any part is another root', async () => {
+  it('covers the whole header: changing any field changes the root', async () => {
     const { header } = dealt(await dealers(4, 1, 'on'));
     const dealing = header.dispersal!;
     const changes: Partial<SlicesHeader>[] = [
@@ -83,7 +83,7 @@ describe('what a dealer signs', () => {
     expect(new Set(roots.map(String)).size).toBe(roots.length);
   });
 
-  it('is one statement a slot, and as many envelopes as there are banks', async () => {
+  it('is one header statement per slot, but any number of envelopes', async () => {
     const { header, root } = dealt(await dealers(4, 1, 'none'));
     const statement = slicesStatement(header);
     expect(statement).toEqual({ type: 'slices', epoch: header.epoch, slot: header.slot, body: root });
@@ -227,33 +227,36 @@ describe('the wire form', () => {
   it.each([
     [4, 1],
     [7, 2],
-  ] as const)('of a real message is what it holds in every statistics mode, n = %i', async (n, f) => {
-    for (const statistics of ['none', 'on'] as const) {
-      const fixture = await dealers(n, f, statistics);
-      const columns = statisticsFields(fixture.manifest.schema).length;
-      for (const records of [[17, 3, 8], []]) {
-        const { signed, envelopes } = honest(fixture, { records });
-        for (const envelope of envelopes) {
-          const { epoch, slot, dispersal: dealing } = signed.header;
-          const message: MessageOf<'slices'> = {
-            type: 'slices',
-            epoch,
-            slot,
-            dispersal: part(signed),
-            envelope,
-          };
-          const got = encode(messageCodec(n), message).length;
-          expect(got).toBe(exactLength(message, f, columns));
-          expect([dealing !== null, envelope.share !== null]).toEqual([
-            records.length > 0,
-            statistics === 'on',
-          ]);
-          // Statistics in sum come on top of what a payload may take.
-          const summed = envelope.share ? 32 * (f + 1) + 32 * (3 * columns + 1) + 2 : 0;
-          const k = quorum(n, f) - f;
-          expect(got).toBeLessThanOrEqual((1.1 * (dealing?.length ?? 0)) / k + 256 + 64 * (f + 1) + summed);
+  ] as const)(
+    'of a real message has exactly the predicted length in every statistics mode, n = %i',
+    async (n, f) => {
+      for (const statistics of ['none', 'on'] as const) {
+        const fixture = await dealers(n, f, statistics);
+        const columns = statisticsFields(fixture.manifest.schema).length;
+        for (const records of [[17, 3, 8], []]) {
+          const { signed, envelopes } = honest(fixture, { records });
+          for (const envelope of envelopes) {
+            const { epoch, slot, dispersal: dealing } = signed.header;
+            const message: MessageOf<'slices'> = {
+              type: 'slices',
+              epoch,
+              slot,
+              dispersal: part(signed),
+              envelope,
+            };
+            const got = encode(messageCodec(n), message).length;
+            expect(got).toBe(exactLength(message, f, columns));
+            expect([dealing !== null, envelope.share !== null]).toEqual([
+              records.length > 0,
+              statistics === 'on',
+            ]);
+            // Statistics in sum come on top of what a payload may take.
+            const summed = envelope.share ? 32 * (f + 1) + 32 * (3 * columns + 1) + 2 : 0;
+            const k = quorum(n, f) - f;
+            expect(got).toBeLessThanOrEqual((1.1 * (dealing?.length ?? 0)) / k + 256 + 64 * (f + 1) + summed);
+          }
         }
       }
-    }
-  });
+    },
+  );
 });

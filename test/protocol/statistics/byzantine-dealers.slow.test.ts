@@ -53,7 +53,7 @@ it.each(['shared', 'private'] as const)(
   },
 );
 
-it('a false row that too few could tell before agreement leaves no totals', async () => {
+it('totals are withheld if a false row is found that too few banks could detect before agreement', async () => {
   const datasets = {
     a: sampleDataset(),
     b: sampleDataset(),
@@ -76,7 +76,7 @@ it('a false row that too few could tell before agreement leaves no totals', asyn
   expect(report.statisticsWithheld).toContain('rows of b,');
 });
 
-it('what rests on rows that nobody can check is their number times the bounds', async () => {
+it('the reported range of unchecked rows is their number times the bounds of each field', async () => {
   const fields = {
     id: { type: 'integer' },
     amount: { type: 'decimal', scale: 2, min: '-1.50', max: '100' },

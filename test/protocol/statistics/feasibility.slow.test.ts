@@ -81,7 +81,7 @@ describe.each(['leader', 'sharing'])('on the route "%s"', (route) => {
     expect(statisticsWithheld).toMatch(/as declared by the banks, they were impossible/);
   });
 
-  it('a lie that a hidden record could make true is sealed, as declared by the banks', () => {
+  it('false figures that an undisclosed record could explain are sealed, and labelled as declared by the banks', () => {
     const { statistics } = sealWithFigures(route, [...COMMON, 5n], [11n, 10_007n, 10_000_049n]);
     expect(statistics).toMatchObject({
       basis: 'as declared by the banks',

@@ -107,9 +107,9 @@ function judged(messages: readonly ProofMessage[], dealt = slices): string[] {
   return told;
 }
 
-describe('slices are held', () => {
+describe('a dealer’s slices', () => {
   const NOT_ITS = 'statistics that are not those of its records';
-  it('with a true proof, which is verified once', () => {
+  it('are accepted with a true proof, which is verified once', () => {
     const { message } = proofOf();
     expect(judged([message, message])).toEqual(['held']);
   });
@@ -123,11 +123,11 @@ describe('slices are held', () => {
       (rows) => rows.map((row) => (row.values[0] === 7n ? { ...row, values: [8n] } : row)),
       NOT_ITS,
     ],
-  ])('not with a proof of %s', (_, alter, reason) =>
+  ])('are refused with a proof of %s', (_, alter, reason) =>
     expect(judged([proofOf(alter).message])).toEqual([reason]),
   );
 
-  it('not with a proof under other bounds, other presence, or for another bank', () => {
+  it('are refused with a proof under other bounds, other presence flags, or for another bank', () => {
     const { binding, columns } = proofSubjectOf(fixture.manifest, read, 1, ownOf(1));
     const others = [{ min: -5n }, { max: 999n }, { mandatory: false }].map((rule) => ({
       binding,
@@ -137,12 +137,12 @@ describe('slices are held', () => {
       expect(judged([proofOf(undefined, subject).message])).toEqual([NOT_ITS]);
   });
 
-  it('not when their header names other rows than were proven', () =>
+  it('are refused if their header names other rows than were proven', () =>
     expect(judged([proofOf().message], { ...slices, namedRows: SECRET })).toEqual([
       'a false row commitment',
     ]));
 
-  it('not with junk or an unsigned proof, nor at a second try', () => {
+  it('are refused with a malformed or unsigned proof, even if a valid one follows', () => {
     const { message } = proofOf();
     for (const junk of [
       { proof: SECRET },
@@ -153,7 +153,7 @@ describe('slices are held', () => {
       expect(judged([{ ...message, ...junk }, message])).toEqual(['a malformed proof']);
   });
 
-  it('not with a proof under another draft, for which the dealer is not blamed', () =>
+  it('are not accepted with a proof under another draft, but the dealer is not blamed', () =>
     expect(judged([{ ...proofOf().message, draft: SECRET }])).toEqual([]));
 });
 
@@ -167,7 +167,7 @@ it('a proof that comes before its draft is kept if there is room', () => {
   }
 });
 
-it('a bank proves only so often in an epoch, and says when it stops', () => {
+it('a bank makes a limited number of proofs per epoch, and reports when it reaches the limit', () => {
   const { outbox, proofs } = verifier();
   for (let i = 0; i < 25; i++) {
     proofs.begin(read);
@@ -207,7 +207,7 @@ it('an epoch is not begun with a number that cannot be proven', () => {
   expect(() => new Net(fixture).input(0, { type: 'start', dataset })).toThrow(/beyond 64 bits/);
 });
 
-it('a table too long to prove costs the totals, and no dealer its place', async () => {
+it('a table that is too long to prove gives no totals, but all dealers stay in the agreed slices', async () => {
   const net = new Net(await proving({ maxRows: 3 })).start().run();
   const { outcome, proofs, seal } = net.output(0, 'sealed')[0]!;
   expect([outcome!.statistics, proofs![0]!.state, seal.agreed.holdings.length]).toEqual([

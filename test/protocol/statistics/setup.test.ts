@@ -13,7 +13,7 @@ import { otherKey, proving } from './proving-fixture.js';
 // A ceremony for the whole circuit takes too long: its verification has tests of its own, and here only its answer counts.
 const verifyCeremony = vi.spyOn(ceremony, 'verifyCeremony');
 
-it('a bank signs no other keys than a finished ceremony among the proposal’s banks shows', async () => {
+it('a bank accepts only proof keys from a finished ceremony among the proposal’s banks', async () => {
   const phases = [
     ['bank-1', 'bank-0'],
     ['bank-2', 'bank-3'],

@@ -128,7 +128,7 @@ describe('honest banks that use all of the proving time', () => {
     expect(listed(net.packets('acknowledgement')[0]!.message.holdings)).toEqual(ALL);
   });
 
-  it('keep their say when the leader proposes the attestations without waiting for them', () => {
+  it('have their acknowledgements passed on in a refusal if the leader proposes without waiting for them', () => {
     const net = run(ALL, {
       work: (bank, { type }) => (bank === last && type === 'verify' ? PROVING_TIME - DELTA : 0),
       // The leader lets its own deadlines pass early.

@@ -8,7 +8,7 @@ import { ahead, Hosts } from '../fixtures/hosts.js';
 import { consortium, DELTA, Net, others, type Packet, sampleDataset } from '../fixtures/network.js';
 
 for (const lies of [false, true])
-  it(`an honest bank has its result, with a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
+  it(`an honest bank gets its result beside a Byzantine bank that ${lies ? 'says early that it is one epoch ahead' : 'says nothing'}`, async () => {
     const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
     const leader = new Net(fixture).leader(0);
     const [byzantine, victim] = others(fixture, leader) as [number, number];
@@ -41,7 +41,7 @@ for (const lies of [false, true])
     expect(end?.outcome ?? null).not.toBeNull();
   });
 
-it('a bank whose host takes long over the result has it, however far others are', async () => {
+it('a bank whose host computes slowly still gets its result, although the others have moved on', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const slow = others(fixture, new Net(fixture).leader(0))[0]!;
   let computing = true;
@@ -64,7 +64,7 @@ it('a bank whose host takes long over the result has it, however far others are'
 });
 
 for (const lies of [false, true])
-  it(`a grace that ran out in one epoch is not held to have run out in the next, ${lies ? 'with' : 'without'} a Byzantine bank`, async () => {
+  it(`the expiry of a grace period does not carry over to the next epoch, ${lies ? 'with' : 'without'} a Byzantine bank`, async () => {
     const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
     const leader = new Net(fixture).leader(0);
     const [byzantine, victim] = others(fixture, leader) as [number, number];
@@ -89,7 +89,7 @@ for (const lies of [false, true])
     expect(ends[1]).toEqual([1, true]);
   });
 
-it('a timer that was due before it was called off changes nothing', async () => {
+it('a stale timer that fired before it was cancelled has no effect', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const { manifest, secrets, suite } = fixture;
   const page = encodeSealedEpoch(manifest, new Net(fixture).start().run().output(0, 'sealed')[0]!);
@@ -128,7 +128,7 @@ async function idle() {
   return { fixture, bank, tell, timeOut, ends };
 }
 
-it('a bank that is told of one epoch which its host never begins goes on with the seal alone, after the grace', async () => {
+it('a bank whose host never starts a sealed epoch adopts the seal without a result after the grace period', async () => {
   const { fixture, bank, tell, timeOut, ends } = await idle();
   const told = tell();
   expect(ends(told)).toEqual([]);
@@ -140,7 +140,7 @@ it('a bank that is told of one epoch which its host never begins goes on with th
   expect(bank.chain.epoch).toBe(1);
 });
 
-it('a bank that went on with the seal alone asks what else was sealed: who told it may have told of one epoch fewer', async () => {
+it('a bank that adopted a seal without a result asks for later seals, which its peer may have withheld', async () => {
   const { bank, fixture, tell, timeOut } = await idle();
   const asked = ({ send }: Effects) =>
     send.flatMap(({ to, bytes }) => {
@@ -156,7 +156,7 @@ it('a bank that went on with the seal alone asks what else was sealed: who told 
   expect(asked(timeOut())).toEqual([[1, 1]]);
 });
 
-it('an epoch that its host begins within the grace is not given up, and one of which nobody told is not either', async () => {
+it('a bank does not skip an epoch that its host starts within the grace period, or whose seal it has not received', async () => {
   const begun = await idle();
   begun.tell();
   const dataset = begun.fixture.datasets[0]!;
@@ -167,7 +167,7 @@ it('an epoch that its host begins within the grace is not given up, and one of w
   expect(untold.bank.chain.epoch).toBe(0);
 });
 
-it('a bank that has recovered from a lost log asks a bank once for what it does not take over', async () => {
+it('a bank that has recovered from a lost log does not keep requesting a sealed epoch that it does not adopt', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const { manifest, secrets, suite } = fixture;
   const page = encodeSealedEpoch(manifest, new Net(fixture).start().run().output(0, 'sealed')[0]!);
@@ -202,7 +202,7 @@ it('a bank that has recovered from a lost log asks a bank once for what it does 
 });
 
 for (const silent of [[], [1, 2, 3]] as number[][])
-  it(`a bank that is one epoch behind has its result while n − f who sealed it run, ${silent.length} of whom only compare`, async () => {
+  it(`a bank that is one epoch behind gets its result from the others, although ${silent.length} of them answer only sketch and history requests`, async () => {
     const fixture = await consortium(10, 3, { parameters: { statistics: 'none' } });
     const datasets = fixture.datasets.map((d, i) => (i === 0 ? sampleDataset({ 0: 7, 4: 9, 5: 9 }) : d));
     let lying = false;

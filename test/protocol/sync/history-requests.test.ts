@@ -7,7 +7,7 @@ describe('requests for sealed epochs', () => {
   const request = (to: number, epoch: number) =>
     ({ type: 'history-request', to, epoch, incarnation: EMPTY }) as const;
 
-  it('are answered one at a time, of each bank the latest, banks in turn', () => {
+  it('are answered one at a time, taking banks in turn and only the latest request of each', () => {
     const requests = new HistoryRequestQueue();
     for (const [to, epoch] of [
       [1, 0],

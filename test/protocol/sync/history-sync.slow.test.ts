@@ -52,7 +52,7 @@ const extend = (epoch: SealedEpoch, chain = chains[0]!): string =>
   codeOf(() => extendChain({ ...fixture, chain }, epoch));
 
 describe('a sealed epoch', () => {
-  it('leads to the chain that every bank goes on with, and comes back from its bytes', () => {
+  it('leads to the chain that every bank goes on with, and round-trips through its encoding', () => {
     const net = new Net(fixture);
     for (let epoch = 0; epoch < 2; epoch++) net.start().run();
     expect(chains[1]).toEqual(net.banks[0]!.chain);
@@ -223,7 +223,7 @@ describe('a bank that was away', () => {
     expect(alone.asked).toEqual([]);
   });
 
-  it('asks whoever speaks of an epoch two ahead, and gives its own up only when the one after is sealed too', () => {
+  it('queries a peer that is two epochs ahead, and abandons its own epoch only if the next one is sealed too', () => {
     const net = new Net(fixture);
     for (let epoch = 0; epoch < 3; epoch++) net.start().run();
     const late = net.packets('new-view').find(({ message }) => message.epoch === 2)!;
@@ -245,7 +245,7 @@ describe('a bank that was away', () => {
     expect(alone.bank.chain).toEqual(chains[2]);
   });
 
-  it('is told once, and what it was told before twice at once and then once in 4 Δ, by its host, in pages of a bounded size', () => {
+  it('is answered in pages of bounded size, with repeats limited to a burst of two and then one per 4Δ', () => {
     const alone = new Alone();
     const request = { type: 'history-request', epoch: 0, incarnation: LIFE } as const;
     let asked = 0;
@@ -290,7 +290,7 @@ describe('a bank that lost its log', () => {
       .flatMap(({ send }) => send.map(({ bytes }) => fixture.decode(bytes)))
       .filter(({ type }) => uniqueTypes.has(type));
 
-  it('begins nothing and answers nobody until enough others have told all they know', () => {
+  it('starts no epoch and answers no request until enough peers have sent their full history', () => {
     const alone = lost();
     alone.step({ type: 'start', dataset: fixture.datasets[0]! });
     alone.step({ type: 'catch-up' });
@@ -318,7 +318,7 @@ describe('a bank that lost its log', () => {
     expect(signs(alone.effects)).toEqual([]);
   });
 
-  it('does not take an answer to an earlier life for one to itself', () => {
+  it('ignores answers that were meant for an earlier incarnation', () => {
     const alone = lost();
     alone.step({ type: 'catch-up' });
     for (const from of [1, 2, 3]) alone.answer(from, 0, [], new Uint8Array(16).fill(6));
@@ -328,7 +328,7 @@ describe('a bank that lost its log', () => {
     expect(codeOf(() => new Bank(nameless))).toBe('BANK_WITHOUT_INCARNATION');
   });
 
-  it('still knows of it after a restart, before and after the others were heard', () => {
+  it('remembers the loss across a restart, both during and after recovery', () => {
     const before = lost();
     before.step({ type: 'catch-up' });
     const log = [...recoveryLog(4), ...before.effects.flatMap(({ persist }) => persist)];
@@ -341,7 +341,7 @@ describe('a bank that lost its log', () => {
     expect(signs([after.step({ type: 'start', dataset: fixture.datasets[0]! })])).toEqual([]);
   });
 
-  it('finds out by seals that it signed, and goes on as one without its log', () => {
+  it('detects the loss from seals that it signed, and starts recovery', () => {
     const forgetful = new Alone();
     forgetful.step({ type: 'catch-up' });
     forgetful.answer(1, 0, pages);
@@ -360,7 +360,7 @@ describe('a bank that lost its log', () => {
     expect(remembers.bank.hasAmnesia).toBe(false);
   });
 
-  it('finds out by its own signature that its log is not all, and stops at once', async () => {
+  it('detects the loss from a signature of its own that is not in the log, and stops signing at once', async () => {
     // A first draft has a bank's signature only if that bank deals.
     const fixture = await dealingConsortium(4, 1);
     const net = new Net(fixture);
@@ -408,8 +408,8 @@ describe('a bank that lost its log', () => {
   });
 });
 
-describe('the banks that must be heard after a loss', () => {
-  it('have an honest one in every quorum that sealed, for every n and f, and are enough without f − 1 Byzantine banks', () => {
+describe('the banks of a recovery quorum', () => {
+  it('include an honest member of every sealing quorum, and suffice with f − 1 banks silent, for every n and f', () => {
     let cases = 0;
     for (let n = 2; n <= 100; n++)
       for (let f = 0; 3 * f + 1 <= n; f++) {
@@ -444,7 +444,7 @@ describe('a checkpoint', () => {
     return alone;
   };
 
-  it('is common to any two hosts, no older than they are apart, though each keeps few', () => {
+  it('is shared by any two hosts and is no older than the gap between them, although each keeps only a few', () => {
     const kept: ChainState[][] = [[]];
     for (let epoch = 1; epoch <= 1100; epoch++) kept.push(checkpointsAt(at(epoch), kept.at(-1)!));
     expect(Math.max(...kept.map(({ length }) => length))).toBeLessThanOrEqual(22);
@@ -455,7 +455,7 @@ describe('a checkpoint', () => {
       }
   });
 
-  it('takes f + 1 banks that lack the next seal, leads two epochs on, and loses as few seals as it can', () => {
+  it('needs offers from f + 1 banks that lack the next seal, is at least two epochs ahead, and skips the fewest seals', () => {
     const chosen = (...offers: ReturnType<typeof offer>[]) => selectCheckpoint(offers, 1, 4)?.epoch;
     expect(chosen(offer(8, 8, 8), offer(8, 9))).toBeUndefined();
     expect(chosen(offer(8, 8), offer(4, 8))).toBeUndefined();
@@ -464,7 +464,7 @@ describe('a checkpoint', () => {
     expect(chosen(offer(20, 6, 8), offer(20, 6, 8))).toBe(8);
   });
 
-  it('is not taken unasked, from an earlier life, or where the banks differ in a penalty', () => {
+  it('is refused if it is unrequested or for an earlier incarnation, or if the offers differ in a penalty', () => {
     const alone = asking();
     alone.hear(2, pruned([chains[2]!]));
     expect(alone.refused).toEqual(['HISTORY_INVALID']);
@@ -476,7 +476,7 @@ describe('a checkpoint', () => {
     expect([alone.bank.next.epoch, alone.asked]).toEqual([0, []]);
   });
 
-  it('waits for a bank that may have the seals, and not for ever', () => {
+  it('is adopted only after a limited wait for a bank that may still have the seals', () => {
     for (const tells of [true, false]) {
       const alone = asking();
       for (const from of [1, 2]) alone.hear(from, pruned([chains[2]!, chains[4]!]));
@@ -487,7 +487,7 @@ describe('a checkpoint', () => {
     }
   });
 
-  it('does not let a bank without its log speak: the others have not told all they know', () => {
+  it('does not end the recovery of a bank that lost its log, which must still fetch the later history', () => {
     const alone = asking({ log: recoveryLog(4) });
     for (const from of [1, 2, 3]) alone.hear(from, pruned([chains[2]!]));
     expect([alone.bank.hasAmnesia, alone.asked]).toEqual([true, [1, 2, 3].map((bank) => [bank, 2])]);

@@ -113,7 +113,7 @@ describe('a bank fetches the sealed base', () => {
     },
   );
 
-  it('if its own result is another', () => {
+  it('if its own result differs from the sealed one', () => {
     const net = new Net(fixture);
     const bank = net.banks[victim]!;
     const step = bank.step.bind(bank);

@@ -112,7 +112,7 @@ describe('a bank that restarts from its log', () => {
     expect([...types]).toEqual(expect.arrayContaining(['slices', 'inclusion-request', 'refusal', 'release']));
   });
 
-  it('does not say another thing to a draft that a leader changed meanwhile', () => {
+  it('sends no conflicting inclusion request if the leader has changed the draft in the meantime', () => {
     const leader = new Net(fixture).leader(0);
     const out = others(fixture, leader)[0]!;
     const desks = others(fixture).map((bank) => testBankOf(fixture, bank));

@@ -42,7 +42,7 @@ function left(forwards: readonly (readonly [number, Slot])[], epoch: number): Sl
   }
 }
 
-it('of the drafts that a bank is shown before it begins, that of the highest slot waits for its answer, in whatever order they come', () => {
+it('of the drafts forwarded before a bank starts, only the one with the highest slot is kept, in any order of arrival', () => {
   const orders = [
     [at(0, 0), at(0, 1), at(1, 0)],
     [at(1, 0), at(0, 1), at(0, 0)],
@@ -62,7 +62,7 @@ it('a draft of a later epoch takes the place of one of an earlier epoch, and not
   expect(left([[1, at(0, 0)], [0, at(3, 3)]], 1)).toEqual([at(0, 0)]); // biome-ignore format: one case a line
 });
 
-it('nothing is kept of an epoch after the next, or that is said again anyway', () => {
+it('messages are not buffered if they are more than one epoch ahead or will be resent anyway', () => {
   expect(left([[2, at(0, 0)]], 2)).toEqual([]);
   const chain = genesisChain(fixture.manifest);
   const kept = new EarlyMessages();

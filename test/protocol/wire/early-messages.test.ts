@@ -7,7 +7,7 @@ import { dealers, honest } from '../fixtures/slice-fixture.js';
 
 const MIB = 1 << 20;
 
-it('slices that come before their time take a bounded number of bytes of each dealer, however many slots they name', async () => {
+it('early slices are buffered up to a byte limit per dealer, however many slots they name', async () => {
   const fixture = await dealers(4, 1, 'none');
   const { signed, slices, envelopes } = honest(fixture);
   const { dispersal: dealing, statistics } = signed.header;
@@ -40,7 +40,7 @@ it('slices that come before their time take a bounded number of bytes of each de
   ]);
 });
 
-it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has not begun', async () => {
+it('forged drafts of 90 MiB for the next epoch cannot exceed the limit of the buffer', async () => {
   const fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
   const leader = new Net(fixture).leader(0);
   const [left] = others(fixture, leader) as [number];
@@ -70,7 +70,7 @@ it('a bank that leads nothing has no draft of 90 MiB kept for an epoch that has 
   expect(bytes).toBeLessThanOrEqual(3 * (1 << 25));
 });
 
-it('a message that waits takes as many bytes as it came in, though what is in it takes ten times as many', async () => {
+it('an early message is buffered as a copy of its encoding, not in its larger decoded form', async () => {
   const fixture = await consortium(4, 1);
   const zeros = (length: number) => new Uint8Array(length);
   const commitment = {
@@ -103,7 +103,7 @@ it('a message that waits takes as many bytes as it came in, though what is in it
   expect(fixture.decode(encoded)).toEqual(request);
 });
 
-it('a second vote that comes before its time does not displace the first, and a sender has one of each phase', async () => {
+it('a second vote that comes early does not displace the first, and a sender has one of each phase', async () => {
   const chain = genesisChain((await consortium(4, 1)).manifest);
   const kept = new EarlyMessages();
   for (const [index, phase] of (['prepare', 'commit', 'commit'] as const).entries()) {

@@ -152,7 +152,7 @@ describe('messages', () => {
     expect(TYPES.filter((type) => !samples.some((message) => message.type === type))).toEqual([]);
   });
 
-  it('come back from their bytes, and the first byte names the type', () => {
+  it('round-trip through their encoding, and the first byte names the type', () => {
     for (const message of samples) {
       const encoded = bytesOf(message);
       expect(decode(codec, encoded)).toEqual(message);
@@ -198,7 +198,7 @@ describe('messages', () => {
         expect(() => decode(larger, bytesOf(message)), message.type).toThrow();
   });
 
-  it('that claim more than there is allocate nothing', () => {
+  it('that declare more items than they contain are refused', () => {
     const record = Uint8Array.of(TYPES.indexOf('records'), 0, 0);
     for (const count of [
       [0xff, 0x1f],

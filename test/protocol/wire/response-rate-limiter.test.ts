@@ -16,8 +16,8 @@ beforeAll(async () => {
   fixture = await consortium(4, 1, { parameters: { statistics: 'none' } });
 });
 
-describe('what one bank is given on request', () => {
-  it('comes back with time, one at a time, after twice as long each time, and the timer runs only while anything is missing', () => {
+describe('the response allowance of a peer', () => {
+  it('refills one token at a time at doubling intervals, and its timer runs only while tokens are missing', () => {
     const outbox = new Outbox();
     const limiter = new ResponseRateLimiter(outbox, DELTA);
     const takes = (to: number, what: string): number =>
@@ -41,7 +41,7 @@ describe('what one bank is given on request', () => {
     expect(outbox.take().timers).toEqual([]);
   });
 
-  it('comes to some thirty of each thing in a day, where a bank asks without end', () => {
+  it('gives fewer than 40 responses per resource in a day to a bank that asks constantly', () => {
     const limiter = new ResponseRateLimiter(new Outbox(), DELTA);
     let given = 0;
     for (let turn = 0; turn < 86_400 / 4; turn++) {
@@ -51,7 +51,7 @@ describe('what one bank is given on request', () => {
     expect(given).toBeLessThan(40);
   });
 
-  it('is counted by amount where it has one, and never more than there is', () => {
+  it('is charged by the requested amount, and cannot be overdrawn', () => {
     const limiter = new ResponseRateLimiter(new Outbox(), DELTA);
     const take = (amount: number): boolean =>
       limiter.take({ to: 0, resource: 'symbols', amount, burst: 10, refill: 4 });
@@ -104,8 +104,8 @@ describe('a bank that the seal needs, and that crashes for an hour after the dec
   });
 });
 
-describe('a bank that does nothing but ask', () => {
-  it('gets the seal twice, whatever it asks for it with, and once more in 4 Δ', () => {
+describe('a bank that floods a peer with requests', () => {
+  it('gets the seal twice, whichever type of request it uses, and once more after 4Δ', () => {
     const net = new Net(fixture).start().run();
     const [asker, holder] = [0, 1] as const;
     const before = net.packets('seal').length;

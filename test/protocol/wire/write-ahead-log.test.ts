@@ -78,7 +78,7 @@ describe('a signature', () => {
     expect(outbox.take().persist).toEqual([]);
   });
 
-  it('is never made for a second statement in the same place', () => {
+  it('is never made for a different statement of the same type, epoch and slot', () => {
     for (const type of STATEMENT_TYPES.filter((each) => !REPEATABLE.has(each)))
       for (const slot of [null, { view: 0, index: 0 }, { view: 7, index: 2 }]) {
         const made = wal();
@@ -91,7 +91,7 @@ describe('a signature', () => {
       }
   });
 
-  it('is made for other statements in other places', () => {
+  it('is made for statements of other types, epochs or slots', () => {
     const made = wal();
     made.sign(statement());
     for (const place of [
@@ -104,7 +104,7 @@ describe('a signature', () => {
       expect(refuses(made, statement({ ...other, ...place }))).toBe(false);
   });
 
-  it('of a reconfiguration is the last one from its epoch on, and is not made where there is one already', () => {
+  it('of a reconfiguration blocks other signatures from its epoch on, and is refused for an epoch that already has one', () => {
     const reconfiguration = (epoch: number, body = 1): Statement =>
       statement({ type: 'succession', epoch, slot: null, body: Uint8Array.of(body) });
     for (const restarted of [false, true]) {
@@ -149,7 +149,7 @@ describe('a signature', () => {
     }
   });
 
-  it('of a reconfiguration is made again only after the epochs for which one may have been lost with a log', () => {
+  it('of a reconfiguration is refused after a lost log until all epochs for which one may exist have passed', () => {
     const reconfiguration = (epoch: number, body: number): Statement =>
       statement({ type: 'succession', epoch, slot: null, body: Uint8Array.of(body) });
     // Others know that epoch 2 is sealed; the bank itself was in the epoch after the next one.
@@ -198,7 +198,7 @@ describe('a log', () => {
     }
   });
 
-  it('lets nothing be signed in epochs before the last sealed one, since it forgets what was', () => {
+  it('refuses to sign for epochs before the last sealed one, because it has forgotten their statements', () => {
     for (const restarted of [false, true]) {
       outbox.take();
       let made = wal();

@@ -68,7 +68,7 @@ describe('a transfer among seven replicas', () => {
     });
   });
 
-  it('leaves a source that gives true parts one by one, and stays with one that gives all', () => {
+  it('switches from a source that sends parts one by one to one that sends them all', () => {
     expect(transfer((source) => (source === 1 ? [TRUE] : [TRUE, TRUE])).asked).toBe('122222222222');
   });
 });

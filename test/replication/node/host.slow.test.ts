@@ -77,7 +77,7 @@ describe.each(ENGINE_NAMES)('hosts on %s', (engine) => {
     expect(() => exportAudit({ ...exporter, store: new MemoryStore() })).toThrow('no checkpoint');
   });
 
-  it('export one that nobody can change', () => {
+  it('export an audit log that fails verification after any change', () => {
     const { records, anchor } = audit;
     for (const change of [
       ...records.map((_, i) => ({ records: records.toSpliced(i, 1) })),

@@ -37,7 +37,7 @@ afterAll(() => rm(folder, { recursive: true }));
 
 describe('replicas that are killed while operations flow', () => {
   it.each(ENGINE_NAMES)(
-    'lose nothing that a bank was told of, and do nothing twice: %s',
+    'lose no acknowledged operation, and execute none twice: %s',
     { timeout: 120_000 + 10_000 * KILLS },
     async (engine) => {
       const random = new Random(engine);

@@ -108,7 +108,7 @@ describe('the store in an SQLite file', () => {
     reopened.close();
   });
 
-  it('is refused while it is open, and when it is something else', async () => {
+  it('refuses a file that is already open or belongs to another application', async () => {
     const store = await SqliteStore.open(path);
     expect(await codeOfOpening()).toBe('SQLITE_IN_USE');
     store.close();

@@ -3,7 +3,7 @@ import { DecisionChecker } from '../../../src/replication/sim/decisions/checker.
 import { drawDecisionScenario, runDecision } from '../../campaign/decisions/run.js';
 
 describe('the campaign of decisions', () => {
-  it('finds no violation, in runs that have all it looks for', () => {
+  it('finds no violation, and reaches every situation that it tracks', () => {
     const verdicts = Array.from({ length: 60 }, (_, i) => runDecision(drawDecisionScenario(i + 1)));
     expect(verdicts.flatMap(({ violations }) => violations)).toEqual([]);
     for (const fact of Object.keys(verdicts[0]!.facts))
@@ -13,7 +13,7 @@ describe('the campaign of decisions', () => {
       ).toBe(true);
   });
 
-  it('has an invariant checker that finds two certificates which nobody assembled, and not one vote earlier', () => {
+  it('has an invariant checker that reports a conflict exactly when the signed votes suffice for two certificates', () => {
     const checker = new DecisionChecker(
       { id: 'q', subject: '', rule: 'byzantine', threshold: 3, rounds: 3 },
       4,

@@ -17,7 +17,7 @@ const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) 
 describe('scenarios of replication', () => {
   const drawn = seeds(500).map((seed) => drawReplicationScenario(seed));
 
-  it('are plain data, the same for the same seed, with networks that there can be', () => {
+  it('are plain data, are deterministic for a seed, and have valid network models', () => {
     for (const scenario of drawn) {
       expect(JSON.parse(JSON.stringify(scenario))).toEqual(scenario);
       expect(
@@ -123,7 +123,7 @@ describe('the invariant checker of replication', () => {
     expect(checker.violations).toEqual([]);
   });
 
-  it('sees a gap, another state at a checkpoint, what is left of a failure, and an answer that is not true', () => {
+  it('detects a gap in the order, a wrong checkpoint, a wrong state and a false acknowledgement', () => {
     const { checker } = watched([[pay, tally('x')]]);
     checker.committed(1, 3, new Uint8Array(0));
     checker.checkpoint(1, 1, new Uint8Array(32));

@@ -50,7 +50,7 @@ function echo(name: string, received: string[]): Bank {
 const START: Input = { type: 'start', dataset: DATASETS.datasets[3]! };
 
 describe('amnesia', () => {
-  it('goes on with a core that knows nothing of what it signed, at the same place of the chain, and not for ever', () => {
+  it('restarts its core without a log at the same point of the chain, a limited number of times', () => {
     const received: string[] = [];
     const restarts: unknown[] = [];
     const core = named('amnesia').core!({
@@ -173,7 +173,7 @@ describe('bad-encoding', () => {
 });
 
 describe('forge-vrf', () => {
-  it('opens views with proofs that do not hold, signed as they should be, one for all', () => {
+  it('sends all banks the same correctly signed new-view message with an invalid VRF proof', () => {
     for (let seed = 1; seed <= 12; seed++) {
       const forged = messagesIn(
         named('forge-vrf').attack!(sentBy(leader, 'new-view'), contextOf(leader, seed)),
@@ -244,7 +244,7 @@ describe('stale-certificate', () => {
     }
   });
 
-  it('shows what prepared a value as if it had decided it', () => {
+  it('presents a prepare certificate as a commit certificate', () => {
     const extra = [1, 2, 3, 4, 5, 6, 7, 8].flatMap((seed) =>
       shown(seed, null, { type: 'certificate', certificate: { ...certificate, phase: 'prepare' } }).slice(1),
     );
@@ -256,7 +256,7 @@ describe('stale-certificate', () => {
 });
 
 describe('fork-schedule', () => {
-  it('drafts for another chain, the same for all and signed', () => {
+  it('sends all banks the same signed draft with a wrong parent or leader schedule', () => {
     const seen = new Set<string>();
     for (let seed = 1; seed <= 8; seed++) {
       const sent = named('fork-schedule').attack!(sentBy(leader, 'draft'), contextOf(leader, seed));
@@ -284,7 +284,7 @@ describe('fork-schedule', () => {
 });
 
 describe('dispute-storm', () => {
-  it('alters every record, keeps every key, and tells half of its lies with its accomplices', () => {
+  it('alters every record, keeps every key, and shares half of its changes with its accomplices', () => {
     const many = generate({
       banks: 1,
       records: 400,

@@ -165,7 +165,7 @@ describe('falsify', () => {
     expect(altered(lies) / many.size).toBeLessThan(0.06);
   });
 
-  it('lies as its own stream says, not as its accomplices do', () => {
+  it('draws its changes from its own random stream, independently of its accomplices', () => {
     expect(lie(1).entries.map(({ bytes }) => toHex(bytes))).toEqual(
       lie(1).entries.map(({ bytes }) => toHex(bytes)),
     );
@@ -195,7 +195,7 @@ describe('collude', () => {
       sharedRandom: new Random(common),
     });
 
-  it('tells one lie with many mouths: accomplices alter the same records in the same way', () => {
+  it('makes all accomplices alter the same records in the same way', () => {
     const [one, two] = [lies(0, 7), lies(1, 7)];
     expect(one.entries).toEqual(two.entries);
     const altered = one.entries.filter(({ bytes }, i) => !equalBytes(bytes, truth.entries[i]!.bytes)).length;
@@ -269,7 +269,7 @@ describe('equivocate', () => {
 });
 
 describe('double-vote', () => {
-  it('sends two of every vote, both signed, after one that is not, and changes nothing else', () => {
+  it('sends a badly signed vote and two validly signed ones in place of every vote, and changes nothing else', () => {
     const { moments, of, verifies, all } = checker(name('double-vote'), 'follower');
     expect(changesOnly(moments, 'vote')).toBe(true);
     const wanted = moments.flatMap(({ wanted }) => wanted).filter(({ type }) => type === 'vote');
@@ -279,7 +279,7 @@ describe('double-vote', () => {
       expect(verifies(ballotStatement(vote, BANKS), vote.signature)).toBe(i % 3 > 0);
   });
 
-  it('is proven by evidence all the same', () => {
+  it('is proven by evidence nevertheless', () => {
     const { record, bank } = checker(name('double-vote'), 'follower');
     expect(record.evidence.flat().some(({ accused }) => accused === bank)).toBe(true);
   });
@@ -313,7 +313,7 @@ describe('delay', () => {
 });
 
 describe('replay', () => {
-  it('ends in each epoch, however many messages an accomplice answers it with', () => {
+  it('sends a limited number of replays per epoch, however many messages it receives', () => {
     const memory = new Map();
     const random = new Random(1);
     const input = { type: 'message', from: 1, bytes: Uint8Array.of(1) };
@@ -390,7 +390,7 @@ describe('lying-leader', () => {
     }
   });
 
-  it('denies the common root where there is no difference to lie about', () => {
+  it('falsifies the common root if there are no differences to falsify', () => {
     const same = generate({ banks: BANKS, records: 20, divergence: 0, random: new Random(1), honest: [0] });
     const { moments } = epochUnder(name('lying-leader'), 'leader', 1, same.datasets);
     const [first] = moments.filter(({ sent }) => sent.some(({ message }) => message.type === 'draft'));
@@ -409,7 +409,7 @@ describe('lying-leader', () => {
 });
 
 describe('garbage-sketch', () => {
-  it('sends random symbols, as many and signed, and changes nothing else', () => {
+  it('replaces its sketch with signed random symbols of the same length, and changes nothing else', () => {
     const { moments, of, verifies } = checker(name('garbage-sketch'), 'follower');
     expect(changesOnly(moments, 'commitment', 'sketch')).toBe(true);
     const [sent] = of('commitment');

@@ -28,7 +28,7 @@ describe('the built-in strategies', () => {
     expect(Object.keys(adversaries).length).toBeGreaterThanOrEqual(30);
   });
 
-  it('refuse a name that is none of theirs, even one that every object has', async () => {
+  it('refuse an unknown name, even a property of Object.prototype', async () => {
     for (const unknown of ['liar', '', 'toString', '__proto__', 'constructor', 'Silent'])
       expect(await codeOf(() => resolveAdversary(unknown))).toBe('ADVERSARY_UNKNOWN');
   });
@@ -71,7 +71,7 @@ describe('defineAdversary', () => {
     expect(times.every((time) => time >= 0)).toBe(true);
   });
 
-  it('gives it the means to do what only a Byzantine bank can: sign twice, and be caught', async () => {
+  it('lets a strategy sign conflicting votes, which gives evidence against its bank', async () => {
     const forger = defineAdversary({
       name: 'two-commitments',
       attack: (outgoing, { decode, encode, sign }) =>

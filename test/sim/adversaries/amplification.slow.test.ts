@@ -34,20 +34,20 @@ function sentBeside(strategy: string | null) {
 
 const usual = sentBeside(null).honest;
 
-describe('what a Byzantine bank sends once, and others would pass on or answer in kind', () => {
+describe('an amplification attack', () => {
   it.each([
     ['heavy-proof', 'evidence', 300_000],
     ['heavy-slices', 'slices', 700_000],
     ['padded-inclusion-request', 'inclusion-request', 300_000],
     ['long-sketch', 'commitment', 100_000],
     ['straggler', 'fetch', 5000],
-  ])('%s has honest banks send less than five times what they do without it', (strategy, type, sent) => {
+  ])('by %s makes honest banks send less than five times their usual traffic', (strategy, type, sent) => {
     const { honest, byAttacker } = sentBeside(strategy);
     expect(byAttacker.get(type)).toBeGreaterThan(sent);
     expect(honest).toBeLessThan(5 * usual);
   });
 
-  it('is proven where it is a fault, in a few hundred bytes', () => {
+  it('gives evidence of under 1,000 bytes if it is a provable fault', () => {
     const { evidence } = sentBeside('heavy-slices');
     expect(evidence).toHaveLength(3);
     for (const each of evidence) {

@@ -6,8 +6,8 @@ import type { Adversary, AttackContext } from '../../../src/sim/adversaries/adve
 import { contextOf, DATASETS, leader, messagesIn, named, read, sentBy } from './attack-fixture.js';
 import { combineAdversaries, withTrigger } from './combine.js';
 
-describe('combined', () => {
-  it('hands what is sent from one attack to the next, and noise past them', () => {
+describe('combineAdversaries', () => {
+  it('passes each attack’s messages to the next, and lets undecodable bytes through', () => {
     const both = combineAdversaries([named('bad-encoding'), named('forge-vrf')]);
     expect(both.name).toBe('bad-encoding+forge-vrf');
     const sent = both.attack!(sentBy(leader, 'new-view'), contextOf(leader, 3));
@@ -18,7 +18,7 @@ describe('combined', () => {
     for (const open of messagesIn(sent, 'new-view')) expect(genuine.has(proofs(open))).toBe(false);
   });
 
-  it('lets be what an attack cannot be carried out on', () => {
+  it('leaves messages unchanged if an attack fails with a decoding error', () => {
     const helpless: Adversary = {
       name: 'helpless',
       attack: (outgoing, { decode }) => {
@@ -31,7 +31,7 @@ describe('combined', () => {
     expect(combineAdversaries([helpless, helpless]).attack!(wanted, contextOf(leader))).toEqual(wanted);
   });
 
-  it('keeps the notes of its strategies apart, alters records by all and accepts what all let through', () => {
+  it('gives each strategy its own memory, applies all record changes, and accepts a message only if all strategies do', () => {
     const noting = (name: string, accepts: boolean): Adversary => ({
       name,
       records: (dataset, context) => named('dispute-storm').records!(dataset, context),

@@ -29,7 +29,7 @@ describe('a leader that lists one record as several', () => {
 });
 
 describe('a bank whose versions never open', () => {
-  it('is named, and has so much less of its rate limit in the epochs after', () => {
+  it('is named, and its rate limit in later epochs is reduced by their number', () => {
     const disputed = datasetsOf(4, 60, (truth, i, bank) =>
       i < 30 ? truth.with(AMOUNT, BigInt(100 * i + 7 * bank)) : truth,
     );

@@ -110,7 +110,7 @@ describe('corrupt-slices', () => {
 });
 
 describe('split-slices', () => {
-  it('deals twice, each dealing in order, and gives nobody both', () => {
+  it('makes two valid dealings, and sends each bank only one', () => {
     const { seen, attacker } = run('split-slices');
     const dealt = judged(seen, attacker);
     expect(dealt.map(({ to }) => to).sort()).toEqual([...seen.honest]);
@@ -150,7 +150,7 @@ describe('false-attestation', () => {
     sharedRandom: new Random(3),
   });
 
-  it('sketches a quarter of its records otherwise than it commits to them, under their keys', () => {
+  it('sketches different versions of a quarter of its records than it commits to', () => {
     const lies = doctored.entries.filter(
       ({ bytes, digest }) => !equalBytes(entryOf(honest!.schema, bytes).digest, digest),
     );
@@ -165,7 +165,7 @@ describe('false-attestation', () => {
 });
 
 describe('censor', () => {
-  it('leaves honest banks out of the first draft when it leads, and is undone', () => {
+  it('leaves an honest bank out of its first draft, but that bank still becomes an input', () => {
     const { seen, attacker } = run('censor', { leads: true });
     const [draft] = sentOf(attacker, 'draft');
     const { inputs } = draft!.message.draft.header;
@@ -218,7 +218,7 @@ describe('silent-asker', () => {
 });
 
 describe('reticent', () => {
-  it('attests nothing, tells one bank what it holds, and is an input all the same', () => {
+  it('attests nothing, tells one bank what it holds, and is an input nevertheless', () => {
     const { seen, attacker } = run('reticent', { statistics: 'sharing' });
     expect(sentOf(attacker, 'vote').every(({ message }) => message.electorate === null)).toBe(true);
     const told = sentOf(attacker, 'acknowledgement').map(({ to }) => to);
@@ -230,7 +230,7 @@ describe('reticent', () => {
 });
 
 describe('copycat', () => {
-  it('gets a draft agreed that has it in the version of an honest bank, and leaves no proof', () => {
+  it('gets a draft agreed that lists it as holding an honest bank’s version, and leaves no evidence', () => {
     const { seen, attacker } = run('copycat', { leads: true });
     const [draft] = sentOf(attacker, 'draft');
     const { seal, inputs } = sealedBy(seen);
@@ -264,7 +264,7 @@ describe('feigned-lack', () => {
 });
 
 describe('forge-stats', () => {
-  it('gives back a share of the sum that is none, and is suspected of it or not needed', () => {
+  it('releases a false share of the sum, and no honest bank is suspected', () => {
     const hasReleased = (attacker: Attacker) =>
       sentOf(attacker, 'release').some(({ message }) => message.share);
     const { seen, attacker } = runWhere('forge-stats', hasReleased, { statistics: 'sharing' });

@@ -57,7 +57,7 @@ const opened = [...new Map([dealing.envelope.slice!, ...released].map((s) => [s.
 const proof: OpenedProof = { ...proofOf(victim), claims: claimsOf(read, victim), opened };
 
 describe('evidence forged against an honest bank from all that a Byzantine bank received in a run', () => {
-  it('has material: the victim dealt records and they were opened', () => {
+  it('precondition: the victim dealt records and they were opened', () => {
     expect(victim).not.toBe(other);
     expect(proof.claims.items.length).toBeGreaterThan(0);
     expect(opened).toHaveLength(dispersalShape(manifest).k);

@@ -22,7 +22,7 @@ function sentBeside(strategy: string | null) {
 }
 
 describe('beggar', () => {
-  it('asks for all of it many times, and costs less than five times an honest run', () => {
+  it('repeats its requests many times, and costs less than five times an honest run', () => {
     const honest = sentBeside(null);
     const { counts, total } = sentBeside('beggar');
     expect(counts.get('want')).toBeGreaterThan(100);
@@ -32,7 +32,7 @@ describe('beggar', () => {
 });
 
 describe('early-slices-flood', () => {
-  it('sends more than a bank keeps, and has honest banks send no more for it', () => {
+  it('sends more slices than a bank buffers, and costs less than five times an honest run', () => {
     const { counts, total } = sentBeside('early-slices-flood');
     expect(counts.get('slices')).toBeGreaterThan(14);
     expect(total).toBeLessThan(5 * sentBeside(null).total);

@@ -44,7 +44,7 @@ describe('a greedy leader', () => {
     expect(rounds).toBe(3);
   });
 
-  it('rings an alarm where a bank shows it more', () => {
+  it('causes an alarm if a bank sends it more symbols than its stated difference needs', () => {
     const alarms: string[] = [];
     const facts = { ids: ['a', 'b'], faults: 0, honest: [1] } as never;
     const checker = new SketchChecker(facts, (guarantee, what) => alarms.push(`${guarantee}: ${what}`));

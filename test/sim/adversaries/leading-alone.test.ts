@@ -67,7 +67,7 @@ describe('the leader schedule checker', () => {
     expect(alarms).toEqual([]);
   });
 
-  it('rings when an epoch is led in another order, when a failed leader is not last, and when two seals part', () => {
+  it('raises an alarm for a wrong leader order, a failed leader that is not last, and conflicting seals', () => {
     const [one, two, three, four] = second.header.schedule as [number, number, number, number];
     const other = watched();
     other.watch.onSealed(0, first);

@@ -24,7 +24,7 @@ const noise = defineAdversary({
     outgoing.map((send) => ({ ...send, bytes: random.bytes(random.int(300)) })),
 });
 
-describe('bytes that are no message, or another than was meant', () => {
+describe('corrupted or random messages', () => {
   for (const adversary of [flipBit, truncate, noise])
     it(`harm nobody: ${adversary.name}`, async () => {
       for (const seed of [1, 2, 3]) {

@@ -24,7 +24,7 @@ const broadcast = (more: Partial<NaiveOptions> = {}): NaiveOptions => ({
 afterEach(() => vi.restoreAllMocks());
 
 describe('naive broadcast, compressed', () => {
-  it('takes brotli of the dataset of every bank that speaks for each other bank, and the digests as they are', () => {
+  it('counts each sent dataset at its Brotli size, and the digests uncompressed', () => {
     const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 14 };
     const bankDatasets = datasets.slice(1).flatMap((dataset) => new NaiveMessages().recordMessages(dataset));
     const saved = bankDatasets.reduce(

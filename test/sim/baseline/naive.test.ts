@@ -128,7 +128,7 @@ describe('runNaive', () => {
     );
   });
 
-  it('agrees alone, and on nothing', () => {
+  it('agrees with a single bank, and with empty datasets', () => {
     const alone = runNaive({
       datasets: [tiny({ 1: 'a' })],
       faults: 0,
@@ -156,7 +156,7 @@ describe('runNaive', () => {
 });
 
 describe('NaiveMessages', () => {
-  it('encodes what its messages say, so that looking them up is as good as decoding them', () => {
+  it('returns the same message from a lookup as from decoding its bytes', () => {
     const mail = new NaiveMessages();
     for (const encoded of [
       ...mail.recordMessages(bankDatasets.truth),
@@ -204,7 +204,7 @@ describe('NaiveUnion', () => {
     expect(union([tiny({ 1: 'a' }), tiny({ 1: 'b' }), tiny({ 1: 'b' })])).toEqual(['b']);
   });
 
-  it('takes the same of equal versions whatever the order of the banks', () => {
+  it('breaks ties between versions independently of the order of the banks', () => {
     const sets = [tiny({ 1: 'a' }), tiny({ 1: 'b' }), tiny({ 1: 'c' })];
     expect(union(sets)).toEqual(union([...sets].reverse()));
     expect(new NaiveUnion(sets).of([true, true, true]).digest).toEqual(

@@ -57,7 +57,7 @@ function leaksOf(transcript: Transcript, coalitions?: readonly (readonly number[
   return all.flatMap((coalition) => search.leaksTo(coalition));
 }
 
-describe('what any f banks can read', () => {
+describe('a coalition of any f banks', () => {
   it.each([
     [4, 'none'],
     [4, 'sharing'],
@@ -65,14 +65,17 @@ describe('what any f banks can read', () => {
     [7, 'none'],
     [7, 'sharing'],
     [7, 'leader'],
-  ] as const)('of %i honest banks, statistics %s, is what the rules let out', (banks, statistics) => {
-    const transcript = transcriptOf(datasetsFor(banks), totalsBy(statistics));
-    expect(transcript.violations).toEqual([]);
-    expect(new CoalitionSearch(transcript).size.dealings).toBe(banks);
-    expect(leaksOf(transcript)).toEqual([]);
-  });
+  ] as const)(
+    'among %i honest banks, with statistics %s, reads only what the disclosure rules allow',
+    (banks, statistics) => {
+      const transcript = transcriptOf(datasetsFor(banks), totalsBy(statistics));
+      expect(transcript.violations).toEqual([]);
+      expect(new CoalitionSearch(transcript).size.dealings).toBe(banks);
+      expect(leaksOf(transcript)).toEqual([]);
+    },
+  );
 
-  it('of ten honest banks is what the rules let out', () => {
+  it('among ten honest banks reads only what the disclosure rules allow', () => {
     const transcript = transcriptOf(datasetsFor(10), totalsBy('sharing'));
     const sixth = subsets([...Array(10).keys()], 3).filter((_, i) => i % 6 === 0);
     expect(sixth).toHaveLength(20);
@@ -99,7 +102,7 @@ describe('what any f banks can read', () => {
     [4, 'false-attestation', 'none'],
     [7, 'forge-stats', 'sharing'],
   ] as const)(
-    'of %i banks, the last f of them %s, statistics %s, is what the rules let out',
+    'among %i banks, the last f playing %s, with statistics %s, reads only what the disclosure rules allow',
     (banks, name, statistics) => {
       const byzantine = Object.fromEntries(
         Array.from({ length: faultsOf(banks) }, (_, i) => [banks - 1 - i, name]),
@@ -113,7 +116,7 @@ describe('what any f banks can read', () => {
     },
   );
 
-  it('stays shut beyond the rate limit', () => {
+  it('reads nothing beyond the rate limit', () => {
     const transcript = transcriptOf(datasetsFor(4), { parameters: { disclosureRateLimit: 3 } });
     expect(transcript.violations).toEqual([]);
     expect(leaksOf(transcript)).toEqual([]);
@@ -173,7 +176,7 @@ const FORGED: QuorumCertificate = {
 const at = (phase: Leak['phase'], ...whats: string[]) =>
   whats.map((what) => ({ coalition: [ACCOMPLICE], phase, what }));
 
-describe('the search rings', () => {
+describe('the search for leaks raises an alarm', () => {
   const records = (entry: Entry) =>
     when('draft', ({ encode }) => [
       {
@@ -259,7 +262,7 @@ describe('the search rings', () => {
     );
   });
 
-  it('for nothing, when nobody leaks', () => {
+  it('only if there is a leak', () => {
     expect(leaksWith(when('draft', () => []))).toEqual([]);
   });
 });
@@ -286,7 +289,7 @@ describe('a search through bytes', () => {
       expect(search.find(digest.bytes.with(place, digest.bytes[place]! ^ 1))).toEqual([]);
   });
 
-  it('finds nothing in few bytes, or none', () => {
+  it('finds nothing in fewer than eight bytes', () => {
     for (const length of [0, 1, 7]) expect(search.find(new Uint8Array(length))).toEqual([]);
   });
 

@@ -197,7 +197,7 @@ describe.each([
     }
   });
 
-  it('may be any at all: shares, commitments, sums and totals are those of every candidate alike', () => {
+  it('could have any values: shares, commitments, sums and totals are consistent with every candidate', () => {
     // Whom they are of, who makes up for them, and who looks.
     const two = fc.shuffledSubarray(always, { minLength: 2, maxLength: 2 });
     const all = fc.shuffledSubarray(everyone, { minLength: banks, maxLength: banks });
@@ -225,7 +225,7 @@ describe.each([
     );
   });
 
-  it('have under all drafts one blinding, so that one commitment stands for every candidate', () => {
+  it('need the same blinding under all drafts for any candidate, so one commitment fits them all', () => {
     const [victim, other] = always as [number, number];
     const coalition = everyone.filter((bank) => bank !== victim && bank !== other).slice(0, faults);
     fc.assert(
@@ -239,7 +239,7 @@ describe.each([
     );
   });
 
-  it('would not be hidden from one bank more, nor if the other bank did not make up for them', () => {
+  it('are not hidden from f + 1 banks, or if no other bank’s values offset them in the total', () => {
     const [victim, other] = always as [number, number];
     const coalition = everyone.filter((bank) => bank !== victim && bank !== other).slice(0, faults + 1);
     const draft = `${of.decided}`;

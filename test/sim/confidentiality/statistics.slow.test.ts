@@ -57,7 +57,7 @@ describe('secret-shared statistics', () => {
   );
 });
 
-describe('totals over too few', () => {
+describe('totals over too few banks', () => {
   // Whoever takes away its own figures and those of f Byzantine banks would be left with one bank's.
   it.each([
     [3, { 0: 'silent' }, 0],
@@ -71,7 +71,7 @@ describe('totals over too few', () => {
     expect(statistics).toBeNull();
   });
 
-  it('are totals again with f + 3 dealers', () => {
+  it('are opened once there are f + 3 dealers', () => {
     expect(opened(3, { faults: 0 }).statistics.banks).toHaveLength(3);
     expect(opened(4, { faults: 1 }).statistics.banks).toHaveLength(4);
     expect(opened(4, { faults: 0, byzantine: { 0: 'silent' } }).statistics.banks).toHaveLength(3);

@@ -96,7 +96,7 @@ describe('falsifyRecord', () => {
     );
   });
 
-  it('keeps kind and case of what it changes in a text, as normalised texts have them', () => {
+  it('keeps the character class and case when it changes a normalised text', () => {
     const schema = schemaOf({ name: { type: 'string', normalise: ['trim', 'upper'] } });
     const random = new Random(1);
     for (let i = 0; i < 100; i++)

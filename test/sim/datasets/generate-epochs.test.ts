@@ -20,7 +20,7 @@ function differences(a: Dataset, b: Dataset): unknown[] {
 }
 
 describe('the datasets of several epochs', () => {
-  it('are each drawn by themselves without a change, and the first is with one too', () => {
+  it('are generated independently without the change option, which does not affect the first epoch', () => {
     const own = (epoch: number) =>
       generate({ ...options, random: new Random(1).fork(`data/${epoch}`) }).datasets;
     for (const epochs of [generateEpochs(options), generateEpochs({ ...options, change: 0.5 }).slice(0, 1)])
@@ -29,7 +29,7 @@ describe('the datasets of several epochs', () => {
   });
 
   it.each([0, 0.1, 1])(
-    'differ from the ones before in the share %d, with as many errors on other keys',
+    'differ from the previous epoch in the fraction %d of records, with the same number of errors on other keys',
     (change) => {
       const epochs = generateEpochs({ ...options, change });
       const errors = epochs.map(({ truth, datasets }) =>

@@ -130,7 +130,7 @@ describe('generate', () => {
     return [...versions.values()].sort((a, b) => b - a);
   };
 
-  it('splits the honest banks on the stated share of keys, so that just no version settles', () => {
+  it('splits the honest banks on the stated share of keys, so that the leading version is one bank short of settled', () => {
     for (const [banks, faults, honest] of [
       [4, 1, [0, 1, 2]],
       [7, 2, [0, 2, 3, 4, 6]],
@@ -145,7 +145,7 @@ describe('generate', () => {
     }
   });
 
-  it('leaves every single field of a disputed key to more than half of the banks', () => {
+  it('keeps a majority for the true value of every field of a disputed key', () => {
     const { datasets, truth } = make({ banks: 7, honest: [0, 1, 2, 3, 4], divergence: 0, disputed: 1 });
     for (const { keyDigest, values } of truth.entries)
       values.forEach((value, f) => {
@@ -185,7 +185,7 @@ describe('generate', () => {
     expect(datasets[5]).toBe(truth);
   });
 
-  it('makes noise of altered records too, and leaves missing ones missing', () => {
+  it('keeps altered records altered and missing records missing when it adds noise', () => {
     const quiet = make({ divergence: 1, honest: [2] });
     const { datasets, truth } = make({ divergence: 1, noise: 1, honest: [2] });
     for (const { keyDigest } of truth.entries) {

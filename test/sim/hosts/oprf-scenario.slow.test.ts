@@ -41,7 +41,7 @@ const DEFAULT_LIMITS = each(4);
 const named = (suspicions: readonly { bank: number }[]) => [...new Set(suspicions.map(({ bank }) => bank))];
 
 describe('OPRF outputs ahead of an epoch', () => {
-  it('leave agreement its delays, its messages and its result, and are asked again only for what changed', () => {
+  it('do not change the delays, messages or result of agreement, and are requested again only for changed records', () => {
     const datasets = (raised: bigint) =>
       datasetsOf(4, 4, (truth, i, bank) =>
         i < 2 ? truth.with(AMOUNT, i === 0 ? BigInt(100 * bank) : raised) : truth,
@@ -119,7 +119,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     expect(simulation.checker.violations).toEqual([]);
   });
 
-  it('keep one short bank out while the others seal; it follows their seals and joins later', () => {
+  it('keep a bank that lacks tokens out while the others seal; it follows their seals and joins later', () => {
     const datasets = datasetsOf(4, 10, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
     const { simulation, record } = run(datasets, { oprf: { ...each(4), maySitOut: true } });
     expect(simulation.chainOf(2).epoch).toBe(1);
@@ -133,7 +133,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     expect(simulation.checker.violations).toEqual([]);
   });
 
-  it('count a short bank towards f: beside a Byzantine one, the epoch waits for it', () => {
+  it('count a bank that lacks tokens towards f, so the epoch waits for it if another bank is Byzantine', () => {
     const datasets = datasetsOf(4, 9, (truth, i, bank) => (i === 0 || bank === 2 ? truth : null));
     const { simulation, record } = run(datasets, {
       oprf: { ...each(4), maySitOut: true },
@@ -147,7 +147,7 @@ describe('OPRF outputs ahead of an epoch', () => {
     [false, 0],
     [true, 4],
   ])(
-    'under a successor (new key: %s) are asked again %i times, and a former share makes none',
+    'under a successor (new key: %s) are requested again %i times, and a server that uses its old share is suspected',
     (newKey, asked) => {
       const datasets = alike(4, 2);
       const first = run(datasets, { oprf: DEFAULT_LIMITS }).simulation;
@@ -226,7 +226,7 @@ describe('attacks on the OPRF', () => {
     [4, 1, 2, 30],
     [7, 2, 1, 53],
   ])(
-    'of %i banks %i greedy guessers test in %i epochs exactly the bound of %i',
+    'among %i banks, %i greedy guessers over %i epochs reach exactly the bound of %i guesses',
     (banks, faults, epochs, bound) => {
       expect(guessBound(each(4, banks).allowances, faults, epochs - 1)).toBe(bound);
       expect(rounds(banks, faults, resolveAdversary('greedy-guesser'), epochs)).toMatchObject({
@@ -237,7 +237,7 @@ describe('attacks on the OPRF', () => {
     },
   );
 
-  it('confirm no more guesses in twenty epochs than the four days allow on which these fall', () => {
+  it('confirm no more guesses in twenty epochs over four days than the bound for four days', () => {
     const bound = guessBound(each(4).allowances, 1, 3);
     expect(rounds(4, 1, resolveAdversary('greedy-guesser'), 20, 5)).toMatchObject({
       days: 3,
@@ -246,7 +246,7 @@ describe('attacks on the OPRF', () => {
     });
   });
 
-  it('ring the alarm when they are one more than f', () => {
+  it('raise an alarm if there are f + 1 attackers', () => {
     expect(rounds(4, 2, resolveAdversary('greedy-guesser')).violations[0]).toBe(
       'guessing: epoch 0: Byzantine banks can test 64 guesses, where 24 is the bound',
     );
@@ -256,7 +256,7 @@ describe('attacks on the OPRF', () => {
     });
   });
 
-  it('are not judged by shares that are not the key’s', () => {
+  it('the checker raises an alarm if it is given shares that do not match the OPRF key', () => {
     const { manifest, shares } = consortiumOf(4);
     const alarms: string[] = [];
     const facts = {
@@ -285,7 +285,7 @@ describe('attacks on the OPRF', () => {
     },
   );
 
-  it('a thief has requests answered again, and none charged', () => {
+  it('replayed requests are not charged to the honest bank’s budget again', () => {
     const { sent, violations } = rounds(4, 1, resolveAdversary('budget-thief'), 2, 2);
     const left = sent.flatMap((body) => (body.type === 'answer' && body.client < 3 ? [body.left] : []));
     // Two OPRF outputs and their check cost three evaluations.
@@ -403,7 +403,7 @@ describe('a leader with a share and all the hashing it wants', () => {
 });
 
 describe('the search for leaks under the private profile', () => {
-  it('finds no plain digest and no OPRF element beyond what is opened, and would', () => {
+  it('finds no plain digest or OPRF element of an unopened record, and detects planted ones', () => {
     const datasets = datasetsOf(4, 6, (truth, i, bank) =>
       i < 4 ? (i === bank ? truth : null) : truth.with(AMOUNT, BigInt(i === 4 ? 99 * bank : 1)),
     );

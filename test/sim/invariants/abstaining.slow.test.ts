@@ -69,7 +69,7 @@ describe('sources that each know a part', () => {
     },
   );
 
-  it('cannot be told from Byzantine banks where only f know it: no value is made up, and none is lost silently', () => {
+  it('give a break and no value if only f of them know a field, because those could be Byzantine', () => {
     const alone = datasetsKnowing(7, (i, bank) => bank === i % 7);
     const ran = run(alone, { faults: 1 });
     expect(ran.simulation.checker.violations).toEqual([]);
@@ -122,7 +122,7 @@ describe('the invariant checker', () => {
     return checkRows(facts, keys, [0, 1, 2, 3, 4, 5, 6], [row], true);
   };
 
-  it('holds a field that abstains to those who claim something', () => {
+  it('judges a field in which absence abstains only by the banks that have a value', () => {
     expect(judged(['x', 'x', 'x', null, null, null], 'x')).toEqual([]);
     expect(judged([null, null, null, null, null, null], null)).toEqual([]);
     expect(judged(['x', null, null, null, null, null], null)).toEqual([]);
@@ -134,7 +134,7 @@ describe('the invariant checker', () => {
     ['a value that a minority of those who claim any has', ['x', 'x', 'x', 'y', null, null], 'y'],
     ['a value that at most f claim', [null, null, null, null, null, null], 'z'],
     ['open though all who claim any agree', ['x', 'x', 'x', null, null, null], undefined],
-  ])('rings where it comes out %s', (_, phones, phone) => {
+  ])('raises an alarm if the field comes out %s', (_, phones, phone) => {
     expect(judged(phones, phone)).not.toEqual([]);
   });
 });

@@ -13,12 +13,12 @@ function judged(holders: readonly number[], timely = true): string[] {
 }
 
 describe('EvidenceChecker', () => {
-  it('rings for honest banks that do not have a proof which another one has', () => {
+  it('raises an alarm for honest banks that do not have a proof which another one has', () => {
     expect(judged([0])).toEqual(['accountability: east, south did not receive the evidence against west']);
     expect(judged([0, 2])).toEqual(['accountability: east did not receive the evidence against west']);
   });
 
-  it('does not ring when all have it or nobody, nor where messages may be late', () => {
+  it('raises no alarm when all have it or nobody, nor where messages may be late', () => {
     expect(judged([0, 1, 2])).toEqual([]);
     expect(judged([])).toEqual([]);
     expect(judged([0], false)).toEqual([]);

@@ -29,7 +29,7 @@ function watched(facts: Partial<CheckerFacts> = {}) {
   return { alarms, watch: checker };
 }
 
-describe('a bank of which an honest one shows two commitments', () => {
+describe('a bank whose two conflicting commitments an honest bank has sent', () => {
   it.each([
     ['in its drafts', draft(committed(1)), draft(committed(2))],
     ['in a draft of its own and one of another', draft(committed(1)), forward(committed(2))],
@@ -42,7 +42,7 @@ describe('a bank of which an honest one shows two commitments', () => {
     expect(alarms).toEqual(['accountability: north shows two commitments of west, but no bank accuses it']);
   });
 
-  it('is not accused again when it was', () => {
+  it('need not be accused a second time', () => {
     const { alarms, watch: checker } = watched();
     checker.onAccused(WEST);
     checker.onMessage(0, draft(committed(1)));
@@ -51,7 +51,7 @@ describe('a bank of which an honest one shows two commitments', () => {
     expect(alarms).toEqual([]);
   });
 
-  it('is not told from one that was forgotten in a crash', () => {
+  it('need not be accused in a run in which a crash may have erased the first commitment', () => {
     const { alarms, watch: checker } = watched({ timely: false });
     checker.onMessage(0, draft(committed(1)));
     checker.onMessage(0, draft(committed(2)));
@@ -60,7 +60,7 @@ describe('a bank of which an honest one shows two commitments', () => {
   });
 });
 
-it('the same commitment signed anew, one of another epoch, bank, or shown by another bank is no second one', () => {
+it('a commitment is not a conflict if it is only signed again, is for another epoch or bank, or is sent by another bank', () => {
   const { alarms, watch: checker } = watched();
   checker.onMessage(0, draft(committed(1)));
   checker.onMessage(0, draft(committed(1, { signature: new Uint8Array(64).fill(1) })));

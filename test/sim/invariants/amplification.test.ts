@@ -45,7 +45,7 @@ const refusal = (bytes: number) =>
   }) as unknown as Message;
 
 describe('what an honest bank sends about twenty records', () => {
-  it('is as long as their list, and is given again a few times', () => {
+  it('may be as long as the list of those records, and may be repeated a few times', () => {
     expect(alarmsAt([common(24 * 20), records(40), records(40), refusal(512)])).toEqual([]);
   });
 

@@ -57,13 +57,13 @@ const judge = (bank: number, breaks: (right: readonly Break[]) => readonly Break
   });
 };
 
-describe('the breaks that a bank tells', () => {
-  it('are right as the built-in rules tell them, at every honest bank', () => {
+describe('the breaks that a bank reports', () => {
+  it('raise no alarm at any honest bank if the built-in rules produced them', () => {
     for (const bank of [0, 1, 2]) expect(judge(bank, (right) => right)).toEqual([]);
     expect(outcomes.get(0)!.tolerated).toMatchObject([{ field: 'qty', banks: ['south'] }]);
   });
 
-  it('ring an alarm when any single one of them is left out', () => {
+  it('raise an alarm when any single one of them is left out', () => {
     const { breaks } = outcomes.get(0)!;
     expect(breaks.length).toBeGreaterThan(4);
     for (const left of breaks) {
@@ -73,7 +73,7 @@ describe('the breaks that a bank tells', () => {
     }
   });
 
-  it('ring an alarm when somebody is called a dissenter who agrees', () => {
+  it('raise an alarm if a bank that agrees is listed as a dissenter', () => {
     for (const [i, { state, dissenters }] of outcomes.get(0)!.breaks.entries()) {
       if (state !== 'divergent') continue;
       for (const bank of ['north', 'east', 'south'].filter((name) => !dissenters.includes(name)))
@@ -85,7 +85,7 @@ describe('the breaks that a bank tells', () => {
     }
   });
 
-  it('ring an alarm when an input is on no side, on two, or when they are of no row', () => {
+  it('raise an alarm if an input is on no side or on two, or if their row is not in the table', () => {
     const [first] = outcomes.get(0)!.breaks;
     const withSides = (sides: Break['sides']) => judge(0, ([one, ...rest]) => [{ ...one!, sides }, ...rest]);
     expect(withSides(first!.sides.slice(1))).not.toEqual([]);

@@ -41,7 +41,7 @@ const unruly = (field: string): string[] =>
   );
 
 describe('a disputed key', () => {
-  it('rings no alarm when each field is decided by its rule', () => {
+  it('raises no alarm when each field is decided by its rule', () => {
     expect(judge()).toEqual([]);
   });
 
@@ -82,7 +82,7 @@ describe('a disputed key', () => {
     },
   );
 
-  it('may be decided as a Byzantine bank says who is trusted', () => {
+  it('may take a Byzantine bank’s value if the rule trusts that bank', () => {
     const datasets = [...DATASETS.slice(0, 1), dataset(COMMON), ...DATASETS.slice(2)];
     const rows = () => [
       UNANIMOUS,
@@ -91,7 +91,7 @@ describe('a disputed key', () => {
     expect(judge({ datasets, rows })).toEqual([]);
   });
 
-  it('must have what honest holders say who outvote all others', () => {
+  it('must take the value of honest holders that outvote all others', () => {
     for (const value of [undefined, 'y'] as const)
       expect(decided('text', value)).toContain(
         `result: epoch 0: north left field text of ${keyName} to a minority`,
@@ -136,7 +136,7 @@ const of = (bank: number) => (given: Entry | null) =>
   given !== null && toHex(given.digest) === toHex(entry(bank, 2n).digest);
 
 describe('the versions of a disputed key', () => {
-  it('must all be given that honest inputs hold, as long as messages are in time', () => {
+  it('must include those of all honest inputs if messages are timely', () => {
     const request = versionsOf((all) => all.map((one) => (of(1)(one) ? null : one)));
     expect(judge({ request })).toContain(
       `inclusion: epoch 0: north was not given a version of ${keyName} that an honest input holds`,
@@ -144,7 +144,7 @@ describe('the versions of a disputed key', () => {
     expect(judge({ request, facts: { timely: false } })).toEqual([]);
   });
 
-  it('need not be given of a Byzantine bank', () => {
+  it('need not include that of a Byzantine bank', () => {
     expect(judge({ request: versionsOf((all) => all.map((one) => (of(3)(one) ? null : one))) })).toEqual([]);
   });
 
@@ -155,7 +155,7 @@ describe('the versions of a disputed key', () => {
     );
   });
 
-  it('stay shut beyond the rate limit, for everybody', () => {
+  it('stay closed beyond the rate limit, for everybody', () => {
     const rows = () => [UNANIMOUS];
     expect(judge({ rows, facts: { rateLimit: 0 } })).toEqual([]);
     expect(judge({ facts: { rateLimit: 0 } })).toContainEqual(
@@ -171,7 +171,7 @@ describe('the versions of a disputed key', () => {
     );
   });
 
-  it('are not shut before it', () => {
+  it('must not be closed before the rate limit is reached', () => {
     const shut = (right: ReconcileRequest): ReconcileRequest => ({
       ...right,
       closed: new Map(right.table.rows.map((row) => [row, 'rate-limit'])),
@@ -206,7 +206,7 @@ describe('the table', () => {
       );
   });
 
-  it('may list a Byzantine bank as it likes: what it claims is its data', () => {
+  it('may list any version for a Byzantine bank, because its claims count as its data', () => {
     // The Byzantine bank says that it holds what north does, or nothing.
     const claims = (right: ReconcileRequest): ReconcileRequest =>
       withColumn(3, right.table.rows[0]!.column[0]!)(right);
@@ -228,7 +228,7 @@ describe('the table', () => {
   });
 });
 
-describe('opening', () => {
+describe('opening a record', () => {
   const disclosed = (bank: number, id: bigint): Output => ({
     type: 'disclosed',
     epoch: 0,
@@ -243,7 +243,7 @@ describe('opening', () => {
   const slicesFor = (index: number) =>
     send({ type: 'slices', epoch: 0, slot, dispersal: dealing, envelope: { slice: { index } } });
 
-  it('is right after agreement, of what is disputed', () => {
+  it('is allowed for a disputed key after agreement', () => {
     expect(judge({ late: (checker) => checker.onOutput(0, disclosed(0, 2n)) })).toEqual([]);
     expect(judge({ late: release })).toEqual([]);
     expect(judge({ early: slicesFor(1) })).toEqual([]);
@@ -258,7 +258,7 @@ describe('opening', () => {
     ]);
   });
 
-  it('is a leak of what is not disputed, or beyond the rate limit', () => {
+  it('is a leak if the key is not disputed or is beyond the rate limit', () => {
     const leak = 'confidentiality: epoch 0: north opened a record that it was not required to open';
     expect(judge({ late: (checker) => checker.onOutput(0, disclosed(0, 1n)) })).toEqual([leak]);
     const late = (checker: InvariantChecker) => checker.onOutput(0, disclosed(0, 2n));
@@ -287,7 +287,7 @@ describe('opening', () => {
     ]);
   });
 
-  it('is nobody’s business when a Byzantine bank does it', () => {
+  it('is not reported if a Byzantine bank does it', () => {
     const early = (checker: InvariantChecker) => {
       checker.onMessage(3, 1, {
         type: 'release',
@@ -335,7 +335,7 @@ describe('slots', () => {
     expect(judge({ facts: { timely: false }, early: apart(0) })).toEqual([]);
   });
 
-  it('of all kinds of proposals count', () => {
+  it('are counted for drafts, proposals and reproposals', () => {
     const early = (checker: InvariantChecker) => {
       drafts(0, 1)(checker);
       const header = { epoch: 0 };
@@ -351,7 +351,7 @@ describe('slots', () => {
     );
   });
 
-  it('end with the last of a view, whoever is late', () => {
+  it('must not exceed the last slot of a view, even if messages are late', () => {
     expect(judge({ facts: { timely: false }, early: drafts(0, 5) })).toEqual([
       'termination: epoch 0: slot 4 of view 0, where 3 is the last',
     ]);
@@ -374,7 +374,7 @@ describe('statistics', () => {
   const total = (banks: readonly number[]) =>
     figures(0).map((_, f) => banks.reduce((sum, bank) => sum + figures(bank)[f]!, 0n));
 
-  it('ring no alarm when they are those of the datasets', () => {
+  it('raise no alarm when they are those of the datasets', () => {
     expect(judge({ request: opened([0, 1, 2], total([0, 1, 2])) })).toEqual([]);
     expect(judge({ request: opened([0, 1], total([0, 1])) })).toEqual([]);
   });
@@ -386,7 +386,7 @@ describe('statistics', () => {
     );
   });
 
-  it('may be anything of a Byzantine bank', () => {
+  it('may have any values if they include a Byzantine bank', () => {
     expect(judge({ request: opened([0, 3], [1n, 2n, 3n, 4n, 5n, 6n]) })).toEqual([]);
   });
 });

@@ -20,7 +20,7 @@ function alarmsOf(steps: readonly Step[], epochs: readonly number[] = []): strin
 }
 
 describe('an honest bank', () => {
-  it('votes upwards, twice in a slot, and passes over slots and views', () => {
+  it('may vote in ascending slots, once per phase, and may skip slots and views', () => {
     const upwards: Step[] = [
       [0, 'prepare', 0, 0],
       [0, 'commit', 0, 0],
@@ -43,7 +43,7 @@ describe('an honest bank', () => {
     expect(alarmsOf([...votes, ...votes])).toEqual([]);
   });
 
-  it('does not vote for the first time in a slot below, or at one in which it voted', () => {
+  it('must not cast a prepare vote at or below a slot in which it has voted', () => {
     expect(
       alarmsOf([
         [0, 'prepare', 0, 1],
@@ -64,7 +64,7 @@ describe('an honest bank', () => {
     ).toHaveLength(1);
   });
 
-  it('does not vote for the second time below a slot in which it voted', () => {
+  it('must not cast a commit vote below a slot in which it has voted', () => {
     expect(
       alarmsOf([
         [0, 'prepare', 0, 0],

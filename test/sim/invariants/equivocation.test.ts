@@ -27,13 +27,13 @@ function received(...said: readonly (readonly [number, Message])[]): string[] {
 }
 
 describe('EquivocationChecker', () => {
-  it('rings when a bank says two things in one place, however often it restarted in between', () => {
+  it('raises an alarm when a bank signs conflicting statements, however often it restarted in between', () => {
     expect(received([0, vote(1)], [0, vote(1)], [0, vote(2)])).toEqual([
       'integrity: honest a contradicts itself: prepare 0/0.0',
     ]);
   });
 
-  it('does not ring for other places, phases, epochs and banks', () => {
+  it('raises no alarm for other places, phases, epochs and banks', () => {
     const others: [number, Message][] = [
       [0, vote(4, { phase: 'commit' })],
       [0, vote(2, { slot: { view: 0, index: 1 } })],
@@ -44,7 +44,7 @@ describe('EquivocationChecker', () => {
     expect(received([0, vote(1)], ...others)).toEqual([]);
   });
 
-  it('knows what of each kind may be said once, and what may be repeated', () => {
+  it('reports conflicting messages of each type that may be signed only once, but not differing requests', () => {
     const slot = { view: 0, index: 0 };
     const draft = { header: { epoch: 0, slot } };
     const pairs = {

@@ -37,7 +37,7 @@ describe('the checker of freshness', () => {
     expect(alarms([], [1, 0, 1])).toEqual(['b is an input of run 1 with run 0']));
 });
 
-it('a leader that stays in an old run and names endless others costs one view, and is no input', () => {
+it('a leader that stays in an old run and names endless others costs one view, and is not an input', () => {
   const { schema, datasets } = DATASETS;
   const refused = new Set<string>();
   const simulation = new SimulatedConsortium({

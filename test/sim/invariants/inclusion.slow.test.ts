@@ -98,21 +98,21 @@ describe('under a leader that is', () => {
   });
 
   it.each(LEADERS.flatMap((name, i) => [[name, FOLLOWERS[i % FOLLOWERS.length]!] as const]))(
-    '%s, with an accomplice that is %s, seven banks include all that are honest, or most',
+    '%s, with an accomplice that is %s, the inputs among seven banks are all honest banks or at least q + f banks',
     (leader, follower) => expectIncluded(led(7, [leader, follower], 1)),
   );
 });
 
-describe('with more banks, a leader that is', () => {
+describe('with more banks and a Byzantine leader', () => {
   const CUNNING = ['censor', 'two-faced', 'late-inclusion', 'copycat', 'lying-leader'];
 
   it.each(CUNNING.map((name, i) => [5 + (i % 2), name] as const))(
-    '%i: %s leaves out no honest one',
+    '%i banks under %s include all honest banks or at least q + f banks',
     (banks, name) => expectIncluded(led(banks, [name], 3, { statistics: 'none' })),
   );
 
   it.each(['censor', 'two-faced', 'copycat'])(
-    'ten: %s, with two accomplices, leaves out no honest one, or has most',
+    'ten banks under %s with two accomplices include all honest banks or at least q + f banks',
     (name) => {
       expectIncluded(led(10, [name, 'late-inclusion', 'withhold-slices'], 1, { statistics: 'none' }));
     },
@@ -129,14 +129,14 @@ describe('a dataset that shares nothing with the others', () => {
   /** The draft's leader must not be the stranger. */
   const seed = [1, 2, 3, 4].find((each) => schedule(6, each)[0] !== 0)!;
 
-  it('is no input where enough others are, and its bank gets the result all the same', () => {
+  it('is not an input where enough others are, and its bank gets the result nevertheless', () => {
     const { record, simulation } = run(strange(6), { seed, parameters: { statistics: 'none' } });
     expect(simulation.checker.violations).toEqual([]);
     expect(record.sealed[1]!.inputs).toEqual([1, 2, 3, 4, 5]);
     expect((record.sealed[0]!.outcome ? sortedRows(record.sealed[0]!.outcome) : undefined)?.length).toBe(200);
   });
 
-  it('is one where the draft would be partial without it', () => {
+  it('is an input if the draft would be partial without it', () => {
     const { record, simulation } = run(strange(4), {
       seed: [1, 2, 3, 4].find((each) => schedule(4, each)[0] !== 0)!,
       parameters: { statistics: 'none' },
@@ -151,7 +151,7 @@ describe('an honest leader', () => {
     for (const banks of [4, 5, 7]) expect(led(banks, [], 1).slots).toBe(1);
   });
 
-  it.each(FOLLOWERS)('needs three for a Byzantine bank that is %s, and two more, at most', (name) => {
+  it.each(FOLLOWERS)('needs at most five slots if a Byzantine bank plays %s', (name) => {
     for (const seed of [1, 2]) {
       // The Byzantine bank leads last, so that an honest leader has to deal with it, and does so in its view.
       const ran = led(4, [null, null, null, name], seed);

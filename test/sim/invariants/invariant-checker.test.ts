@@ -16,11 +16,11 @@ const records = (bank: number, id: number): Message => ({
 });
 
 describe('a run in which nothing is wrong', () => {
-  it('rings no alarm', () => {
+  it('raises no alarm', () => {
     expect(judge()).toEqual([]);
   });
 
-  it('rings none for what Byzantine banks report', () => {
+  it('raises no alarm for what Byzantine banks report', () => {
     const byzantine = (checker: InvariantChecker): void => {
       checker.onOutput(3, view(99));
       checker.onOutput(3, agreed(2));
@@ -30,11 +30,11 @@ describe('a run in which nothing is wrong', () => {
     expect(judge({ early: byzantine, late: byzantine })).toEqual([]);
   });
 
-  it('rings none for a bank that has the seal but not the data, while messages are late', () => {
+  it('raises no alarm for a bank that has the seal but not the data, while messages are late', () => {
     expect(judge({ facts: { timely: false }, sealed: { 1: { rows: null } } })).toEqual([]);
   });
 
-  it('rings none for evidence against a Byzantine bank', () => {
+  it('raises no alarm for evidence against a Byzantine bank', () => {
     const show = (banks: readonly number[]) => (checker: InvariantChecker) => {
       for (const bank of banks) checker.onOutput(bank, accuses(3));
     };
@@ -44,15 +44,15 @@ describe('a run in which nothing is wrong', () => {
     ]);
   });
 
-  it('rings none for a settled record that goes to the bank that lacks it, after agreement', () => {
+  it('raises no alarm for a settled record that goes to the bank that lacks it, after agreement', () => {
     expect(judge({ late: (checker) => checker.onMessage(0, 1, records(0, 2)) })).toEqual([]);
   });
 
-  it('rings none for what a Byzantine bank gives away', () => {
+  it('raises no alarm for what a Byzantine bank gives away', () => {
     expect(judge({ early: (checker) => checker.onMessage(3, 0, records(3, 3)) })).toEqual([]);
   });
 
-  it('rings none for a bank that passes on what is not its own record', () => {
+  it('raises no alarm for a bank that passes on what is not its own record', () => {
     expect(judge({ early: (checker) => checker.onMessage(1, 0, records(0, 2)) })).toEqual([]);
   });
 });
@@ -127,7 +127,7 @@ describe('termination', () => {
     expect(judge({ sealed: { 3: { rows: null } } })).toEqual([]);
   });
 
-  it('is broken by more views than there are Byzantine leaders, and one', () => {
+  it('is broken if the views outnumber the Byzantine leaders by more than one', () => {
     const views = (last: number) => (checker: InvariantChecker) => checker.onOutput(0, view(last));
     expect(judge({ early: views(1) })).toEqual([]);
     expect(judge({ early: views(2) })).toEqual(['termination: epoch 0: 3 views, where 2 suffice']);
@@ -139,7 +139,7 @@ describe('termination', () => {
     );
   });
 
-  it('is all that is broken when nobody seals: what was settled is then not known', () => {
+  it('is the only violation reported if nobody seals, because the settled keys are then unknown', () => {
     const stuck = judge({
       sealed: { 0: null, 1: null, 2: null },
       late: (checker) => checker.onMessage(0, 1, records(0, 2)),

@@ -51,7 +51,7 @@ describe('the checker of what banks can know', () => {
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
   });
 
-  it('rings if an honest bank compresses records under private', () => {
+  it('raises an alarm if an honest bank compresses records under private', () => {
     const { watch, alarms } = checker(64);
     watch.onMessage(6, 0, { type: 'records', epoch: 0, isCompressed: true, records: [] });
     expect(alarms).toEqual([]);

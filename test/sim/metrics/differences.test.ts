@@ -63,7 +63,7 @@ describe('a bank that differs on more keys than it may', () => {
     expect(found!.keys).toBeGreaterThan(LIMIT);
   });
 
-  it('is named for what it is when it leads: it differs from all others', () => {
+  it('is reported as differing from all others when it leads', () => {
     const { record, report, violations } = epoch({ [leader]: LIMIT + 10 });
     expect([record.complete, record.views, violations]).toEqual([true, 2, []]);
     expect(report.tooDifferent[0]).toMatchObject({ bank: `bank-${leader}`, limit: LIMIT });

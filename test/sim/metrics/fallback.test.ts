@@ -16,19 +16,19 @@ import { sampleReport } from '../../report/html/sample-report.js';
 const fallback = 'blst does not load: no binary';
 
 describe('the reason for the slower backend', () => {
-  it('outlives every copy of the suite', () => {
+  it('is preserved when the suite is wrapped', () => {
     const suite = defaultSuite({ ...nobleBls, fallback });
     const copied = countingSuite(memoisedSuite(suite), { signatures: 0, verifications: 0 });
     expect(cryptographyOf(copied)).toEqual({ bls: 'noble', fallback });
   });
 
-  it('is not there when nothing was preferred', () => {
+  it('is absent if there was no fallback', () => {
     const copied = memoisedSuite(defaultSuite(nobleBls));
     expect(cryptographyOf(copied)).toEqual({ bls: 'noble' });
     expect('fallback' in copied.bls).toBe(false);
   });
 
-  it('is on the page, as text, and nowhere on one without', () => {
+  it('appears escaped on the report page, and only if there was a fallback', () => {
     const page = (report: Report) =>
       reportPage({
         title: 'a run',

@@ -23,7 +23,7 @@ const row = (dataset: Dataset, id: bigint, ...change: (Value | undefined)[]): Ou
 const all = [row(truth, 1n), row(truth, 2n), row(truth, 3n)];
 
 describe('accuracy', () => {
-  it('is right cells over truth cells', () => {
+  it('is the number of correct cells divided by the number of cells in the ground truth', () => {
     expect(accuracyOf(all, truth)).toEqual({ accuracy: 1, resolvedCells: 6, truthCells: 6, inventedRows: 0 });
     expect(accuracyOf([...all.slice(1), row(truth, 1n, 1n, 'z')], truth).accuracy).toBe(5 / 6);
   });
@@ -43,11 +43,11 @@ describe('accuracy', () => {
     });
   });
 
-  it('takes an absent value for a value: right where the truth lacks it, wrong elsewhere', () => {
+  it('counts null as wrong where the ground truth has a value', () => {
     expect(accuracyOf([...all.slice(1), row(truth, 1n, 1n, null)], truth).accuracy).toBe(5 / 6);
   });
 
-  it('takes a number within its field’s tolerance of the truth for right, and none beyond', () => {
+  it('counts a number as correct only within its field’s tolerance', () => {
     const amounts = defineSchema({
       name: 'amounts',
       version: 1,
@@ -61,7 +61,7 @@ describe('accuracy', () => {
     expect([1006n, 994n].map(accuracy)).toEqual([0.5, 0.5]);
   });
 
-  it('is unknown where the truth is', () => {
+  it('is null without a ground truth', () => {
     expect(accuracyOf(all, null)).toEqual({
       accuracy: null,
       resolvedCells: 6,
@@ -70,7 +70,7 @@ describe('accuracy', () => {
     });
   });
 
-  it('of an empty truth is whole', () => {
+  it('is 1 for an empty ground truth', () => {
     expect(accuracyOf([], datasetOf()).accuracy).toBe(1);
   });
 });
@@ -110,7 +110,7 @@ describe('an epoch in which nobody sealed', () => {
     evidence: [[], []],
   } as unknown as EpochRecord;
 
-  it('has figures all the same: what was sent and seen, and zeros', () => {
+  it('still reports the observed figures, and zero for the rest', () => {
     expect(measureEpoch(record, { manifest, honest: [0, 1], truth })).toMatchObject({
       epoch: 4,
       agreement: false,
@@ -130,7 +130,7 @@ describe('an epoch in which nobody sealed', () => {
     });
   });
 
-  it('names who differs too much: one bank from a leader, or a leader from more than f others', () => {
+  it('names the bank that differs too much from a leader, or the leader if it differs from more than f banks', () => {
     const found = (by: number, bank: number, keys: number) => ({ by, bank, keys, limit: 64 });
     const tooDifferentOf = (tooDifferent: ReturnType<typeof found>[]) =>
       measureEpoch(
@@ -147,7 +147,7 @@ describe('an epoch in which nobody sealed', () => {
     ]);
   });
 
-  it('tells what honest banks suspect, each reason once, and nothing that a Byzantine bank says', () => {
+  it('reports each suspicion of honest banks once, and ignores those of Byzantine banks', () => {
     const suspicions = [
       { by: 1, bank: 3, reason: 'late' },
       { by: 0, bank: 3, reason: 'late' },

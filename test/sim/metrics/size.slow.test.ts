@@ -37,7 +37,7 @@ describe('the size of messages', () => {
     expect(ratio(report)).toBeGreaterThan(40);
   });
 
-  it('what a disputed key costs is what its versions cost each bank: twenty of two thousand are ten times less than naive', async () => {
+  it('twenty disputed keys among 2,000 cost less than a tenth of naive broadcast', async () => {
     const report = await simulationReport({ banks: 4, records: 2000, divergence: 0, disputed: 0.01 });
     expectSound(report);
     expect(report.keys).toMatchObject({ disputed: 20, unresolved: 0 });

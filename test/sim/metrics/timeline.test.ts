@@ -23,7 +23,7 @@ const total = ({ flows }: Timeline): [number, number] =>
   flows.reduce<[number, number]>(([m, b], { messages, bytes }) => [m + messages, b + bytes], [0, 0]);
 
 describe('a timeline', () => {
-  it('has every message of a few banks with its way and its times', () => {
+  it('lists every message with its sender, receiver and times if there are few banks', () => {
     const later = deliver({ from: 1, to: 0, sentAt: 40, at: 90, label: 'commitment' });
     expect(recorded(4, [deliver(), later])).toEqual({
       deltaMs: 100,

@@ -101,7 +101,7 @@ describe('Network', () => {
     expect(Math.abs(twice / 5000 - 0.2)).toBeLessThan(0.03);
   });
 
-  it('passes one message after the other through an uplink, and every uplink is its own', () => {
+  it('queues messages on the sender’s uplink, independently for each sender', () => {
     const network = links({ bandwidthBytesPerMs: 10 });
     expect(arrivals(network, 0, 0, 1, 100)).toEqual([20]);
     expect(arrivals(network, 0, 0, 2, 100)).toEqual([30]);
@@ -115,7 +115,7 @@ describe('Network', () => {
     expect(arrivals(network, 0, 0, 1, 10)).toEqual([11]);
   });
 
-  it('gives the uplink to what is lost, too', () => {
+  it('uses uplink bandwidth for lost messages too', () => {
     const network = links({ bandwidthBytesPerMs: 10, loss: 0.5 });
     let sent = 0;
     for (;;) {
@@ -136,7 +136,7 @@ describe('Network', () => {
     expect(network.transmit(100, 0, 1, 100)).toEqual({ kind: 'sent', arrivals: [120] });
   });
 
-  it('separates nobody before, after, within a group or outside all groups', () => {
+  it('applies a partition only during its time span, and only between different groups', () => {
     const network = links({ partitions: [split] });
     for (const [now, from, to] of [
       [99, 0, 2],
@@ -257,7 +257,7 @@ describe('networkPreset', () => {
           new Network(networkPreset(name, { latencyMs, banks }), banks, new Random(1));
   });
 
-  it('refuses a latency that is none', () => {
+  it('refuses an invalid latency', () => {
     for (const latencyMs of [-1, 0.5, Number.NaN, Infinity, 60_001])
       expect(() => networkPreset('wan', { latencyMs, banks: 4 })).toThrow(
         expect.objectContaining({ code: 'NETWORK_INVALID' }),
@@ -294,7 +294,7 @@ describe('networkPreset', () => {
 describe('an unstable network', () => {
   const unstable = { untilMs: 100, drop: 0.5, late: 0.5, lateMs: 30 };
 
-  it('loses for good and delays until it is stable, and neither afterwards', () => {
+  it('drops and delays messages only until it becomes stable', () => {
     const network = links({ unstable });
     const kinds = (at: number) => Array.from({ length: 400 }, () => network.transmit(at, 0, 1, 1));
     const before = kinds(99);
@@ -306,7 +306,7 @@ describe('an unstable network', () => {
     for (const each of kinds(100)) expect(each).toEqual({ kind: 'sent', arrivals: [110] });
   });
 
-  it('is not timely, heals when it says, and is described', () => {
+  it('is not timely, heals at the configured time, and appears in the network’s description', () => {
     const model = { ...QUIET, unstable };
     expect(isTimely(model)).toBe(false);
     expect(healedAtMs(model)).toBe(100);

@@ -115,14 +115,14 @@ describe('message delays from the new-view message to agreement, with votes to t
       });
   });
 
-  it('are as many when a bank is silent from the start: what is waited for it is no message', () => {
+  it('do not increase if a bank is silent from the start, because waiting is not a message delay', () => {
     for (const banks of [4, 6]) {
       expect(course({ banks, statistics: 'none', adversary: adversaries.silent! })).toEqual(inOneSlot(7));
       expect(course({ banks, statistics: 'sharing', adversary: adversaries.silent! })).toEqual(inOneSlot(8));
     }
   });
 
-  it('are two more when a bank committed and does not attest; four with slices, as the agreed slices must count those that it holds', () => {
+  it('are two more if a bank commits but does not attest, and four more with slices', () => {
     const adversary = withholding(
       'mute',
       (message) => message.type === 'vote' && message.phase === 'prepare',

@@ -143,7 +143,7 @@ describe('two hundred and forty disputed keys', () => {
     expect(exact[AMOUNT]).toBe(RECORDS);
   });
 
-  it('stay shut when nobody may be made to disclose', () => {
+  it('stay closed when nobody may be made to disclose', () => {
     const ran = run(split(4, RECORDS), { parameters: { disclosureRateLimit: 0 } });
     expect(ran.simulation.checker.violations).toEqual([]);
     expect(ran.record.sealed[0]!.outcome!.totals).toMatchObject({ disputed: RECORDS, unresolved: RECORDS });
@@ -182,7 +182,7 @@ describe('a hundred and fifty keys of which every bank has its own number', () =
     [7, { 1: 'falsify', 4: 'falsify' }],
     [7, { 0: 'collude', 6: 'collude' }],
   ] as const)(
-    'of %i banks, Byzantine banks %o among them, are decided within the noise all the same',
+    'of %i banks, Byzantine banks %o among them, are decided within the noise nevertheless',
     (banks, byzantine) => {
       const ran = expectOpened(noisy(banks, KEYS), { byzantine });
       // The median is between honest numbers, and those are within the noise; 2f + 1 honest numbers decide it.

@@ -141,7 +141,7 @@ describeWithExternalData('real disputed keys: the ten copies with the columns on
     expectAsCounted(await datasetsOutcome({ schema, datasets: copies, seed: 1 }), counted);
   });
 
-  it('come out as the other nine have them when one copy is silent', async () => {
+  it('follow the majority of the other nine copies if one is silent', async () => {
     const adversaries = { 'bank-05': 'silent' };
     const nine = copies.filter(({ id }) => id !== 'bank-05');
     expectAsCounted(

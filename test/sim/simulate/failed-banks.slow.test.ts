@@ -78,7 +78,7 @@ async function dryRun(lies: Readonly<Record<string, string>>, seed: number) {
 }
 
 describeWithExternalData('the ten real copies of the failed-banks list', () => {
-  it('come out, cell by cell, as most of the nine others have them, whatever the tenth lies', async () => {
+  it('reconcile to the majority of the nine honest copies in every cell if the tenth is falsified', async () => {
     for (const seed of [1, 2]) {
       const { outcome, wrong, open } = await cachedDryRun({ 'bank-05': 'falsify' }, seed);
       expect({ wrong, open }).toEqual({ wrong: [], open: [] });
@@ -86,19 +86,19 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
     }
   });
 
-  it('come out so, whichever copy is the one that lies', async () => {
+  it('reconcile to the honest majority whether the first or the last copy is falsified', async () => {
     for (const attacker of ['bank-01', 'bank-10']) {
       const { wrong, open } = await cachedDryRun({ [attacker]: 'falsify' });
       expect({ wrong, open }).toEqual({ wrong: [], open: [] });
     }
   });
 
-  it('come out so when two tell one lie', async () => {
+  it('reconcile to the honest majority if two banks collude', async () => {
     const { wrong, open } = await cachedDryRun({ 'bank-05': 'collude', 'bank-08': 'collude' });
     expect({ wrong, open }).toEqual({ wrong: [], open: [] });
   });
 
-  it('are never decided against the honest ones by three Byzantine banks: what they can reach is an open key, reported', async () => {
+  it('get no wrong value from three Byzantine banks, which can only cause keys to be reported as unresolved', async () => {
     for (const strategy of ['falsify', 'collude']) {
       const lies = { 'bank-02': strategy, 'bank-05': strategy, 'bank-08': strategy };
       const { outcome, wrong, open } = await cachedDryRun(lies);
@@ -120,7 +120,7 @@ describeWithExternalData('the ten real copies of the failed-banks list', () => {
     }
   });
 
-  it('name what is broken: a key that too few hold by its id alone, every other by its number', async () => {
+  it('give a break for each unvouched key, and name each divergent key by its number', async () => {
     const { outcome } = await cachedDryRun({ 'bank-05': 'falsify' });
     const of = (state: string) => outcome.breaks.filter((each) => each.state === state);
     expect(of('unvouched')).toHaveLength(outcome.report.keys.unvouched);

@@ -17,7 +17,7 @@ const four = { a: dataset, b: dataset, c: dataset, d: dataset };
 /** Calls `reconcile` with options that no compiler has checked, as a JavaScript caller may. */
 const reconciling = (options: object): Promise<unknown> => reconcile(options as never);
 
-describe('what is refused before anything runs', () => {
+describe('validation before a run', () => {
   it.each<[string, () => Promise<unknown>, string]>([
     [
       'a misspelt option',
@@ -51,7 +51,7 @@ describe('what is refused before anything runs', () => {
       () => reconciling({ schema, datasets: four, faults: -1 }),
       'both must be whole numbers',
     ],
-  ])('%s is called what it is', async (_, run, text) => {
+  ])('refuses %s with a descriptive error', async (_, run, text) => {
     await expect(run()).rejects.toThrow(text);
     await expect(run()).rejects.toMatchObject({ name: 'ConcordatError' });
   });

@@ -50,7 +50,7 @@ describe('a run without faults', () => {
     }
   });
 
-  it('decides numbers of which every bank’s is off a little, within the tolerance of the truth', async () => {
+  it('decides numbers within the tolerance of the truth if every bank’s value is slightly off', async () => {
     const report = await simulationReport({ ...small, divergence: 0, noise: 1, disclosureRateLimit: 1000 });
     expectSound(report);
     expect(report.keys).toMatchObject({ unanimous: 0, unresolved: 0 });
@@ -89,14 +89,14 @@ describe('a run without faults', () => {
     expect(Object.keys(report.messages.byStep)).not.toContain('fetch');
   });
 
-  it('takes one record a table, and datasets that differ in every second key', async () => {
+  it('handles a table with one record, and datasets that differ in half of their keys', async () => {
     expectSound(await simulationReport({ banks: 4, records: 1 }));
     const wild = await simulationReport({ ...small, divergence: 0.5 });
     expect(wild.violations).toEqual([]);
     expect(wild.agreement).toBe(true);
   });
 
-  it('adds up: steps to totals, classes to keys, what was sent to what is on the wire', async () => {
+  it('reports totals that equal the sums by step, by key class and by bank', async () => {
     const report = await simulationReport({ ...small, divergence: 0.1, statistics: 'none' });
     const sum = (figures: Readonly<Record<string, number>>): number =>
       Object.values(figures).reduce((total, figure) => total + figure, 0);
@@ -128,7 +128,7 @@ describe('a run without faults', () => {
     expect([bounds(true), bounds(false)]).toEqual([[0, 0, 0], [report.lowerBoundBytes]]);
   });
 
-  it('opens no statistics or their sums, by mode', async () => {
+  it('reports summed statistics only if they are switched on', async () => {
     const [none, on] = [
       await simulationReport({ ...small, statistics: 'none' }),
       await simulationReport({ ...small, statistics: 'on' }),
@@ -289,8 +289,8 @@ describe('naive broadcast', () => {
   });
 });
 
-describe('more Byzantine banks than are borne', () => {
-  it('are allowed, and reported as what they break, not hidden', async () => {
+describe('more than f Byzantine banks', () => {
+  it('are allowed, and the resulting violations are reported', async () => {
     const report = await simulationReport({ ...small, actualFaults: 2, adversaries: ['silent'] });
     expect(report.agreement).toBe(false);
     expect(report.violations.some((violation) => violation.startsWith('termination'))).toBe(true);

@@ -66,7 +66,7 @@ const absent = range(1000, 1000).map(of);
 const undecided = range(5000, 20).map(of);
 
 describe('a receipt', () => {
-  it('holds for each of 1,000 rows, 1,000 absent keys and 20 undecided ones', () => {
+  it('is valid for each of 1,000 rows, 1,000 absent keys and 20 undecided ones', () => {
     for (const [id, each] of present.entries())
       expect(check(each).claim).toEqual({
         state: 'present',
@@ -107,7 +107,7 @@ describe('a receipt', () => {
         }
   });
 
-  it('is not made for absence unasked, from other rows, or with the signatures of q − 1 banks', () => {
+  it('is not issued for an absent key by default, from unsealed rows, or with only q − 1 signatures', () => {
     expect(codeOf(() => issuer.receipt(['1000']))).toBe('RECEIPT_KEY_ABSENT');
     expect(codeOf(() => new ReceiptIssuer({ ...result, base: other.result.base }, signatures, suite))).toBe(
       'RESULT_NOT_SEALED',
@@ -139,7 +139,7 @@ describe('a receipt', () => {
     );
   });
 
-  it('has no salt but that of its own leaf, and no two leaves have one', () => {
+  it('reveals only the salt of its own leaf, and all leaves have different salts', () => {
     const salts = [...present, ...undecided].map(({ salt }) => salt!);
     expect(new Set(salts).size).toBe(1020);
     const hidden = [...salts, toHex(result.list.secret), toHex(result.list.statisticsRoot)];
@@ -238,7 +238,7 @@ describe.each([
   [6, 1],
   [7, 2],
 ])('among %i banks with f = %i, a receipt for a result that was never sealed', (size, faults) => {
-  it('is refused with the keys of f + 1 or of q − 1 banks, and takes those of a quorum', async () => {
+  it('cannot be forged with the keys of f + 1 or q − 1 banks, but only with those of a quorum', async () => {
     const victim = await consortium(size, faults, { schema });
     const { quorum } = victim.manifest;
     const codes = [faults + 1, quorum - 1, quorum].map((keys) =>

@@ -63,7 +63,7 @@ describe('the published cases', () => {
   });
 
   it.each([3, 5, 7])(
-    'who changes its vote in %i rounds is proven faulty, and the threshold stays',
+    'a bank that changes its vote in %i rounds is proven faulty, and the threshold is unchanged',
     (rounds) => {
       for (const [votes, outcome, byzantineSafe] of [
         ['aaaaaCC', 'approved', true],
@@ -79,7 +79,7 @@ describe('the published cases', () => {
     },
   );
 
-  it('who tells two banks two things is found out when an attempt stalls', () => {
+  it('a bank that sends conflicting votes to two banks is proven faulty when an attempt stalls', () => {
     for (const { proofs } of sat('aroT')) expect(proofs).toMatchObject([{ first: { bank: 3 } }]);
   });
 
@@ -88,16 +88,19 @@ describe('the published cases', () => {
     [quorumRule(51), 4, 0, false],
     [quorumRule(), 5, 2, true],
     [quorumRule(100), 7, 6, true],
-  ])('a rule is worth what its threshold is: %o, %i of 7', (rule, threshold, maxByzantine, byzantineSafe) => {
-    const by = (count: number) => sat('a'.repeat(count).padEnd(7, 'o'), { rule })[0];
-    expect(by(threshold)).toMatchObject({
-      outcome: 'approved',
-      maxByzantine,
-      maxAbsent: 7 - threshold,
-      byzantineSafe,
-    });
-    expect(by(threshold - 1)?.outcome).toBe('undecided');
-  });
+  ])(
+    'the fault tolerance of a rule follows from its threshold: %o, %i of 7',
+    (rule, threshold, maxByzantine, byzantineSafe) => {
+      const by = (count: number) => sat('a'.repeat(count).padEnd(7, 'o'), { rule })[0];
+      expect(by(threshold)).toMatchObject({
+        outcome: 'approved',
+        maxByzantine,
+        maxAbsent: 7 - threshold,
+        byzantineSafe,
+      });
+      expect(by(threshold - 1)?.outcome).toBe('undecided');
+    },
+  );
 });
 
 const voters = simulatedVoters(4);
@@ -139,7 +142,7 @@ describe('a voter', () => {
     expect([waited, decision.result.outcome]).toEqual([30_000, 'timeout']);
   });
 
-  it('gives up `blocked` for a certificate, and proves who told it otherwise', () => {
+  it('replaces `blocked` with the outcome of a certificate, and proves the equivocating bank faulty', () => {
     const decision = open();
     vote(decision, 1, 'reject');
     hear(decision, { votes: others(1, 1, 'approve').with(2, others(1, 1, 'reject')[2]!) });
@@ -184,7 +187,7 @@ describe('a voter', () => {
     ]);
   });
 
-  it('answers votes with the certificate once in a pause', () => {
+  it('answers votes with the certificate at most once per timer interval', () => {
     const decision = open();
     hear(decision, { quorum: others(1, 3, 'approve') });
     decision.step({ type: 'timer', id: 'q' });

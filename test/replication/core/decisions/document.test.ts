@@ -78,7 +78,7 @@ describe('a decision, offline', () => {
       );
   });
 
-  it('cannot bring along a threshold that a minority reaches', () => {
+  it('is refused if its terms have a threshold that a minority reaches', () => {
     expect(codeOf(() => check({ terms: { ...terms, threshold: 1 } }))).toBe('DECISION_INVALID');
   });
 });

@@ -54,7 +54,7 @@ describe('a certificate of an earlier manifest', () => {
     expect(others.map(({ result }) => result.outcome)).toEqual([outcome, outcome]);
   });
 
-  it('leaves two holders quiet whose new votes make no quorum', () => {
+  it('causes no endless exchange between two holders whose new votes make no quorum', () => {
     const holders = [0, 1].map((bank) => open(rotated(0)[bank]!, [ownVote(bank, 1)]));
     for (const holder of holders) {
       holder.step({ type: 'resume' });

@@ -4,7 +4,7 @@ import { LINEAR } from '../../../campaign/replication/linear/engine.js';
 import { drawScenarioFor, runReplication } from '../../../campaign/replication/run.js';
 
 describe('the linear engine in the simulator', () => {
-  it('keeps every guarantee under what seeds draw', () => {
+  it('keeps every guarantee in scenarios generated from seeds', () => {
     for (let seed = 1; seed <= 8; seed++)
       expect(runReplication(drawScenarioFor(LINEAR, seed), LINEAR).violations, `seed ${seed}`).toEqual([]);
   });

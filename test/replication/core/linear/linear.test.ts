@@ -30,7 +30,7 @@ const refusal = (from: number, code: string) => ({
   output: [{ type: 'refused', from, code }],
 });
 
-describe('what a block costs', () => {
+describe('the cost of a block', () => {
   it('is seven messages and under 1,000 bytes for each follower among 31, with its checkpoint', () => {
     const cluster = new Cluster(31);
     const before = cluster.sent.length;
@@ -64,7 +64,7 @@ describe('what a block costs', () => {
     expect(sizes).toEqual([1, 2, 1]);
   });
 
-  it('is no certificate from the leader where votes go to all', () => {
+  it('includes no certificate from the leader if votes go to all', () => {
     const cluster = new Cluster(4, () => ({ votes: 'all' }));
     cluster.lost = ({ message }) => message.type === 'certificate';
     cluster.propose(0, 1, 2);
@@ -73,7 +73,7 @@ describe('what a block costs', () => {
 });
 
 describe('leaders', () => {
-  it('stay when f complain, who go on voting', () => {
+  it('stay in office if only f replicas complain, and those replicas keep voting', () => {
     const cluster = new Cluster();
     cluster.complain(2);
     cluster.lost = cutOff(3);
@@ -82,7 +82,7 @@ describe('leaders', () => {
   });
 
   it.each(['whole', 'compacted'])(
-    'repeat what one replica alone has decided, unseen, from %s logs',
+    'propose again a block that only an unreachable replica has decided, after restarts from %s logs',
     (kind) => {
       const cluster = new Cluster();
       cluster.lost = (sent) => decides(sent) || sent.to === 1;
@@ -107,7 +107,7 @@ describe('leaders', () => {
     expect(cluster.status('committed')).toEqual([1, 2, 2, 2]);
   });
 
-  it('get no more time for deciding other things, and twice as much after f + 1 have failed', () => {
+  it('gain no time by deciding other operations, and their timeout doubles after f + 1 have failed', () => {
     const cluster = new Cluster();
     const { timers } = cluster.nodes[3]!;
     cluster.all({ type: 'waiting', operation: root });
@@ -122,7 +122,7 @@ describe('leaders', () => {
     expect(timers.get(LEADER_TIMER)).toBeNull();
   });
 
-  it('cannot keep a replica in the dark, nor checkpoints from becoming stable', () => {
+  it('cannot hide decisions from a replica, or keep checkpoints from becoming stable', () => {
     const cluster = new Cluster();
     cluster.lost = ({ from, to, message }) => from === 0 && (to === 3 || message.type === 'stable');
     cluster.propose(0, 1);
@@ -145,7 +145,7 @@ describe('leaders', () => {
   );
 });
 
-describe('what is refused', () => {
+describe('the linear engine refuses', () => {
   it.each([
     ['bad-block', blockOf(1, { first: 2 })],
     ['bad-block', blockOf(1, { view: 4 })],
@@ -202,7 +202,7 @@ describe('what is refused', () => {
     expect(() => new Cluster(4, () => option)).toThrow(`"${Object.keys(option)[0]}"`);
   });
 
-  it('a log with a hole or with noise, though none that is merely cut off', () => {
+  it('a log with a gap or garbage, but not one that is only truncated', () => {
     const cluster = new Cluster();
     cluster.propose(0, 1, 2);
     cluster.complain(2, 3);
@@ -212,7 +212,7 @@ describe('what is refused', () => {
       expect(() => cluster.restart(1, bad)).toThrow(expect.objectContaining({ code: 'ENGINE_LOG_CORRUPT' }));
   });
 
-  it('going on with a state that a quorum does not have', () => {
+  it('to continue with a state that differs from a quorum’s', () => {
     const cluster = new Cluster();
     cluster.propose(0, 1);
     cluster.step(3, { type: 'checkpoint', index: 1, root: root.with(0, 1) });
@@ -241,7 +241,7 @@ describe('a replica that was away', () => {
     expect(cluster.order(3)).toEqual([4, 5]);
   });
 
-  it('fetches a state on the word of one only when nobody gives the blocks', () => {
+  it('fetches a state that only one peer reports only if no peer supplies the blocks', () => {
     const cluster = away();
     cluster.lost = ({ from }) => from === 1 || from === 2;
     cluster.beat(1);
@@ -251,7 +251,7 @@ describe('a replica that was away', () => {
   });
 });
 
-describe('what is bounded', () => {
+describe('the linear engine limits', () => {
   it('blocks, while no checkpoint becomes stable', () => {
     const cluster = new Cluster();
     cluster.lost = ({ message }) => message.type === 'checkpoint';
@@ -267,7 +267,7 @@ describe('what is bounded', () => {
     expect(cluster.nodes[1]!.engine.compact()).toHaveLength(3);
   });
 
-  it('what binds at a height, after any number of rounds', () => {
+  it('the compacted log of a height, after any number of rounds', () => {
     const cluster = new Cluster();
     cluster.lost = ({ message }) => message.type === 'vote' && message.phase === 'commit';
     for (let i = 0; i < 20; i++) cluster.complain(2, 3);
@@ -275,7 +275,7 @@ describe('what is bounded', () => {
     expect(cluster.nodes[1]!.engine.compact()).toHaveLength(8);
   });
 
-  it('messages of heights to come, and answers to who asks without end', () => {
+  it('buffered messages for future heights, and answers to repeated requests', () => {
     const cluster = new Cluster();
     cluster.all({ type: 'propose', payload: new Uint8Array(MAX_BLOCK) }, [0]);
     for (let i = 0; i < 50; i++)
@@ -299,7 +299,7 @@ describe('what is bounded', () => {
 });
 
 describe('with real signatures', () => {
-  it('a leader that proposes twice is replaced at once, and proven faulty before a stranger', async () => {
+  it('a leader that proposes twice is replaced at once, and an outsider can verify the evidence', async () => {
     const bls = await loadBls();
     const secrets = [1, 2, 3, 4].map((byte) => root.with(31, byte));
     const manifest = {

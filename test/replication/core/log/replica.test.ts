@@ -111,7 +111,7 @@ describe('a replica that follows', () => {
     expect(harness.answers).toEqual(['executed']);
   });
 
-  it('passes on to a new leader all that waits, and to none while there is none', () => {
+  it('holds pending batches while there is no leader, and forwards them all to a new one', () => {
     const harness = following(null).submit(one(1), one(2));
     expect(harness.sent).toEqual([]);
     harness.engine.follows(3);
@@ -119,17 +119,17 @@ describe('a replica that follows', () => {
     expect(harness.sent).toEqual([{ to: 3, message: { type: 'forward', batches: [one(1), one(2)] } }]);
   });
 
-  it('keeps nothing that others take it to lead for', () => {
+  it('drops batches from peers that mistake it for the leader', () => {
     const harness = following().hear(1, { type: 'forward', batches: [one(1)] });
     expect(harness.replica.status.pending.batches).toBe(0);
   });
 });
 
-describe('what may be put into the order', () => {
+describe('a batch that is offered for ordering', () => {
   const accepts = (harness: Harness, ...batches: readonly SignedBatch[]): boolean =>
     harness.engine.options.accept(encodeEntry(batches));
 
-  it('is what a bank signed, may submit, and all can read', () => {
+  it('must be signed by its bank, authorised and well-formed', () => {
     const harness = new Harness();
     const forged = { ...one(1), signature: one(2).signature };
     const cases: readonly (readonly [SignedBatch, string])[] = [
@@ -162,7 +162,7 @@ describe('what may be put into the order', () => {
     expect(harness.replica.status.pending.batches).toBe(1);
   });
 
-  it('is refused without harm when it makes no sense at all', () => {
+  it('is refused without an exception if it cannot be decoded', () => {
     const harness = new Harness();
     for (const bytes of [new Uint8Array(0), Uint8Array.of(1), Uint8Array.of(1, 9, 9), Uint8Array.of(7)]) {
       harness.step({ type: 'message', from: 1, bytes });

@@ -104,7 +104,7 @@ describe('the metrics of a replica', () => {
     });
   });
 
-  it('count a batch that is ordered again by its operations, as one that is executed', () => {
+  it('count a repeated batch by its number of operations, like an executed one', () => {
     const metrics = new ReplicationMetrics();
     const first = executed(1, false) as Extract<ReplicaOutput, { type: 'executed' }>;
     metrics.observe(0, [{ ...first, results: [{ ...first.results[0]!, status: 'repeated' }] }]);
@@ -147,7 +147,7 @@ describe('the health of a replica', () => {
     expect(health({ reported: 59 })).toEqual([50, 'lag']);
   });
 
-  it('has checkpoints that wait only until a later one is stable', () => {
+  it('counts checkpoints as pending only until they or a later one are stable', () => {
     const metrics = new ReplicationMetrics();
     metrics.observe(0, [executed(4, true), executed(5, false), executed(8, true), executed(9, true)]);
     expect(metrics.pendingCheckpoints).toBe(3);

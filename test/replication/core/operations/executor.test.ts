@@ -30,7 +30,7 @@ const numberAt = (executor: Executor, key: string): number | null => {
 const pay = (from: string, to: string, amount: number) => payment({ from, to, amount });
 
 describe('the executor', () => {
-  it('does an atomic batch whole or not at all, and tells which operation was in the way', () => {
+  it('executes an atomic batch completely or not at all, and reports which operation failed', () => {
     const executor = executorOn();
     const { results } = entry(executor, signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')]));
     expect(outcomesOf(results[0]!)).toEqual([
@@ -46,14 +46,14 @@ describe('the executor', () => {
     ]);
   });
 
-  it('does operations that stand alone each for itself', () => {
+  it('executes the operations of a non-atomic batch independently', () => {
     const executor = executorOn();
     const batch = signed([pay('a', 'b', 60), pay('a', 'c', 60), tally('x')], { atomic: false });
     expect(outcomesOf(entry(executor, batch).results[0]!)).toEqual(['done', 'failed: overdrawn', 'done']);
     expect([numberAt(executor, 'account/a'), numberAt(executor, 'account/c')]).toEqual([40, null]);
   });
 
-  it('undoes what breaks a rule over the whole, and keeps what other batches of the entry did', () => {
+  it('rolls back a batch that breaks an invariant of the state, and keeps the entry’s other batches', () => {
     const machine: StateMachine = {
       ...PAYMENT_MACHINE,
       kinds: { ...PAYMENT_MACHINE.kinds, gift: [1] },
@@ -83,7 +83,7 @@ describe('the executor', () => {
     ]).toEqual([1, null, null]);
   });
 
-  it('does a batch once, whatever is ordered how often, and answers repetitions as the first time', () => {
+  it('executes a batch once however often it is ordered, and gives repeats the original result', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 2 * BATCH_WINDOW }), { maxLength: 60 }), (numbers) => {
         const executor = executorOn();
@@ -154,7 +154,7 @@ describe('the executor', () => {
     expect(executor.applied).toBe(0);
   });
 
-  it('turns whatever a state machine throws or returns into a failure that all replicas tell alike', () => {
+  it('turns a state machine’s exceptions and out-of-bounds values into deterministic failures', () => {
     const tellBy = (execute: StateMachine['execute']): readonly string[] | null => {
       const executor = executorOn({ machine: { kinds: { tally: [1] }, execute } });
       return outcomesOf(entry(executor, signed([tally('x')])).results[0]!);
@@ -173,7 +173,7 @@ describe('the executor', () => {
     expect(tellBy((_, state) => void state.set('k'.repeat(256), new Uint8Array(65536)))).toEqual(['done']);
   });
 
-  it('makes a checkpoint after so many operations, at the same entries for all', () => {
+  it('makes a checkpoint after the configured number of operations, at deterministic entries', () => {
     const executor = executorOn({ interval: 4 });
     const due = [3, 1, 1, 0, 0, 0, 5].map((count, i) => {
       const operations = Array.from({ length: count }, () => tally('x'));
@@ -186,7 +186,7 @@ describe('the executor', () => {
     expect(executor.checkpoints.map(({ index }) => index)).toEqual([7]);
   });
 
-  it('makes a checkpoint after so many entries or bytes, and when an empty batch asks for one', () => {
+  it('makes a checkpoint at the limit of entries or bytes, and when an empty batch asks for one', () => {
     const untilCheckpoint = (executor: Executor, operations: readonly Operation[]): number => {
       while (!entry(executor, signed(operations, { number: executor.applied + 1 })).root);
       return executor.applied;
@@ -314,7 +314,7 @@ describe('roles', () => {
   const by = (roles: readonly Role[] | null, demands: object): readonly string[] | null =>
     outcomesOf(entry(executorOn({ roles }), signed([{ ...tally('x'), ...demands }])).results[0]!);
 
-  it('let a bank do what one of them covers whole, and nothing else', () => {
+  it('permit an operation only if a single role of the bank covers all of it', () => {
     expect(by(null, { classification: 'restricted', compliance: ['gdpr'] })).toEqual(['done']);
     expect(by(null, { access: 'auditor' })).toEqual(['denied: access']);
     expect(by([], {})).toEqual(['denied: kind']);

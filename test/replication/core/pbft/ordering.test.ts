@@ -70,7 +70,7 @@ describe('checkpoints of PBFT', () => {
     for (const i of replicas) c.step(i, { type: 'checkpoint', index, root: ROOT });
   };
 
-  it('move the watermarks with a quorum of equal states, and not at who has another', () => {
+  it('move the watermarks on a quorum of equal states, except at a replica whose state differs', () => {
     const c = new Cluster(4, { window: 2 });
     c.propose(0, A, A, B);
     made(c, 2, 0, 1);
@@ -83,7 +83,7 @@ describe('checkpoints of PBFT', () => {
     expect(c.engines[0]!.compact()).toHaveLength(2);
   });
 
-  it('are signed one in eight while every entry makes one, and the rest when the order pauses', () => {
+  it('are signed for every eighth entry under load, and for the remaining entries when ordering pauses', () => {
     const c = new Cluster();
     c.propose(0, ...Array(11).fill(A));
     for (let index = 1; index <= 10; index++) made(c, index, 0, 1, 2, 3);
@@ -92,7 +92,7 @@ describe('checkpoints of PBFT', () => {
   });
 
   it.each([100, 0])(
-    'bring a replica back by payloads while they are kept (%i bytes), else by the state',
+    'let a replica catch up from payloads while these are kept (%i bytes), and otherwise from the state',
     (kept) => {
       const c = new Cluster(4, { kept });
       c.isolate(3);
@@ -107,7 +107,7 @@ describe('checkpoints of PBFT', () => {
 });
 
 describe('a replica of PBFT that restarts', () => {
-  it('prepares nothing else from any beginning of its log, or from the compacted one', () => {
+  it('prepares no conflicting payload after restoring any prefix of its log, or the compacted log', () => {
     const c = new Cluster();
     c.propose(0, A);
     c.isolate(1);
@@ -133,7 +133,7 @@ describe('a replica of PBFT that restarts', () => {
 });
 
 describe('a peer of PBFT', () => {
-  it('cannot have anything stored by its own votes, nor be answered without end', () => {
+  it('cannot grow a replica’s log with its own votes, or get unlimited answers', () => {
     const c = new Cluster();
     c.propose(0, new Uint8Array(MAX_PAYLOAD));
     c.isolate(1);
@@ -172,7 +172,7 @@ describe('a peer of PBFT', () => {
 });
 
 describe('proofs of PBFT', () => {
-  it('convict a primary that tells two backups two things, before everybody, and end its view', () => {
+  it('show all replicas that a primary sent conflicting pre-prepares, and end its view', () => {
     const c = new Cluster();
     c.isolate(0);
     c.prePrepare(0, 1, 1, A);
@@ -184,7 +184,7 @@ describe('proofs of PBFT', () => {
     expect(c.views).toEqual([0, 1, 1, 1]);
   });
 
-  it('are not made of what an honest replica signs, or has not signed', () => {
+  it('cannot be built from an honest replica’s votes or from forged ones', () => {
     const [one, other] = new Cluster().members as [PbftCommittee, PbftCommittee];
     const first = one.sign(said('prepare', 0, 1, A));
     const seconds = [

@@ -26,7 +26,7 @@ const signedBy = (member: PbftCommittee, body: PbftNewView) =>
   ({ type: 'new-view', ...body, signature: member.sign(newViewStatement(body)).signature }) as const;
 
 describe('a view change of PBFT', () => {
-  it('keeps what has the commits of a quorum at one replica, fills the gap before it, and survives restarts from compacted logs', () => {
+  it('keeps a payload that one replica saw committed, fills the gap before it, and survives restarts from compacted logs', () => {
     const c = new Cluster();
     c.isolate(0);
     c.propose(0, A);
@@ -42,7 +42,7 @@ describe('a view change of PBFT', () => {
     expect([c.orders, c.views]).toEqual([Array(4).fill('021'), [1, 1, 1, 1]]);
   });
 
-  it('takes of two prepared payloads that of the later view', () => {
+  it('chooses the later view’s payload if two are prepared', () => {
     const c = new Cluster();
     const [early, late] = [c.certificate(said('prepare', 0, 1, A)), c.certificate(said('prepare', 1, 1, B))];
     expect([highestCertificates([early, late], 0), highestCertificates([late, early], 0)]).toEqual([
@@ -62,7 +62,7 @@ describe('a view change of PBFT', () => {
     expect(c.orders).toEqual(['1', '', '1', '1']);
   });
 
-  it('ends the votes of who has left alone, also after a restart, and it still learns the order', () => {
+  it('stops a replica that left the view alone from voting, even after a restart, but not from learning the order', () => {
     const c = new Cluster();
     c.say(2, 3, status(9));
     c.timeOut(3);
@@ -73,7 +73,7 @@ describe('a view change of PBFT', () => {
     expect(c.timers[3]!.has('pbft/phase')).toBe(false);
   });
 
-  it('does without a report whose payload nobody gives', () => {
+  it('ignores a view-change report whose payload no replica supplies', () => {
     const c = new Cluster();
     c.isolate(0);
     const proofs = { checkpoint: null, prepared: [c.certificate(said('prepare', 0, 1, A))] };
@@ -120,7 +120,7 @@ describe('a view change of PBFT', () => {
     expect(requestTimeout()).toBe(5000);
   });
 
-  it('is asked for by the timer of the phase that does not end', () => {
+  it('is triggered by the timeout of whichever phase stalls', () => {
     const c = new Cluster(4, { prePrepare: 30, prepare: 20, commit: 10 });
     c.isolate(1);
     const times = [
@@ -151,7 +151,7 @@ describe('a new view of PBFT', () => {
   const viewChanges = reportsFor(2);
   const sound = { view: 2, viewChanges, ...proofs };
 
-  it('is entered whoever passes it on, and leaves its primary no choice up to its last certificate', () => {
+  it('is accepted from any sender, and fixes the primary’s proposals up to the last certificate', () => {
     const c = new Cluster();
     c.isolate(3);
     c.say(0, 3, signedBy(primary, sound));

@@ -60,7 +60,7 @@ describe('an election of Raft, as etcd has published it', () => {
     ]);
   });
 
-  it('ends for a candidate when it hears from who has won', () => {
+  it('ends for a candidate when it hears from the winner', () => {
     const cluster = RaftCluster.of(3).isolate(1).campaign(1).settle().campaign(3).settle().heal();
     cluster.heartbeat(3).settle().propose(3).settle().heartbeat(3).settle();
     expect(cluster.statuses).toEqual([
@@ -70,7 +70,7 @@ describe('an election of Raft, as etcd has published it', () => {
     ]);
   });
 
-  it('is lost by who lacks an entry, and won by who has it', () => {
+  it('is lost by a candidate that lacks an entry, and won by one that has it', () => {
     const cluster = RaftCluster.of(3, 10, { preVote: true }).campaign(1).settle().propose(1).deliver(2);
     cluster.campaign(3).deliver(1).deliver(2).settle();
     expect(cluster.statuses).toEqual([
@@ -85,7 +85,7 @@ describe('an election of Raft, as etcd has published it', () => {
     ]);
   });
 
-  it('of two is lost by who is behind, and ends the term of the other', () => {
+  it('between two replicas is lost by the one that is behind, but ends the leader’s term', () => {
     const cluster = RaftCluster.of(2, 10).campaign(1).settle().propose(1).campaign(2).settle();
     expect(cluster.statuses.map((status) => status.slice(0, 3))).toEqual([
       ['follower', 2, 12],
@@ -128,7 +128,7 @@ describe('an election of Raft, as etcd has published it', () => {
 describe('with quorum checks', () => {
   const settings = { checkQuorum: true };
 
-  it('who hears a leader helps nobody to replace it, until it has been silent for an election timeout', () => {
+  it('a follower votes for no candidate until its leader has been silent for an election timeout', () => {
     const cluster = RaftCluster.of(3, 0, settings).campaign(1).settle().campaign(3).settle();
     expect(roles(cluster)).toEqual(['leader', 'follower', 'electing']);
     cluster.timeout(2).campaign(3).settle();
@@ -163,7 +163,7 @@ describe('with quorum checks', () => {
     expect(roles(cluster)[0]).toBe('leader');
   });
 
-  it('a candidate that was alone for long frees itself by its term', () => {
+  it('a long-isolated candidate makes the leader step down with its higher term', () => {
     const cluster = RaftCluster.of(3, 0, settings).campaign(1).settle().isolate(1);
     for (const more of [1, 2]) {
       cluster.campaign(3).settle();
@@ -194,7 +194,7 @@ describe('with quorum checks', () => {
     ]);
   });
 
-  it('and pre-votes a quorum that stands for election can replace a leader that it hears', () => {
+  it('and pre-votes, a quorum of candidates can replace a leader that is still reachable', () => {
     const cluster = RaftCluster.of(3, 10, { checkQuorum: true, preVote: true }).campaign(1).settle();
     expect(
       cluster

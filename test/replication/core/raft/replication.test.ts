@@ -37,7 +37,7 @@ describe('commitment in Raft, as etcd has published it', () => {
     }
   });
 
-  it('counts entries of the current term only, and with them all before', () => {
+  it('counts only entries of the current term, and commits earlier entries with them', () => {
     const cutOff = (): RaftCluster => {
       const cluster = RaftCluster.of(5).campaign(1).settle().cut(1, 3).cut(1, 4).cut(1, 5);
       cluster.propose(1, 2).settle();
@@ -52,7 +52,7 @@ describe('commitment in Raft, as etcd has published it', () => {
     expect(cutOff().campaign(2).settle().statuses[1]).toEqual(['leader', 2, 4, 4]);
   });
 
-  it('commits an entry of an old term through one of a new, while the leader of the term between still believes in its own', () => {
+  it('commits an old term’s entry through a new one, while the leader of the term in between still has a conflicting entry', () => {
     const cluster = RaftCluster.of(3, 2);
     cluster.lost = ({ type }) => type === 'append';
     cluster.campaign(1).drop(3).settle(1, 2);
@@ -109,7 +109,7 @@ describe('a follower', () => {
     },
   );
 
-  it('votes once a term, for who has at least its own entries', () => {
+  it('votes once per term, and only for a candidate whose log is at least as up to date as its own', () => {
     const own: RaftRecord[] = [{ type: 'entries', previous: 0, entries: entriesOf(2, 2) }];
     for (const [index, term, vote, granted] of [
       [0, 0, null, false],
@@ -151,7 +151,7 @@ describe('a follower', () => {
 
 describe('a leader', () => {
   /** Figure 7 of Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", ten entries later. */
-  it('brings logs that part in every way to its own, by one question a term at most', () => {
+  it('repairs all kinds of diverging follower logs, with at most one probe per term', () => {
     const cluster = RaftCluster.of(7, 10).campaign(1).settle().propose(1, 2).settle();
     const all = [1, 2, 3, 4, 5, 6, 7];
     cluster
@@ -232,7 +232,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('sends no further than its window, and finds out by heartbeat when all in it was lost', () => {
+  it('sends no more than its in-flight window, and recovers by a heartbeat if all of it was lost', () => {
     const cluster = RaftCluster.of(3, 10, { inflight: 3 }).campaign(1).settle().propose(1, 3);
     const isFull = (): readonly boolean[] => [1, 2].map((replica) => cluster.at(1).progress(replica)!.isFull);
     expect(isFull()).toEqual([true, true]);

@@ -198,7 +198,7 @@ describe('the tree over the state', () => {
   });
 });
 
-describe('taking over a state', () => {
+describe('a state transfer', () => {
   /** Moves the state of `from` to `to`, altering parts on their way. */
   const install = (
     from: Replica,
@@ -279,7 +279,7 @@ describe('taking over a state', () => {
     expect(scanned(to.reopen())).toHaveLength(all.length + 1);
   });
 
-  it('finds the first part that is not what the root says', () => {
+  it('identifies the first part that does not match the root', () => {
     const from = new Replica().write(...numbered(300));
     const flip = (part: Uint8Array): Uint8Array => part.with(part.length - 1, part.at(-1)! ^ 1);
     for (const target of [HEADER_POSITION, '', '3', 'a']) {
