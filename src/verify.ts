@@ -7,7 +7,7 @@
  * @categoryDescription Receipts
  * Verify what a sealed result says about one key.
  * @categoryDescription Partitions
- * Combine and verify the seals of a table that was reconciled in parts.
+ * Verify the combined seals of a table that was reconciled in parts.
  * @module concordat/verify
  */
 export { ConcordatError, isConcordatError } from './crypto/encoding/error.js';

@@ -130,7 +130,8 @@ export * as shamir from './public/shamir.js';
  * ```ts
  * import { slices } from 'concordat/crypto';
  *
- * const terms = { domain: 'example.org/bids/1', receivers: 4 };
+ * const context = new TextEncoder().encode('auction 7, dealer north');
+ * const terms = { domain: 'example.org/bids/1', context, receivers: 4 };
  * const { header, slices: dealt } = slices.disperse(terms, Uint8Array.of(1, 2, 3));
  * console.log(dealt.every((slice, receiver) => slices.check(terms, header, receiver, slice))); // true
  * console.log(slices.reconstruct(terms, header, dealt.slice(2)).join()); // 1,2,3

@@ -28,12 +28,15 @@ afterAll(() => project.remove());
 
 type Program = (typeof programs)[number];
 
-/** Writes an example into a directory of its own, and returns its path. */
-const write = ({ code, index }: Program): string =>
-  project.write(`example-${index}/example.mjs`, transpiled(code));
+/** Writes an example into the directory of its source file's examples, and returns its path. */
+const write = ({ code, file, index }: Program): string =>
+  project.write(
+    `examples-${programs.findIndex((first) => first.file === file)}/${index}.mjs`,
+    transpiled(code),
+  );
 
 /**
- * Runs the examples that its arguments name, each in its own directory, and prints a null character after each. The event
+ * Runs the examples that its arguments name, each in the directory that holds it, and prints a null character after each. The event
  * `beforeExit` shows that an example has left nothing running, so that a process of its own would have ended.
  */
 const RUNNER = `
@@ -60,10 +63,10 @@ async function outputsOf(paths: readonly string[], variables: Surroundings['env'
   return stdout.split('\0');
 }
 
-function expectPromisedOutput({ code }: Program, output: string | undefined): void {
+function expectPromisedOutput({ code, place }: Program, output: string | undefined): void {
   const promised = promisedOutput(code);
   expect(promised, 'an example needs a line such as `console.log(1 + 1); // 2`').not.toEqual([]);
-  expect(output).toBe(`${promised.join('\n')}\n`);
+  expect(output, place).toBe(`${promised.join('\n')}\n`);
 }
 
 describe('the examples in docstrings', () => {
@@ -96,17 +99,17 @@ describe('the examples in docstrings', () => {
     });
   });
 
-  it.for(programs.filter(({ file }) => FIXTURES[file]))(
-    'print what their comments say, and exit: $place',
+  it.for(Object.entries(FIXTURES))(
+    'print what their comments say, and exit: %s',
     { timeout: TIMEOUT_MS },
-    async (program, { skip }) => {
-      const fixture = FIXTURES[program.file]!;
+    async ([file, fixture], { skip }) => {
       if (fixture.lacks) skip(`needs ${fixture.lacks}`);
-      const path = write(program);
-      const surroundings = await fixture.start(dirname(path));
+      const examples = programs.filter((program) => program.file === file);
+      const paths = examples.map(write);
+      const surroundings = await fixture.start(dirname(paths[0]!));
       try {
-        const [output] = await outputsOf([path], surroundings.env);
-        expectPromisedOutput(program, output);
+        const outputs = await outputsOf(paths, surroundings.env);
+        for (const [i, example] of examples.entries()) expectPromisedOutput(example, outputs[i]);
       } finally {
         await surroundings.stop?.();
       }

@@ -2,9 +2,10 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
+import { createKeystore, generateMnemonic } from '../../src/crypto/public/keys.js';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
-import { spawned } from '../cli/built.js';
+import { ROOT, spawned } from '../cli/built.js';
 import { EmbeddedWorld } from '../node/bank/embedded-world.js';
 import { BANKS, founded, KEYS } from '../node/service/world.js';
 import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
@@ -38,9 +39,25 @@ const file = (name: string, write: (path: string) => unknown): Fixture => ({
   },
 });
 
-/** Reconciles the files of four banks with the command line, and writes a receipt for one account. */
-const receipt: Fixture = {
+/** Writes a password file, and a keystore of the lowest cost, so that it opens quickly. */
+const keystore: Fixture = {
   async start(directory) {
+    const password = 'the password of the examples';
+    for (const folder of ['secrets', 'bank']) mkdirSync(join(directory, folder));
+    writeFileSync(join(directory, 'secrets/password'), `${password}\n`);
+    writeFileSync(
+      join(directory, 'bank/keystore.json'),
+      createKeystore(generateMnemonic(), password, { cost: 10 }),
+    );
+    return {};
+  },
+};
+
+/** Copies a recorded seal over seals, reconciles four files with the command line, and writes a receipt for one account. */
+const documents: Fixture = {
+  async start(directory) {
+    const recorded = join(ROOT, 'test/formats/releases/1.0.0-rc.1/partitions');
+    cpSync(recorded, join(directory, 'partitions'), { recursive: true });
     const fields = { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } };
     const schema = { name: 'accounts', version: 1, absence: 'abstain', key: ['account'], fields };
     writeFileSync(join(directory, 'schema.json'), JSON.stringify(schema));
@@ -88,8 +105,9 @@ const consortium: Fixture = {
 
 /** The fixtures, by the source file of the example. */
 export const FIXTURES: Readonly<Record<string, Fixture>> = {
+  'src/crypto/public/keys.ts': keystore,
   'src/node/bank/open-bank.ts': consortium,
-  'src/protocol/seal/verify-documents.ts': receipt,
+  'src/protocol/seal/verify-documents.ts': documents,
   'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
   'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
   'src/sources/readers/duckdb/open.ts': file('ledger.duckdb', (path) =>

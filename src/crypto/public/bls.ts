@@ -28,6 +28,14 @@ const expectSecretKey = (secretKey: Uint8Array): Uint8Array =>
  * Generates a key pair with KeyGen of draft-irtf-cfrg-bls-signature §2.3, with the salt that EIP-2333 uses.
  * @param seed at least 32 secret random bytes, if the same pair must be derived again. Defaults to fresh randomness.
  * @throws `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern.
+ * @example
+ * ```ts
+ * import { bls } from 'concordat/crypto';
+ *
+ * const { secretKey, publicKey, possession } = bls.generateKeyPair();
+ * // Keep `secretKey` to yourself, and publish the other two.
+ * console.log(secretKey.length, publicKey.length, possession.length); // 32 48 96
+ * ```
  * @stable
  */
 export function generateKeyPair(seed?: Uint8Array): KeyPair {
@@ -51,6 +59,15 @@ function keyPairOf(secretKey: Uint8Array): KeyPair {
  * @param domain 1 to 255 bytes in UTF-8, unique to your application and purpose
  * @returns 96 bytes
  * @throws `BLS_SECRET_KEY_INVALID`, `RANDOMNESS_DEGENERATE` or `DOMAIN_INVALID`.
+ * @example
+ * ```ts
+ * import { bls } from 'concordat/crypto';
+ *
+ * const { secretKey } = bls.generateKeyPair();
+ * const message = new TextEncoder().encode('payment 4711: 12.50 EUR');
+ * const signature = bls.sign(secretKey, 'example.org/payments/1', message);
+ * console.log(signature.length); // 96
+ * ```
  * @stable
  */
 export function sign(secretKey: Uint8Array, domain: string, message: Uint8Array): Uint8Array {
@@ -61,6 +78,18 @@ export function sign(secretKey: Uint8Array, domain: string, message: Uint8Array)
 /**
  * Verifies a signature from {@link sign}. Returns false for a malformed key or signature.
  * @throws `DOMAIN_INVALID`, or `BYTES_NOT_BYTES` for the message.
+ * @example
+ * ```ts
+ * import { bls } from 'concordat/crypto';
+ *
+ * const { secretKey, publicKey } = bls.generateKeyPair();
+ * const message = new TextEncoder().encode('payment 4711: 12.50 EUR');
+ * const signature = bls.sign(secretKey, 'example.org/payments/1', message);
+ *
+ * // The verifier must already know that `publicKey` is the signer's.
+ * console.log(bls.verify(publicKey, 'example.org/payments/1', message, signature)); // true
+ * console.log(bls.verify(publicKey, 'example.org/refunds/1', message, signature)); // false
+ * ```
  * @stable
  */
 export function verify(

@@ -84,6 +84,20 @@ const voteCodec = struct<{ member: number; signature: Uint8Array }>({
  * which a key is crafted to cancel the others in an aggregate. It loads the native BLS backend if there is one.
  * @throws `COMMITTEE_MEMBER_INVALID` or `COMMITTEE_MEMBER_REPEATED`, with the `member` at fault;
  * `DOMAIN_INVALID`; `ARGUMENT_OUT_OF_RANGE`.
+ * @example
+ * ```ts
+ * import { bls } from 'concordat/crypto';
+ *
+ * // In production, each member generates its own pair.
+ * const pairs = [0, 1, 2, 3].map(() => bls.generateKeyPair());
+ * const members = pairs.map(({ publicKey, possession }) => ({ publicKey, possession }));
+ * const committee = await bls.createCommittee({ domain: 'example.org/votes/1', members });
+ *
+ * const message = new TextEncoder().encode('round 7: accept');
+ * const votes = pairs.slice(1).map(({ secretKey }) => committee.vote(secretKey, message));
+ * const certificate = committee.certify(message, votes);
+ * console.log(certificate && committee.signersOf(message, certificate)); // [ 1, 2, 3 ]
+ * ```
  * @stable
  */
 export async function createCommittee(options: CommitteeOptions): Promise<Committee> {

@@ -82,6 +82,21 @@ const stateCodec = struct({
  * Starts a leader election at round 0.
  * @throws `ELECTION_KEY_INVALID` or `ELECTION_KEY_REPEATED`, with the `party` at fault; `DOMAIN_INVALID`;
  * `RANDOMNESS_DEGENERATE` for a seed that is too short, constant or a simple pattern; `ARGUMENT_OUT_OF_RANGE`.
+ * @example
+ * ```ts
+ * import { vrf } from 'concordat/crypto';
+ *
+ * // In production, each party generates its own pair.
+ * const pairs = [0, 1, 2, 3].map(() => vrf.generateKeyPair());
+ * const publicKeys = pairs.map(({ publicKey }) => publicKey);
+ * const seed = crypto.getRandomValues(new Uint8Array(32)); // agreed after the keys are fixed
+ * const first = vrf.startElection({ domain: 'example.org/leaders/1', publicKeys, seed });
+ *
+ * // The parties agree that the first leader has failed, so the second completes the round.
+ * const second = first.skip();
+ * const proof = second.prove(pairs[second.leader]!.secretKey);
+ * console.log(second.view, second.next(proof)?.round); // 1 1
+ * ```
  * @stable
  */
 export function startElection(options: ElectionOptions): Election {

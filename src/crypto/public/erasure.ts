@@ -22,6 +22,15 @@ export interface EncodeOptions {
  *
  * Fragments hide nothing: the first ones contain the data in the clear. Use `shamir` or `slices` for secrets.
  * @throws `ARGUMENT_OUT_OF_RANGE`, or `ERASURE_TOO_LONG` if the fragments together would exceed 256 MiB.
+ * @example
+ * ```ts
+ * import { erasure } from 'concordat/crypto';
+ *
+ * const archive = new Uint8Array(3000);
+ * // Store one fragment at each of five sites. Any two sites may be lost.
+ * const fragments = erasure.encode(archive, { fragments: 5, threshold: 3 });
+ * console.log(fragments.length, fragments[0]?.length); // 5 1046
+ * ```
  * @stable
  */
 export function encode(data: Uint8Array, options: EncodeOptions): Uint8Array[] {
@@ -46,6 +55,16 @@ export function encode(data: Uint8Array, options: EncodeOptions): Uint8Array[] {
  * Byzantine, use `slices`, which finds the valid pieces by itself.
  * @throws `PIECES_TOO_FEW`; `PIECE_REPEATED`, `PIECE_DAMAGED` or `PIECES_MIXED` (different data), with the
  * `position` in the list; `PIECES_FORGED`.
+ * @example
+ * ```ts
+ * import { erasure } from 'concordat/crypto';
+ *
+ * const data = new TextEncoder().encode('exchange rates of 30 June');
+ * const fragments = erasure.encode(data, { fragments: 5, threshold: 3 });
+ *
+ * const restored = erasure.decode(fragments.slice(2)); // The first two are lost.
+ * console.log(new TextDecoder().decode(restored)); // exchange rates of 30 June
+ * ```
  * @stable
  */
 export function decode(fragments: readonly Uint8Array[]): Uint8Array {

@@ -16,6 +16,14 @@ export type { BankPublicKeys, BankSecrets, SecretBytes } from '../keys/keys.js';
  * would derive the same BLS key from it.
  * @param entropy 32 secret random bytes, if you have your own source. Defaults to the platform's randomness.
  * @throws `BYTES_WRONG_LENGTH`, or `RANDOMNESS_DEGENERATE` for entropy that is constant or a simple pattern.
+ * @example
+ * ```ts
+ * import { keys } from 'concordat/crypto';
+ *
+ * // The words are the backup of all keys. Keep them offline, and never log them.
+ * const mnemonic = keys.generateMnemonic();
+ * console.log(mnemonic.split(' ').length); // 24
+ * ```
  * @stable
  */
 export function generateMnemonic(entropy?: Uint8Array): string {
@@ -32,6 +40,18 @@ export function generateMnemonic(entropy?: Uint8Array): string {
  * @param mnemonic 24 English words in lower case, separated by single spaces
  * @param passphrase the passphrase of BIP-39. A wrong one gives other keys, not an error. Keystores use none.
  * @throws `KEYS_MNEMONIC_INVALID`, or `RANDOMNESS_DEGENERATE` for a test mnemonic such as "abandon abandon … art".
+ * @example
+ * ```ts
+ * import { keys } from 'concordat/crypto';
+ *
+ * const secrets = keys.deriveSecrets(keys.generateMnemonic());
+ * try {
+ *   // Give `secrets` to `ManifestSetup` or `openReplica`, and run the bank.
+ * } finally {
+ *   secrets.erase();
+ * }
+ * console.log(secrets.isErased); // true
+ * ```
  * @stable
  */
 export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
@@ -44,6 +64,18 @@ export function deriveSecrets(mnemonic: string, passphrase = ''): BankSecrets {
  * @param options `cost` is the binary logarithm of scrypt's n, from 10 to 20. The default is 18.
  * @returns the text of the keystore file
  * @throws as {@link deriveSecrets}; `KEYSTORE_PASSWORD_INVALID` or `KEYSTORE_COST_INVALID`.
+ * @example
+ * ```ts
+ * import { readFileSync, writeFileSync } from 'node:fs';
+ * import { keys } from 'concordat/crypto';
+ *
+ * const password = readFileSync('secrets/password', 'utf8');
+ * const mnemonic = keys.generateMnemonic(); // Keep a copy offline.
+ * const keystore = keys.createKeystore(mnemonic, password);
+ * // Only the owner may read the file, and an existing keystore is never overwritten.
+ * writeFileSync('keystore.json', keystore, { mode: 0o600, flag: 'wx' });
+ * console.log(JSON.parse(keystore).crypto.kdf.function); // scrypt
+ * ```
  * @stable
  */
 export function createKeystore(
@@ -67,6 +99,20 @@ export function createKeystore(
  * @param options `maxCost` is the highest cost that the file may demand, at most 22. The default is 18.
  * @throws `KEYSTORE_NOT_OPENED` for a wrong password or an altered file; `KEYSTORE_MALFORMED`;
  * `KEYSTORE_COST_EXCESSIVE`.
+ * @example
+ * ```ts
+ * import { readFileSync } from 'node:fs';
+ * import { keys } from 'concordat/crypto';
+ *
+ * const password = readFileSync('secrets/password', 'utf8');
+ * const secrets = keys.openKeystore(readFileSync('bank/keystore.json', 'utf8'), password);
+ * try {
+ *   // Give `secrets` to `ManifestSetup` or `openReplica`, and run the bank.
+ * } finally {
+ *   secrets.erase();
+ * }
+ * console.log(secrets.isErased); // true
+ * ```
  * @stable
  */
 export function openKeystore(

@@ -37,6 +37,15 @@ export interface Tree {
  * The tree does not hide items that can be guessed, because a proof contains the hashes of their neighbours. Add 32
  * random bytes to each such item.
  * @throws `BYTES_NOT_BYTES`
+ * @example
+ * ```ts
+ * import { merkle } from 'concordat/crypto';
+ *
+ * const rates = ['EUR 1.08', 'GBP 1.27', 'CHF 1.11', 'CAD 0.73'];
+ * const tree = merkle.buildTree(rates.map((rate) => new TextEncoder().encode(rate)));
+ * // Sign and publish `tree.head`. Two hashes then prove any one of the four rates.
+ * console.log(tree.head.size, tree.prove(1).length); // 4 2
+ * ```
  * @stable
  */
 export function buildTree(items: readonly Uint8Array[]): Tree {
@@ -55,6 +64,18 @@ const leavesOf = (items: readonly Uint8Array[]): Uint8Array[] =>
 /**
  * Checks that `item` is at `index` of the tree (RFC 9162 §2.1.3.2). Returns false for a malformed index, item or
  * proof, and throws only for a malformed head.
+ * @example
+ * ```ts
+ * import { merkle } from 'concordat/crypto';
+ *
+ * const text = (item: string) => new TextEncoder().encode(item);
+ * const tree = merkle.buildTree(['EUR 1.08', 'GBP 1.27', 'CHF 1.11'].map(text));
+ * const proof = tree.prove(1);
+ *
+ * // The verifier gets the head from a source that it trusts, and never with the proof.
+ * console.log(merkle.verify(tree.head, 1, text('GBP 1.27'), proof)); // true
+ * console.log(merkle.verify(tree.head, 1, text('GBP 1.72'), proof)); // false
+ * ```
  * @stable
  */
 export function verify(

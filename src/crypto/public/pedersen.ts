@@ -53,6 +53,14 @@ const openingOf = (amount: bigint, blinding: bigint): Opening => ({
  * There is no range proof. An opened sum does not show that each of its terms is in range, or is not negative.
  * The arithmetic is not constant-time.
  * @throws `PEDERSEN_AMOUNT_OUT_OF_RANGE`
+ * @example
+ * ```ts
+ * import { pedersen } from 'concordat/crypto';
+ *
+ * const { commitment, opening } = pedersen.commit(1250n); // 12.50 in cents
+ * // Publish `commitment` now, and keep `opening` secret until you reveal the amount.
+ * console.log(commitment.length, pedersen.verify(commitment, opening)); // 32 true
+ * ```
  * @stable
  */
 export function commit(amount: bigint): { commitment: Uint8Array; opening: Opening } {
@@ -65,6 +73,14 @@ export function commit(amount: bigint): { commitment: Uint8Array; opening: Openi
 
 /**
  * Checks that a commitment opens to this amount. Returns false for malformed or out-of-range input.
+ * @example
+ * ```ts
+ * import { pedersen } from 'concordat/crypto';
+ *
+ * const { commitment, opening } = pedersen.commit(1250n);
+ * console.log(pedersen.verify(commitment, opening)); // true
+ * console.log(pedersen.verify(commitment, { ...opening, amount: 1251n })); // false
+ * ```
  * @stable
  */
 export function verify(commitment: Uint8Array, opening: Opening): boolean {
@@ -76,6 +92,18 @@ export function verify(commitment: Uint8Array, opening: Opening): boolean {
  * Returns the commitment to the sum of two amounts, which {@link addOpenings} opens. A party that has seen the
  * others' commitments can choose its own to cancel them, so have all parties fix theirs first.
  * @throws `GROUP_POINT_INVALID` if an argument is not a commitment.
+ * @example
+ * ```ts
+ * import { pedersen } from 'concordat/crypto';
+ *
+ * const credit = pedersen.commit(1200n);
+ * const debit = pedersen.commit(-450n);
+ * const opening = pedersen.addOpenings(credit.opening, debit.opening);
+ *
+ * // An auditor adds the published commitments, and learns only the balance.
+ * const balance = pedersen.add(credit.commitment, debit.commitment);
+ * console.log(pedersen.verify(balance, opening), opening.amount); // true 750n
+ * ```
  * @stable
  */
 export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
@@ -85,6 +113,17 @@ export function add(a: Uint8Array, b: Uint8Array): Uint8Array {
 /**
  * Returns the opening of the sum of two commitments.
  * @throws `PEDERSEN_AMOUNT_OUT_OF_RANGE` if an amount or the sum is out of range.
+ * @example
+ * ```ts
+ * import { pedersen } from 'concordat/crypto';
+ *
+ * const entries = [1200n, -450n, 75n].map((amount) => pedersen.commit(amount));
+ * const total = entries.map((entry) => entry.commitment).reduce(pedersen.add);
+ *
+ * // Reveal only the opening of the total, and keep those of the entries secret.
+ * const opening = entries.map((entry) => entry.opening).reduce(pedersen.addOpenings);
+ * console.log(pedersen.verify(total, opening), opening.amount); // true 825n
+ * ```
  * @stable
  */
 export function addOpenings(a: Opening, b: Opening): Opening {

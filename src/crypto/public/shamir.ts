@@ -46,10 +46,19 @@ const tagOf = (facts: Split, payload: Uint8Array): Uint8Array =>
  * Splits a secret of any length into shares (Shamir 1979), with the platform's randomness. Fewer than `threshold`
  * shares reveal only the secret's length, even to unlimited computing power.
  *
- * A share has the secret's length plus 3.3% and at most 145 bytes. It records its split, its number and the
+ * A share is longer than the secret by at most 3.3% plus 145 bytes. It records its split, its number and the
  * threshold. The time grows with length × shares × threshold. The arithmetic is not constant-time, and leaves
  * copies of the secret in memory. Holders cannot check that the dealer was honest: use `slices` for that.
  * @throws `ARGUMENT_OUT_OF_RANGE`, also if the secret's length times `shares` exceeds 256 MiB.
+ * @example
+ * ```ts
+ * import { shamir } from 'concordat/crypto';
+ *
+ * const backupKey = crypto.getRandomValues(new Uint8Array(32));
+ * // Give one share to each of five officers, in private. Any three can recover the key.
+ * const shares = shamir.split(backupKey, { shares: 5, threshold: 3 });
+ * console.log(shares.length); // 5
+ * ```
  * @stable
  */
 export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
@@ -90,6 +99,16 @@ export function split(secret: Uint8Array, options: SplitOptions): Uint8Array[] {
  * not signed: if all come from an attacker, they can hold any secret.
  * @throws `PIECES_TOO_FEW`; `PIECE_REPEATED`, `PIECE_DAMAGED` or `PIECES_MIXED` (different splits), with the
  * `position` in the list; `PIECES_FORGED`.
+ * @example
+ * ```ts
+ * import { shamir } from 'concordat/crypto';
+ *
+ * const backupKey = crypto.getRandomValues(new Uint8Array(32));
+ * const shares = shamir.split(backupKey, { shares: 5, threshold: 3 });
+ *
+ * const recovered = shamir.combine(shares.slice(2)); // Three officers bring their shares.
+ * console.log(recovered.every((byte, i) => byte === backupKey[i])); // true
+ * ```
  * @stable
  */
 export function combine(shares: readonly Uint8Array[]): Uint8Array {

@@ -100,6 +100,16 @@ const readSlice = (dispersal: Dispersal, bytes: Uint8Array): Slice | null =>
  * @throws `DOMAIN_INVALID`; `SLICES_FAULTS_REQUIRED`;
  * `ARGUMENT_OUT_OF_RANGE`, also for a payload above `maxLength`; `ERASURE_TOO_LONG` if
  * the slices together would exceed 256 MiB.
+ * @example
+ * ```ts
+ * import { slices } from 'concordat/crypto';
+ *
+ * const context = new TextEncoder().encode('auction 7, dealer north');
+ * const terms = { domain: 'example.org/bids/1', context, receivers: 4 };
+ * const dealt = slices.disperse(terms, new TextEncoder().encode('bid: 101.25'));
+ * // Sign and publish `dealt.header`, and send `dealt.slices[i]` to receiver i alone.
+ * console.log(dealt.slices.length); // 4
+ * ```
  * @stable
  */
 export function disperse(terms: Terms, payload: Uint8Array): { header: Uint8Array; slices: Uint8Array[] } {
@@ -120,6 +130,18 @@ export function disperse(terms: Terms, payload: Uint8Array): { header: Uint8Arra
  *
  * Once `threshold` honest receivers hold valid slices, {@link reconstruct} reaches a result. That result can still
  * be that the dealer is faulty, which no single slice shows.
+ * @example
+ * ```ts
+ * import { slices } from 'concordat/crypto';
+ *
+ * const context = new TextEncoder().encode('auction 7, dealer north');
+ * const terms = { domain: 'example.org/bids/1', context, receivers: 4 };
+ * const dealt = slices.disperse(terms, new TextEncoder().encode('bid: 101.25'));
+ *
+ * // Receiver 2 acknowledges only a valid slice that is meant for it.
+ * console.log(slices.check(terms, dealt.header, 2, dealt.slices[2]!)); // true
+ * console.log(slices.check(terms, dealt.header, 2, dealt.slices[3]!)); // false
+ * ```
  * @stable
  */
 export function check(terms: Terms, header: Uint8Array, receiver: number, slice: Uint8Array): boolean {
@@ -136,6 +158,19 @@ export function check(terms: Terms, header: Uint8Array, receiver: number, slice:
  * @param slices at most 65,536
  * @throws `SLICES_TOO_FEW`, after which more slices may help; `SLICES_DEALER_FAULTY`, which is final;
  * `SLICES_HEADER_INVALID`.
+ * @example
+ * ```ts
+ * import { slices } from 'concordat/crypto';
+ *
+ * const context = new TextEncoder().encode('auction 7, dealer north');
+ * const terms = { domain: 'example.org/bids/1', context, receivers: 4 };
+ * const dealt = slices.disperse(terms, new TextEncoder().encode('bid: 101.25'));
+ *
+ * // One receiver sends garbage, one is silent, and two release their slices.
+ * const released = [new Uint8Array(100), ...dealt.slices.slice(2)];
+ * const payload = slices.reconstruct(terms, dealt.header, released);
+ * console.log(new TextDecoder().decode(payload)); // bid: 101.25
+ * ```
  * @stable
  */
 export function reconstruct(terms: Terms, header: Uint8Array, slices: readonly Uint8Array[]): Uint8Array {

@@ -92,12 +92,24 @@ export async function sealOverSeals(
 /**
  * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and cut, so that each key is
  * covered exactly once. It does not show that the same banks are inputs of all partitions, or that a bank read them all from one
- * state of its dataset.
+ * state of its dataset. A valid document may be of any epoch or of a dry run, so check `epoch` and `dryRun` yourself.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
  * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the index of the partition
  * as `partition`
+ * @example
+ * ```ts
+ * import { readFileSync } from 'node:fs';
+ * import { verifyPartitions } from 'concordat/verify';
+ *
+ * // Use your own copy of a manifest, and never one from inside the document.
+ * const manifest = JSON.parse(readFileSync('partitions/manifest.json', 'utf8'));
+ * const document = JSON.parse(readFileSync('partitions/seals.json', 'utf8'));
+ *
+ * const { epoch, seals } = await verifyPartitions(manifest, document);
+ * console.log(`epoch ${epoch}, ${seals.length} partitions`); // epoch 0, 2 partitions
+ * ```
  *
  * @category Partitions
  * @stable

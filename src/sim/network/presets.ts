@@ -68,6 +68,15 @@ const LOSSES_IN_DELTA = 3;
  * The default is 50 ms, or 120 ms for `wan`.
  * @param options.banks the number of banks
  * @throws `OPTION_INVALID`, `NETWORK_INVALID`
+ * @example
+ * ```ts
+ * import { networkPreset, simulate } from 'concordat/sim';
+ *
+ * // Start from a built-in network, and let it lose 2% of all transmissions.
+ * const network = { ...networkPreset('wan', { banks: 4, latencyMs: 80 }), loss: 0.02 };
+ * const { report } = await simulate({ banks: 4, records: 20, network });
+ * console.log(report.agreement); // true
+ * ```
  * @category Networks
  * @stable
  */
