@@ -80,7 +80,7 @@ describe('the public API', () => {
     expect(found).toEqual([]);
   });
 
-  it('has a runnable example on every function and class of the root, and on the main names of each subpath', () => {
+  it('has a runnable example on every function and class of the root, on every stable function of verify, crypto and sim, and on the main names of each subpath', () => {
     expect(problems(exampleProblems)).toEqual([]);
   });
 });
@@ -140,6 +140,19 @@ const SUBPATH_ENTRY = `
 export type { Trial } from './other.js';
 /** @stable @category Shapes */
 export * as tools from './tools.js';
+`;
+
+const FUNCTIONS = `
+/** @stable */
+export declare function plain(): void;
+/** @stable */
+export declare const arrow: () => void;
+/** @stable */
+export declare const alias: typeof plain;
+/** @experimental */
+export declare function trial(): void;
+/** @stable */
+export declare const LIMIT: number;
 `;
 
 describe('the rules for the public API', () => {
@@ -207,6 +220,23 @@ describe('the rules for the public API', () => {
 
   it('do not accept an example that promises no output', () => {
     expect(exampleProblems(surfaces[0]!)).toEqual([expect.stringMatching(/^silent needs an @example/)]);
+  });
+
+  it('require an example on each stable function of verify, crypto and sim, also on a constant in a namespace', ({
+    onTestFinished,
+  }) => {
+    const other = new SamplePackage(['index']);
+    onTestFinished(() => other.remove());
+    other.declare('index', "export * as tools from './tools.js';");
+    other.declare('tools', FUNCTIONS);
+    const surface = readSurfaces(other.root)[0]!;
+    const lackingIn = (name: string): string[] =>
+      exampleProblems({ ...surface, name }).flatMap(
+        (problem) => /^tools\.(\w+) needs/.exec(problem)?.[1] ?? [],
+      );
+    for (const name of ['concordat/verify', 'concordat/crypto', 'concordat/sim'])
+      expect(lackingIn(name), name).toEqual(['plain', 'arrow', 'alias']);
+    expect(lackingIn('concordat/node')).toEqual([]);
   });
 
   it('allow exactly 30 types that cannot be imported', () => {

@@ -16,6 +16,9 @@ const MAX_EXPERIMENTAL_SHARE = 0.25;
  */
 const MAX_UNEXPORTED = 30;
 
+/** The subpaths in which every stable function needs an example, also inside a namespace. */
+const SUBPATHS_WITH_ALL_EXAMPLES = ['concordat/verify', 'concordat/crypto', 'concordat/sim'];
+
 /** The main names of each subpath, which need an example. In the root, every function and class needs one. */
 const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/verify': ['verifySeal', 'verifyReceipt'],
@@ -166,8 +169,13 @@ export const runnableExamples = ({ docstring }: Declaration): string[] =>
 /** Returns the names of an entry point that must have a runnable example. */
 export function namesNeedingExamples(surface: Surface): string[] {
   const kinds = isRoot(surface) ? ['function', 'class'] : ['namespace'];
-  const byKind = [...surface.exports].filter(([, { kind }]) => kinds.includes(kind)).map(([name]) => name);
-  return [...(MAIN_NAMES[surface.name] ?? []), ...byKind];
+  const needsAll = SUBPATHS_WITH_ALL_EXAMPLES.includes(surface.name);
+  const names = new Set(MAIN_NAMES[surface.name]);
+  for (const [name, declaration] of surface.exports) {
+    const isStableFunction = declaration.kind === 'function' && !isExperimental(declaration);
+    if (kinds.includes(declaration.kind) || (needsAll && isStableFunction)) names.add(name);
+  }
+  return [...names];
 }
 
 /** Returns a message for each required example that is missing. */

@@ -72,7 +72,7 @@ export function readSurfaces(root: string): Surface[] {
   const entries = entryPoints(root);
   const program = ts.createProgram(
     entries.map(({ types }) => types),
-    // Only names are resolved, so the compiler needs no standard library.
+    // Only names and call signatures are resolved, so the compiler needs no standard library.
     { module: ts.ModuleKind.NodeNext, noLib: true, types: [] },
   );
   const reader = new SurfaceReader(root, program.getTypeChecker());
@@ -122,7 +122,7 @@ class SurfaceReader {
   }
 
   private add(symbol: ts.Symbol, name: string, exported?: ts.Symbol): Declaration {
-    const kind = kindOf(symbol);
+    const kind = kindOf(symbol, this.checker);
     // The docstring of `export * as name` is on that statement.
     const nodes = (kind === 'namespace' ? (exported ?? symbol) : symbol).declarations ?? [];
     if (!nodes[0]) throw new Error(`${name} is exported but has no declaration: is it marked @internal?`);
@@ -180,13 +180,13 @@ function referencedName(node: ts.Node): ts.Node | undefined {
   return undefined;
 }
 
-function kindOf({ flags, declarations }: ts.Symbol): Declaration['kind'] {
+function kindOf(symbol: ts.Symbol, checker: ts.TypeChecker): Declaration['kind'] {
+  const { flags } = symbol;
   if (flags & ts.SymbolFlags.Class) return 'class';
   if (flags & ts.SymbolFlags.Function) return 'function';
   if (flags & ts.SymbolFlags.Module) return 'namespace';
-  const variable = declarations?.find(ts.isVariableDeclaration);
-  if (!variable) return 'type';
-  return variable.type && ts.isFunctionTypeNode(variable.type) ? 'function' : 'variable';
+  if (!(flags & ts.SymbolFlags.Variable)) return 'type';
+  return checker.getTypeOfSymbol(symbol).getCallSignatures().length > 0 ? 'function' : 'variable';
 }
 
 /** Returns the node that carries the docstring of a declaration. */
