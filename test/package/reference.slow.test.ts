@@ -143,7 +143,10 @@ describe('the pages of a sample package', () => {
     const options = {
       entryPoints: [write('shop/index.ts', SHOP)],
       alwaysCreateEntryPointModule: true,
-      readme: write('shop/README.md', '# Shop\n\nIt sells `things`.\n\nIt has a history.\n'),
+      readme: write(
+        'shop/README.md',
+        '# Shop\n\nIt sells `things`.\n\nIt has a history.\n\n```\ninstall\n```\n\n```ts\nusage\n```\n',
+      ),
       tsconfig: write('shop/tsconfig.json', '{ "compilerOptions": { "noLib": true, "types": [] } }'),
       plugin: [plugin('landing-page.mjs')],
       theme: 'sample',
@@ -162,9 +165,9 @@ describe('the pages of a sample package', () => {
     await app.generateDocs((await app.convert())!, join(folder, 'shop/site'));
   });
 
-  it('begin with the entry points and their names that have examples, after the first paragraph of the README', () => {
+  it('begin with the first paragraph and the example of the README, and then list the entry points', () => {
     expect(textOfPage('index.html')).toContain(
-      'It sells things . API reference import from what it is for shop Opens shops. open About shop It has a history.',
+      'It sells things . usage Copy API reference import from what it is for shop Opens shops. open About shop It has a history.',
     );
   });
 

@@ -1,5 +1,5 @@
-// A TypeDoc plugin that puts the API reference first on the landing page. That page is the README, and a table of the
-// entry points is inserted after its opening paragraph.
+// A TypeDoc plugin that puts usage first on the landing page. That page is the README, and a copy of its TypeScript
+// example and a table of the entry points are inserted after its opening paragraph.
 import { Converter, ReflectionKind } from 'typedoc';
 import { hasExample, targetOf, UNEXPORTED } from './modules.mjs';
 import { firstSentence } from './reference-context.mjs';
@@ -15,6 +15,8 @@ export function load(app) {
       const [opening, rest] = splitAfterOpening(project.readme);
       project.readme = [
         ...opening,
+        exampleIn(rest),
+        text('\n\n'),
         ...referenceSection(project),
         text(`## About ${project.name}\n\n`),
         ...rest,
@@ -39,6 +41,13 @@ function splitAfterOpening(parts) {
     }
   }
   throw new Error('The README must begin with a title and a paragraph, and have more text after them.');
+}
+
+/** Returns the first block of TypeScript among the parts of a README. */
+function exampleIn(parts) {
+  const example = parts.find((part) => part.kind === 'code' && part.text.startsWith('```ts\n'));
+  if (!example) throw new Error('The README must have an example in a `ts` block.');
+  return example;
 }
 
 function referenceSection(project) {
