@@ -1,7 +1,6 @@
 // The suffix of a test file chooses its project. See "Run the tests" in docs/explanation/testing.md.
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import { withCachedCrypto } from './test/runner/cached-crypto.js';
-import { withPlainExports } from './test/runner/plain-exports.js';
 import { LongestFirstSequencer } from './test/runner/sequencer.js';
 import { V8_FLAGS } from './test/runner/v8-flags.js';
 
@@ -9,9 +8,9 @@ import { V8_FLAGS } from './test/runner/v8-flags.js';
 export const cachedCrypto: Plugin = {
   name: 'cached-crypto',
   transform(source, path) {
-    const code = withPlainExports(withCachedCrypto(source, path) ?? source, path);
+    const code = withCachedCrypto(source, path);
     // Appended code moves no line, so the source map stays valid.
-    return code === source ? null : { code, map: null };
+    return code === null ? null : { code, map: null };
   },
 };
 
