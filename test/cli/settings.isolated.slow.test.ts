@@ -39,8 +39,6 @@ const SCHEMA = {
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-const listeners = SIGNALS.flatMap((signal) => process.listeners(signal));
 
 const published = new Folder();
 let folder: Folder;
@@ -54,8 +52,6 @@ beforeEach(() => {
   folder = published.copy();
 });
 afterEach(() => {
-  for (const signal of SIGNALS)
-    for (const each of process.listeners(signal)) if (!listeners.includes(each)) process.off(signal, each);
   folder.remove();
 });
 afterAll(() => {

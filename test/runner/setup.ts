@@ -1,6 +1,7 @@
 // Runs before each test file.
 import { isDeepStrictEqual } from 'node:util';
-import { expect } from 'vitest';
+import { afterAll, expect } from 'vitest';
+import { STOP_SIGNALS } from '../../src/system/signals.js';
 
 // The tests of the cryptography compute everything. The choice is in the environment, so that child processes follow it.
 const isCryptoTest = /test[\\/]crypto[\\/]/.test(expect.getState().testPath!);
@@ -8,3 +9,12 @@ process.env.CONCORDAT_TEST_CACHE = isCryptoTest ? '' : process.env.CONCORDAT_TES
 
 // Node.js compares equal bytes at once, and vitest one by one. Whatever is not strictly equal is left to vitest.
 expect.addEqualityTesters([(a, b) => (a instanceof Uint8Array && isDeepStrictEqual(a, b)) || undefined]);
+
+// A command that writes files handles stop signals until its process exits, and many tests run commands inside the worker.
+// Vitest ends a worker with SIGTERM, so a remaining handler would print "stopped by SIGTERM" for a command that finished long ago.
+const initialHandlers = STOP_SIGNALS.flatMap(([signal]) => process.listeners(signal));
+afterAll(() => {
+  for (const [signal] of STOP_SIGNALS)
+    for (const handler of process.listeners(signal))
+      if (!initialHandlers.includes(handler)) process.off(signal, handler);
+});

@@ -72,7 +72,7 @@ export class RecoveryAttempt {
     readonly cluster: Cluster,
     readonly folder = 'exchange',
   ) {
-    // The setup would otherwise print a command's last words when the test's process is stopped.
+    // The setup would otherwise print a command's last words when a campaign's process is stopped.
     deferSignals(() => '');
   }
 

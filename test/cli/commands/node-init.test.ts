@@ -7,11 +7,7 @@ import { password } from './setup-fixture.js';
 /** Runs `node init` for two banks, each with these rows. */
 async function initBanks(rows: Record<string, string>, settings = {}) {
   const folder = new Folder();
-  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-  const before = signals.flatMap((signal) => process.listeners(signal));
   onTestFinished(() => {
-    for (const signal of signals)
-      for (const each of process.listeners(signal)) if (!before.includes(each)) process.off(signal, each);
     vi.restoreAllMocks();
     vi.unstubAllEnvs();
     folder.remove();
