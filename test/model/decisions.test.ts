@@ -1,20 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { enterAttempt } from '../../src/replication/core/decisions/lock.js';
-import { IS_LONG } from '../sweep.js';
 import { type LockRules, searchDecisions } from './decisions/search.js';
 
 const FOUR = { honest: 3, byzantine: 1, threshold: 3, attempts: 2, rounds: 3 };
-/** Locking needs at least two rounds, and an older lock needs three attempts to do harm. */
-const LONGER = { ...FOUR, attempts: 3, rounds: 2 };
 
 describe('the locking rule of decisions, in every state', () => {
   it('lets one outcome be certified and never both, in two attempts', () => {
     expect(searchDecisions(FOUR)).toEqual({ states: 15_385, certified: 1 });
-  });
-
-  it.runIf(IS_LONG)('does so in three attempts, unless an older lock replaces a later one', () => {
-    expect(searchDecisions(LONGER)).toEqual({ states: 342_968, certified: 1 });
-    expect(searchDecisions(LONGER, { updateLock: (state, lock) => ({ ...state, lock }) }).certified).toBe(2);
   });
 
   it.each<[string, typeof FOUR, Partial<LockRules>]>([

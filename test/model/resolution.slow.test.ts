@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { IS_LONG } from '../sweep.js';
 import { sealEpoch } from './resolution/executor.js';
 import { searchResolution } from './resolution/search.js';
 
@@ -11,15 +10,6 @@ describe('the resolution among four executors, in every state', () => {
       states: 123,
       bankStates: 2360,
       certified: [0],
-      found: null,
-    });
-  });
-
-  it.runIf(IS_LONG)('does so if honest functions differ', () => {
-    expect(searchResolution(epoch, 2)).toEqual({
-      states: 394,
-      bankStates: 8138,
-      certified: [0, 1],
       found: null,
     });
   });

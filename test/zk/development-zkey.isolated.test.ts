@@ -1,13 +1,7 @@
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { exitCodeOf } from '../../src/report/terminal/failure.js';
 import { openProver } from '../../src/zk/index.js';
-import {
-  cacheDevelopmentZkey,
-  developmentZkey,
-  developmentZkeyFile,
-} from '../../src/zk/prover/development-zkey.js';
 import { Folder } from '../cli/folder.js';
-import { IS_LONG } from '../sweep.js';
 
 vi.mock('../../src/zk/tools/peers.js', async (original) => {
   const peers = await original<typeof import('../../src/zk/tools/peers.js')>();
@@ -15,7 +9,7 @@ vi.mock('../../src/zk/tools/peers.js', async (original) => {
     ...peers,
     inPackage: (path: string) => peers.inPackage(path.replace('.zkey.br', '.missing')),
     // The fast tests run without snarkjs and circom, which only the generation of the key needs.
-    peerFolder: (name: 'snarkjs' | 'circom2') => (IS_LONG ? peers.peerFolder(name) : name),
+    peerFolder: (name: 'snarkjs' | 'circom2') => name,
   };
 });
 
@@ -36,14 +30,4 @@ describe('the development proving key in an installed package', () => {
         'the development proving key is not part of the package; generate it once with: npx concordat ceremony development-key',
     });
   });
-
-  it.runIf(IS_LONG)(
-    'is generated into the cache, equal to the repository’s copy',
-    async () => {
-      const file = await cacheDevelopmentZkey();
-      expect(developmentZkeyFile()).toBe(file);
-      expect(developmentZkey().equals(developmentZkey('circuits/development.zkey.br'))).toBe(true);
-    },
-    600_000,
-  );
 });

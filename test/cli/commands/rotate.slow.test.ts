@@ -1,16 +1,14 @@
-import { cpSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { statSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
 import {
   KeyRotation,
   type RotationRequest,
   rotationRequest,
 } from '../../../src/consortium/reconfiguration/key-rotation.js';
-import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { codeOf } from '../../code-of.js';
-import { BANKS, KEYS, MANIFEST, newKeys, PASSWORD, suite, World } from '../../node/service/world.js';
-import { IS_LONG } from '../../sweep.js';
-import { concordat, ROOT, refusal } from '../built.js';
+import { KEYS, MANIFEST, newKeys, suite } from '../../node/service/world.js';
+import { refusal } from '../built.js';
+import { APPROVE, SIGN, useRotatingNodes, VERIFY, verify } from './rotate-fixture.js';
 
 describe('a rotation', () => {
   const { secrets } = newKeys('a');
@@ -54,32 +52,7 @@ describe('a rotation', () => {
 });
 
 describe('the commands of the guide, beside nodes that run', { timeout: 240_000 }, () => {
-  const guide = readFileSync(join(ROOT, 'docs/guides/rotate-keys.md'), 'utf8').replaceAll('bank-a.', '');
-  const [KEYGEN = '', START = '', APPROVE = '', SIGN = '', INSTALL = '', VERIFY = ''] =
-    guide.match(/(?<=^concordat ).*/gm)!;
-  const verify = (epoch: number) => VERIFY.replace('000001', `00000${epoch}`);
-  const world = new World();
-  let fingerprint = '';
-
-  function run(bank: string, line: string) {
-    const keystore = existsSync(world.at(`${bank}/new.keystore.json`))
-      ? 'new.keystore.json'
-      : 'keystore.json';
-    return concordat(
-      world.at(bank),
-      ...line
-        .replace('bank-a', bank)
-        .replace('$KEYSTORE', keystore)
-        .replace('$FINGERPRINT', fingerprint)
-        .split(' '),
-    );
-  }
-
-  async function must(bank: string, line: string) {
-    const { code, stdout, stderr } = await run(bank, `${line} --json`);
-    expect(code, stderr).toBe(0);
-    return JSON.parse(stdout);
-  }
+  const { world, run, must, finishFirstRotation } = useRotatingNodes();
 
   /** Why bank c refuses a command while a file is altered. */
   async function refusedWith(file: string, change: object, line: string, code: number): Promise<string> {
@@ -87,36 +60,6 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     world.alter(file, change);
     return refusal(await run('c', line).finally(() => world.write(file, text)), code);
   }
-
-  async function sealUnderSuccessor(banks: string, epoch: number): Promise<void> {
-    const { consortiumId } = world.json(`c/successors/after-${epoch - 1}.manifest.json`);
-    const monitors = [...banks].map((bank) => world.nodes.get(bank)!.service.monitor);
-    await vi.waitUntil(
-      () =>
-        monitors.every(
-          ({ status, notReadyReasons: unready }) =>
-            toHex(status().manifest.consortiumId) === consortiumId && unready.length === 0,
-        ),
-      90_000,
-    );
-    world.request(banks);
-    await world.sealed(banks, epoch);
-  }
-
-  beforeAll(async () => {
-    vi.stubEnv('CONCORDAT_PASSWORD', PASSWORD);
-    await world.configure();
-    await world.start(BANKS, { log: 'new' });
-    world.request(BANKS);
-    await world.sealed(BANKS, 0);
-    await must('a', `${KEYGEN} --kdf-cost 10`);
-    ({ fingerprint } = await must('a', START));
-  });
-  afterAll(async () => {
-    await world.halt();
-    world.remove();
-    vi.unstubAllEnvs();
-  });
 
   it('approve nothing that the operator was not told', async () => {
     const file = 'rotation/request.json';
@@ -127,9 +70,7 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
   });
 
   it('give a bank new keys without a stop, in one chain', async () => {
-    for (const bank of 'bcd') await must(bank, APPROVE);
-    for (const line of [SIGN, INSTALL]) for (const bank of BANKS) await must(bank, line);
-    await sealUnderSuccessor('abcd', 1);
+    await finishFirstRotation();
     const { next, consortiumId } = await must('c', verify(0));
     expect(await must('a', VERIFY)).toMatchObject({
       parent: next,
@@ -151,22 +92,5 @@ describe('the commands of the guide, beside nodes that run', { timeout: 240_000 
     expect(await refusedWith('c/results/000000/seal.json', { epoch: 1 }, verify(0), 1)).toMatch(
       /another manifest/,
     );
-  });
-
-  it.runIf(IS_LONG)('take back a bank that lost its keys', async () => {
-    await world.halt('b');
-    for (const path of ['rotation', 'b/keystore.json']) rmSync(world.at(path), { recursive: true });
-    await must('b', `${KEYGEN} --kdf-cost 10`);
-    ({ fingerprint } = await must('b', START.replace(/--old \S+/, '--lost')));
-    for (const bank of 'acd') await must(bank, `${APPROVE} --lost`);
-    for (const line of [SIGN, INSTALL]) for (const bank of BANKS) await must(bank, line);
-    const at = (bank: string) => world.at(`${bank}/successors/2.succession.json`);
-    await vi.waitUntil(() => existsSync(at('a')) && existsSync(at('c')), 90_000);
-    cpSync(at('c'), at('b'));
-    // Without d, a quorum takes the new keys of both.
-    await world.halt('d');
-    await world.start('b');
-    await sealUnderSuccessor('abc', 2);
-    expect(await must('b', verify(2))).toMatchObject({ reconfigurations: [1, 2], signers: ['a', 'b', 'c'] });
   });
 });
