@@ -1,5 +1,5 @@
 /**
- * Gives tests access to files from other repositories: published test vectors and real datasets. They are not part of this
+ * Gives tests access to real datasets from other repositories. They are not part of this
  * project. The variable `CONCORDAT_TEST_DATA` names the folder that holds them; test/vectors/README.md lists its contents.
  *
  * Without the variable these tests are skipped. With it they must run: a missing file fails them.
@@ -13,7 +13,7 @@ const FOLDER = process.env.CONCORDAT_TEST_DATA || undefined;
 /** Whether the external files are available. */
 export const HAS_EXTERNAL_DATA = FOLDER !== undefined;
 
-/** Returns the absolute path of an external file, such as `vectors/bip-0039/vectors.json`. */
+/** Returns the absolute path of an external file, such as `data/transfers/transfers.csv`. */
 export function externalPath(path: string): string {
   if (FOLDER === undefined) throw new Error('CONCORDAT_TEST_DATA is not set');
   return resolve(FOLDER, path);

@@ -120,7 +120,7 @@ export const RFC_9380_EDWARDS25519 = {
   },
 };
 
-/** RFC 9381 B.4: example 19 (Elligator 2). */
+/** RFC 9381 B.4: examples 19 to 21 (Elligator 2). */
 export const RFC_9381 = [
   {
     suite: 'ECVRF-EDWARDS25519-SHA512-ELL2',
@@ -137,6 +137,38 @@ export const RFC_9381 = [
     'V = k*H': '4652eba1c4612e6fce762977a59420b451e12964adbe4fbecd58a7aeff5860af',
     pi: '7d9c633ffeee27349264cf5c667579fc583b4bda63ab71d001f89c10003ab46f14adf9a3cd8b8412d9038531e865c341cafa73589b023d14311c331a9ad15ff2fb37831e00f0acaa6d73bc9997b06501',
     beta: '9d574bf9b8302ec0fc1e21c3ec5368269527b87b462ce36dab2d14ccf80c53cccf6758f058c5b1c856b116388152bbe509ee3b9ecfe63d93c3b4346c1fbc6c54',
+  },
+  {
+    suite: 'ECVRF-EDWARDS25519-SHA512-ELL2',
+    example: 20,
+    SK: '4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb',
+    PK: '3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c',
+    alpha_hex: '72',
+    x: '68bd9ed75882d52815a97585caf4790a7f6c6b3b7f821c5e259a24b02e502e51',
+    H: '76ac3ccb86158a9104dff819b1ca293426d305fd76b39b13c9356d9b58c08e57',
+    k_string:
+      '88bf479281fd29a6cbdffd67e2c5ec0024d92f14eaed58f43f22f37c4c37f1d41e65c036fbf01f9fba11d554c07494d0c02e7e5c9d64be88ef78cab7544e444d',
+    k: '9565956daeedf376cad61b829b2a4d21ba1b52e9b3e2457477a64630a9711003',
+    'U = k*B': '8ec26e77b8cb3114dd2265fe1564a4efb40d109aa3312536d93dfe3d8d80a061',
+    'V = k*H': 'fe799eb5770b4e3a5a27d22518bb631db183c8316bb552155f442c62a47d1c8b',
+    pi: '47b327393ff2dd81336f8a2ef10339112401253b3c714eeda879f12c509072ef055b48372bb82efbdce8e10c8cb9a2f9d60e93908f93df1623ad78a86a028d6bc064dbfc75a6a57379ef855dc6733801',
+    beta: '38561d6b77b71d30eb97a062168ae12b667ce5c28caccdf76bc88e093e4635987cd96814ce55b4689b3dd2947f80e59aac7b7675f8083865b46c89b2ce9cc735',
+  },
+  {
+    suite: 'ECVRF-EDWARDS25519-SHA512-ELL2',
+    example: 21,
+    SK: 'c5aa8df43f9f837bedb7442f31dcb7b166d38535076f094b85ce3a2e0b4458f7',
+    PK: 'fc51cd8e6218a1a38da47ed00230f0580816ed13ba3303ac5deb911548908025',
+    alpha_hex: 'af82',
+    x: '909a8b755ed902849023a55b15c23d11ba4d7f4ec5c2f51b1325a181991ea95c',
+    H: '13d2a8b5ca32db7e98094a61f656a08c6c964344e058879a386a947a4e189ed1',
+    k_string:
+      'a7ddd74a3a7d165d511b02fa268710ddbb3b939282d276fa2efcfa5aaf79cf576087299ca9234aacd7cd674d912deba00f4e291733ef189a51e36c861b3d683b',
+    k: '1fda4077f737098b3f361c33a36cccafd7e9e9b720e1f84011254e25f37eed02',
+    'U = k*B': 'a012f35433df219a88ab0f9481f4e0065d00422c3285f3d34a8b0202f20bac60',
+    'V = k*H': 'fb613986d171b3e98319c7ca4dc44c5dd8314a6e5616c1a4f16ce72bd7a0c25a',
+    pi: '926e895d308f5e328e7aa159c06eddbe56d06846abf5d98c2512235eaa57fdce35b46edfc655bc828d44ad09d1150f31374e7ef73027e14760d42e77341fe05467bb286cc2c9d7fde29120a0b2320d04',
+    beta: '121b7f9b9aaaa29099fc04a94ba52784d44eac976dd1a3cca458733be5cd090a7b5fbd148444f17f8daf1fb55cb04b1ae85a626e30a54b4b0f8abf4a43314a58',
   },
 ];
 
@@ -230,13 +262,33 @@ export const RFC_9497: Record<string, string[]>[] = [
   },
 ];
 
-/** EIP-2333, test case 0. */
-export const EIP_2333 = {
-  seed: '0xc55257c360c07c72029aebc1b53c05ed0362ada38ead3e3e9efa3708e53495531f09a6987599d18264c1e1c92f2cf141630c7a3c4ab7c81b2f001698e7463b04',
-  master_SK: '6083874454709270928345386274498605044986640685124978867557563392430687146096',
-  child_index: 0,
-  child_SK: '20397789859736650942317412262472558107875392172444076792671091975210932703118',
-};
+/** EIP-2333, test cases 0 to 3. */
+export const EIP_2333 = [
+  {
+    seed: '0xc55257c360c07c72029aebc1b53c05ed0362ada38ead3e3e9efa3708e53495531f09a6987599d18264c1e1c92f2cf141630c7a3c4ab7c81b2f001698e7463b04',
+    master_SK: '6083874454709270928345386274498605044986640685124978867557563392430687146096',
+    child_index: 0,
+    child_SK: '20397789859736650942317412262472558107875392172444076792671091975210932703118',
+  },
+  {
+    seed: '0x3141592653589793238462643383279502884197169399375105820974944592',
+    master_SK: '29757020647961307431480504535336562678282505419141012933316116377660817309383',
+    child_index: 3141592653,
+    child_SK: '25457201688850691947727629385191704516744796114925897962676248250929345014287',
+  },
+  {
+    seed: '0x0099FF991111002299DD7744EE3355BBDD8844115566CC55663355668888CC00',
+    master_SK: '27580842291869792442942448775674722299803720648445448686099262467207037398656',
+    child_index: 4294967295,
+    child_SK: '29358610794459428860402234341874281240803786294062035874021252734817515685787',
+  },
+  {
+    seed: '0xd4e56740f876aef8c010b86a40d5f56745a118d0906a34e69aec8c0db1cb8fa3',
+    master_SK: '19022158461524446591288038168518313374041767046816487870552872741050760015818',
+    child_index: 42,
+    child_SK: '31372231650479070279774297061823572166496564838472787488249775572789064611981',
+  },
+];
 
 /** EIP-2335: the scrypt and PBKDF2 test vectors, with their password and secret. */
 export const EIP_2335 = {
@@ -306,30 +358,100 @@ export const EIP_2335 = {
   },
 };
 
-/** SLIP-0010, test vector 1 for ed25519: the master key and its first two descendants. */
-export const SLIP_0010 = {
-  seed: '000102030405060708090a0b0c0d0e0f',
-  chains: [
-    {
-      chain: 'm',
-      fingerprint: '00000000',
-      chainCode: '90046a93de5380a72b5e45010748567d5ea02bbf6522f979e05c0d8d8ca9fffb',
-      private: '2b4be7f19ee27bbf30c667b642d5f4aa69fd169872f8fc3059c08ebae2eb19e7',
-      public: '00a4b2856bfec510abab89753fac1ac0e1112364e7d250545963f135f2a33188ed',
-    },
-    {
-      chain: "m/0'",
-      fingerprint: 'ddebc675',
-      chainCode: '8b59aa11380b624e81507a27fedda59fea6d0b779a778918a2fd3590e16e9c69',
-      private: '68e0fe46dfb67e368c75379acec591dad19df3cde26e63b93a8e704f1dade7a3',
-      public: '008c8a13df77a28f3445213a0f432fde644acaa215fc72dcdf300d5efaa85d350c',
-    },
-    {
-      chain: "m/0'/1'",
-      fingerprint: '13dab143',
-      chainCode: 'a320425f77d1b5c2505a6b1b27382b37368ee640e3557c315416801243552f14',
-      private: 'b1d0bad404bf35da785a64ca1ac54b2617211d2777696fbffaf208f746ae84f2',
-      public: '001932a5270f335bed617d5b935c80aedb1a35bd9fc1e31acafd5372c30f5c1187',
-    },
-  ],
-};
+/** SLIP-0010, test vectors 1 and 2 for ed25519. */
+export const SLIP_0010 = [
+  {
+    seed: '000102030405060708090a0b0c0d0e0f',
+    chains: [
+      {
+        chain: 'm',
+        fingerprint: '00000000',
+        chainCode: '90046a93de5380a72b5e45010748567d5ea02bbf6522f979e05c0d8d8ca9fffb',
+        private: '2b4be7f19ee27bbf30c667b642d5f4aa69fd169872f8fc3059c08ebae2eb19e7',
+        public: '00a4b2856bfec510abab89753fac1ac0e1112364e7d250545963f135f2a33188ed',
+      },
+      {
+        chain: "m/0'",
+        fingerprint: 'ddebc675',
+        chainCode: '8b59aa11380b624e81507a27fedda59fea6d0b779a778918a2fd3590e16e9c69',
+        private: '68e0fe46dfb67e368c75379acec591dad19df3cde26e63b93a8e704f1dade7a3',
+        public: '008c8a13df77a28f3445213a0f432fde644acaa215fc72dcdf300d5efaa85d350c',
+      },
+      {
+        chain: "m/0'/1'",
+        fingerprint: '13dab143',
+        chainCode: 'a320425f77d1b5c2505a6b1b27382b37368ee640e3557c315416801243552f14',
+        private: 'b1d0bad404bf35da785a64ca1ac54b2617211d2777696fbffaf208f746ae84f2',
+        public: '001932a5270f335bed617d5b935c80aedb1a35bd9fc1e31acafd5372c30f5c1187',
+      },
+      {
+        chain: "m/0'/1'/2'",
+        fingerprint: 'ebe4cb29',
+        chainCode: '2e69929e00b5ab250f49c3fb1c12f252de4fed2c1db88387094a0f8c4c9ccd6c',
+        private: '92a5b23c0b8a99e37d07df3fb9966917f5d06e02ddbd909c7e184371463e9fc9',
+        public: '00ae98736566d30ed0e9d2f4486a64bc95740d89c7db33f52121f8ea8f76ff0fc1',
+      },
+      {
+        chain: "m/0'/1'/2'/2'",
+        fingerprint: '316ec1c6',
+        chainCode: '8f6d87f93d750e0efccda017d662a1b31a266e4a6f5993b15f5c1f07f74dd5cc',
+        private: '30d1dc7e5fc04c31219ab25a27ae00b50f6fd66622f6e9c913253d6511d1e662',
+        public: '008abae2d66361c879b900d204ad2cc4984fa2aa344dd7ddc46007329ac76c429c',
+      },
+      {
+        chain: "m/0'/1'/2'/2'/1000000000'",
+        fingerprint: 'd6322ccd',
+        chainCode: '68789923a0cac2cd5a29172a475fe9e0fb14cd6adb5ad98a3fa70333e7afa230',
+        private: '8f94d394a8e8fd6b1bc2f3f49f5c47e385281d5c17e65324b0f62483e37e8793',
+        public: '003c24da049451555d51a7014a37337aa4e12d41e485abccfa46b47dfb2af54b7a',
+      },
+    ],
+  },
+  {
+    seed: 'fffcf9f6f3f0edeae7e4e1dedbd8d5d2cfccc9c6c3c0bdbab7b4b1aeaba8a5a29f9c999693908d8a8784817e7b7875726f6c696663605d5a5754514e4b484542',
+    chains: [
+      {
+        chain: 'm',
+        fingerprint: '00000000',
+        chainCode: 'ef70a74db9c3a5af931b5fe73ed8e1a53464133654fd55e7a66f8570b8e33c3b',
+        private: '171cb88b1b3c1db25add599712e36245d75bc65a1a5c9e18d76f9f2b1eab4012',
+        public: '008fe9693f8fa62a4305a140b9764c5ee01e455963744fe18204b4fb948249308a',
+      },
+      {
+        chain: "m/0'",
+        fingerprint: '31981b50',
+        chainCode: '0b78a3226f915c082bf118f83618a618ab6dec793752624cbeb622acb562862d',
+        private: '1559eb2bbec5790b0c65d8693e4d0875b1747f4970ae8b650486ed7470845635',
+        public: '0086fab68dcb57aa196c77c5f264f215a112c22a912c10d123b0d03c3c28ef1037',
+      },
+      {
+        chain: "m/0'/2147483647'",
+        fingerprint: '1e9411b1',
+        chainCode: '138f0b2551bcafeca6ff2aa88ba8ed0ed8de070841f0c4ef0165df8181eaad7f',
+        private: 'ea4f5bfe8694d8bb74b7b59404632fd5968b774ed545e810de9c32a4fb4192f4',
+        public: '005ba3b9ac6e90e83effcd25ac4e58a1365a9e35a3d3ae5eb07b9e4d90bcf7506d',
+      },
+      {
+        chain: "m/0'/2147483647'/1'",
+        fingerprint: 'fcadf38c',
+        chainCode: '73bd9fff1cfbde33a1b846c27085f711c0fe2d66fd32e139d3ebc28e5a4a6b90',
+        private: '3757c7577170179c7868353ada796c839135b3d30554bbb74a4b1e4a5a58505c',
+        public: '002e66aa57069c86cc18249aecf5cb5a9cebbfd6fadeab056254763874a9352b45',
+      },
+      {
+        chain: "m/0'/2147483647'/1'/2147483646'",
+        fingerprint: 'aca70953',
+        chainCode: '0902fe8a29f9140480a00ef244bd183e8a13288e4412d8389d140aac1794825a',
+        private: '5837736c89570de861ebc173b1086da4f505d4adb387c6a1b1342d5e4ac9ec72',
+        public: '00e33c0f7d81d843c572275f287498e8d408654fdf0d1e065b84e2e6f157aab09b',
+      },
+      {
+        chain: "m/0'/2147483647'/1'/2147483646'/2'",
+        fingerprint: '422c654b',
+        chainCode: '5d70af781f3a37b829f0d060924d5e960bdc02e85423494afc0b1a41bbe196d4',
+        private: '551d333177df541ad876a60ea71f00447931c0a9da16f227c11ea080d7391b8d',
+        public: '0047150c75db263559a70d5778bf36abbab30fb061ad69f69ece61a72b0cfa4fc0',
+      },
+    ],
+  },
+];

@@ -7,13 +7,13 @@ import { coreVerify, decodePublicKey, SIGNATURE_DST } from '../../../src/crypto/
 import { nobleBls } from '../../../src/crypto/bls/noble.js';
 import { KNOWN_ANSWER } from '../../../src/crypto/bls/self-test.js';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 /** The cases of a `key value` file: each key's values in order; `out` ends a case. */
 function cases(name: string): Record<string, string[]>[] {
   const all: Record<string, string[]>[] = [];
   let current: Record<string, string[]> = {};
-  for (const line of readExternal(`vectors/bls-eth/${name}.txt`).split('\n')) {
+  for (const line of readVectors(`bls-eth/${name}.txt`).split('\n')) {
     const [key, value] = line.trim().split(' ');
     if (!key || value === undefined) continue;
     current[key] ??= [];
@@ -30,7 +30,7 @@ const infinity = `c0${'00'.repeat(47)}`;
 
 const bytesOf = (hex: string[] = []): Uint8Array[] => hex.map((bytes) => fromHex(bytes));
 
-describeWithExternalData('Ethereum consensus vectors', () => {
+describeWithVectors('Ethereum consensus vectors', () => {
   // The keys of all cases are those of the three secrets in sign.txt, so each can be proven in the regular way.
   const secrets = [...new Set(cases('sign').map((c) => c.sec![0]!))];
   const provenKeys = new Map(
@@ -106,14 +106,12 @@ describeWithExternalData('Ethereum consensus vectors', () => {
   });
 });
 
-describeWithExternalData('Wycheproof', () => {
+describeWithVectors('Wycheproof', () => {
   interface Group {
     publicKey: { pk: string };
     tests: { tcId: number; comment: string; msg: string; sig: string; result: 'valid' | 'invalid' }[];
   }
-  const groups: Group[] = JSON.parse(
-    readExternal('vectors/wycheproof/bls_sig_g2_pop_verify_test.json'),
-  ).testGroups;
+  const groups: Group[] = JSON.parse(readVectors('wycheproof/bls_sig_g2_pop_verify_test.json')).testGroups;
   const all = groups.flatMap((g) => g.tests.map((t) => ({ ...t, pk: fromHex(g.publicKey.pk) })));
 
   test('has its 26 cases', () => expect(all).toHaveLength(26));

@@ -3,15 +3,15 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, test } from 'vitest';
 import { hashToPoint, POSSESSION_DST, SIGNATURE_DST } from '../../../src/crypto/bls/core.js';
 import { toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
 import { RFC_9380_G2 } from '../../vectors/known-answers.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 interface Suite {
   dst: string;
   vectors: { msg: string; P: { x: string; y: string } }[];
 }
 const readSuite = (kind: 'RO' | 'NU'): Suite =>
-  JSON.parse(readExternal(`vectors/h2c-rfc9380/BLS12381G2_XMD_SHA-256_SSWU_${kind}_.json`));
+  JSON.parse(readVectors(`h2c-rfc9380/BLS12381G2_XMD_SHA-256_SSWU_${kind}_.json`));
 
 const coordinate = (text: string): { c0: bigint; c1: bigint } => {
   const [c0, c1] = text.split(',').map(BigInt);
@@ -30,7 +30,7 @@ function testSuites(ro: Suite, nu: Suite): void {
   });
 }
 
-describeWithExternalData('hash to G2, all vectors of RFC 9380', () => {
+describeWithVectors('hash to G2, all vectors of RFC 9380', () => {
   const ro = readSuite('RO');
   const nu = readSuite('NU');
   test('both suites have their five vectors', () => {

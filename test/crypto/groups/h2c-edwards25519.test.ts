@@ -1,8 +1,8 @@
 import { ed25519_hasher } from '@noble/curves/ed25519.js';
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../src/crypto/encoding/bytes.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
 import { RFC_9380_EDWARDS25519 } from '../../vectors/known-answers.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 interface Suite {
   readonly dst: string;
@@ -38,10 +38,8 @@ function testSuite(suite: Suite): void {
 describe.each(['RO', 'NU'] as const)('RFC 9380 edwards25519_XMD:SHA-512_ELL2_%s_', (kind) => {
   testSuite(RFC_9380_EDWARDS25519[kind]);
 
-  describeWithExternalData('all vectors', () => {
-    const suite: Suite = JSON.parse(
-      readExternal(`vectors/h2c-rfc9380/edwards25519_XMD_SHA-512_ELL2_${kind}_.json`),
-    );
+  describeWithVectors('all vectors', () => {
+    const suite: Suite = JSON.parse(readVectors(`h2c-rfc9380/edwards25519_XMD_SHA-512_ELL2_${kind}_.json`));
     it('has five vectors', () => expect(suite.vectors).toHaveLength(5));
     testSuite(suite);
   });

@@ -4,24 +4,9 @@ import { sha512 } from '@noble/hashes/sha2.js';
 import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import { ell2 } from '../../../src/crypto/hashes/vrf.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
 import { RFC_9381 } from '../../vectors/known-answers.js';
 
-interface Vector {
-  readonly suite: string;
-  readonly example: number;
-  readonly SK: string;
-  readonly PK: string;
-  readonly x: string;
-  readonly H: string;
-  readonly k_string: string;
-  readonly k: string;
-  readonly 'U = k*B': string;
-  readonly 'V = k*H': string;
-  readonly pi: string;
-  readonly beta: string;
-  readonly alpha_hex: string;
-}
+type Vector = (typeof RFC_9381)[number];
 const { Point } = ed25519;
 
 /** U = s·B − c·Y and V = s·H − c·Gamma, with the point of the input taken from the vector. */
@@ -37,13 +22,10 @@ function commitments(vector: Vector): { u: string; v: string } {
   };
 }
 
-function testVectors(vectors: readonly Vector[], count: number): void {
+describe('RFC 9381 appendix B', () => {
   const vrf = ell2;
-  const own = vectors.filter(({ suite }) => suite === vrf.suite);
 
-  it(`has its vectors of ${vrf.suite}`, () => expect(own).toHaveLength(count));
-
-  for (const vector of own) {
+  for (const vector of RFC_9381) {
     describe(`${vrf.suite}, example ${vector.example}`, () => {
       const secretKey = fromHex(vector.SK);
       const publicKey = fromHex(vector.PK);
@@ -77,20 +59,4 @@ function testVectors(vectors: readonly Vector[], count: number): void {
       });
     });
   }
-}
-
-describe('RFC 9381 appendix B, the first example', () => testVectors(RFC_9381, 1));
-
-describeWithExternalData('RFC 9381 appendix B, all examples', () => {
-  const vectors: Vector[] = JSON.parse(
-    readExternal('vectors/ecvrf-rfc9381/ecvrf-vectors.derived.json'),
-  ).vectors;
-
-  it('lists twelve vectors, of which the six of P-256 are excluded', () => {
-    const excluded = vectors.filter(({ suite }) => suite.startsWith('ECVRF-P256-'));
-    expect(vectors).toHaveLength(12);
-    expect(excluded.map(({ example }) => example)).toEqual([10, 11, 12, 13, 14, 15]);
-  });
-
-  testVectors(vectors, 3);
 });

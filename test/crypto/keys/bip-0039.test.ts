@@ -5,7 +5,7 @@ import { HDKey } from 'micro-key-producer/slip10.js';
 import { describe, expect, test } from 'vitest';
 import { fromHex } from '../../../src/crypto/encoding/bytes.js';
 import { deriveSecrets, generateMnemonic, KEY_PATHS } from '../../../src/crypto/keys/keys.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 const coded = (code: string) => expect.objectContaining({ name: 'ConcordatError', code });
 
@@ -51,10 +51,8 @@ describe('BIP-39, all-zero entropy', () => {
   testVectors([ofZeros(32, 'art'), ofZeros(16, 'about')], [1, 1]);
 });
 
-describeWithExternalData('BIP-39, the vectors of the reference implementation', () => {
-  const english: [string, string, string][] = JSON.parse(
-    readExternal('vectors/bip-0039/vectors.json'),
-  ).english;
+describeWithVectors('BIP-39, the vectors of the reference implementation', () => {
+  const english: [string, string, string][] = JSON.parse(readVectors('bip-0039/vectors.json')).english;
   testVectors(
     english.map(([entropy, mnemonic, seed]) => ({ entropy, mnemonic, seed })),
     [8, 16],

@@ -2,11 +2,10 @@ import { expect, it } from 'vitest';
 import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { leafHash, MerkleTree, root, verifyInclusion } from '../../../src/crypto/merkle/merkle.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 interface Probe {
   readonly name: string;
-  readonly desc: string;
   readonly leafIdx: number;
   readonly treeSize: number;
   readonly root: string;
@@ -14,11 +13,11 @@ interface Probe {
   readonly proof: readonly string[] | null;
   readonly wantErr: boolean;
 }
-const load = (name: string) => JSON.parse(readExternal(`vectors/merkle-rfc6962/${name}.json`));
+const load = (name: string) => JSON.parse(readVectors(`merkle-rfc6962/${name}.json`));
 const base64 = (text: string | null): Uint8Array =>
   Uint8Array.from(atob(text ?? ''), (char) => char.charCodeAt(0));
 
-describeWithExternalData('RFC 6962', () => {
+describeWithVectors('RFC 6962', () => {
   const roots = load('rfc6962-roots.derived') as { leafInputs: string[]; rootHashesFromSize0: string[] };
   const probes = ['inclusion-probes', 'more-probes']
     .flatMap((name): Probe[] => load(name).probes)

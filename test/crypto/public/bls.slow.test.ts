@@ -26,8 +26,8 @@ const certificate = committee.certify(message, [c, a, b])!;
 
 describe('BLS keys', () => {
   it('follow KeyGen, as in the vector of EIP-2333 and in blst', () => {
-    const { secretKey } = bls.generateKeyPair(fromHex(EIP_2333.seed.slice(2)));
-    expect(BigInt(`0x${toHex(secretKey)}`)).toBe(BigInt(EIP_2333.master_SK));
+    const { secretKey } = bls.generateKeyPair(fromHex(EIP_2333[0]!.seed.slice(2)));
+    expect(BigInt(`0x${toHex(secretKey)}`)).toBe(BigInt(EIP_2333[0]!.master_SK));
     const native = blst.SecretKey.fromKeygen(randomness(0, 32));
     expect(toHex(alice.secretKey)).toBe(toHex(native.toBytes()));
     expect(toHex(alice.publicKey)).toBe(toHex(native.toPublicKey().toBytes()));

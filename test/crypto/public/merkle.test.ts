@@ -2,16 +2,16 @@ import { describe, expect, it } from 'vitest';
 import { concatBytes, fromHex, toHex, utf8 } from '../../../src/crypto/encoding/bytes.js';
 import * as merkle from '../../../src/crypto/public/merkle.js';
 import { codeOf } from '../../code-of.js';
-import { describeWithExternalData, readExternal } from '../../external-data.js';
+import { describeWithVectors, readVectors } from '../../vectors/published.js';
 
 const items = ['a', 'b', 'c', 'd', ''].map(utf8);
 const tree = merkle.buildTree(items);
 const { head } = tree;
 
-describeWithExternalData('merkle.buildTree', () => {
+describeWithVectors('merkle.buildTree', () => {
   it('gives the published roots of RFC 6962', () => {
     const vectors: { leafInputs: string[]; rootHashesFromSize0: string[] } = JSON.parse(
-      readExternal('vectors/merkle-rfc6962/rfc6962-roots.derived.json'),
+      readVectors('merkle-rfc6962/rfc6962-roots.derived.json'),
     );
     const data = vectors.leafInputs.map((hex) => fromHex(hex));
     for (const [size, root] of vectors.rootHashesFromSize0.entries())
