@@ -1,8 +1,3 @@
-import { readFileSync } from 'node:fs';
-
-/** The packages that tools/install.mjs links into node_modules. The project's own manifest does not list them. */
-const { dependencies: linked } = JSON.parse(readFileSync('tools/packages/development/package.json', 'utf8'));
-
 export default {
   // The package's exports, the npm scripts and the test files are found without being listed.
   entry: [
@@ -32,14 +27,15 @@ export default {
   project: ['{src,test,tools,examples}/**/*.{ts,mjs,js}'],
   ignoreExportsUsedInFile: { interface: true, type: true },
   ignoreDependencies: [
-    new RegExp(`^(${Object.keys(linked).join('|')})$`),
-    // tools/install.mjs links it only for `npm run stryker`.
+    // Declared in tools/packages.
     '@stryker-mutator/core',
+    '@microsoft/api-extractor',
+    '@vitest/coverage-v8',
     // Loaded by a computed name.
     '@photostructure/sqlite',
     'zengin-code-.*',
     // merkletreejs imports it without declaring it, and a browser has none built in.
     'buffer',
   ],
-  ignoreBinaries: ['biome', 'knip', 'typedoc', 'mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
+  ignoreBinaries: ['mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
 };

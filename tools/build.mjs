@@ -2,28 +2,24 @@
 // and the chart library. It does not check types. `npm ci` runs it as the script `postprepare`, because npm would warn
 // everyone who installs the packed package about a script named `prepare`.
 //
-// `npm run build:types` (the option --types) also emits the declaration files with the TypeScript compiler, which takes
-// ten times as long. Only the packed package, the API reports and their tests need them.
+// It then emits the declaration files with the native TypeScript compiler. The option --no-types leaves them out, for
+// `npm ci` and the scripts that only run the JavaScript.
 //
 // A step whose inputs and output have not changed since its last run writes nothing. Scripts that begin with a build
 // can therefore run side by side.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, posix, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild';
 import { bundle } from './bundle.mjs';
-import { bundledPackages, licenceOf } from './licences.mjs';
+import { licenceOf } from './licences.mjs';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
 /** Entries of dist/ that have no source in src/: the bundles, the list for npm, and the lock of tests that build. */
 const WITHOUT_SOURCE = new Set(['playground', 'report/html/chart-library.js', '.building', '.npmignore']);
-
-/** The sources whose packages are bundled into their output. Installed whole, those packages would take 5.8 MB. */
-const WITH_PACKAGES = ['src/node/operator/router.ts', 'src/node/operator/metrics.ts'];
 
 /** The files outside src/ and tools/ on which the output depends. The lock file stands for the installed packages. */
 const SETTINGS = ['LICENSE', 'package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json'];
@@ -86,10 +82,9 @@ function removeStaleOutput(folder) {
 
 /** Compiles each source to one file without comments. Nothing is minified, so stack traces stay readable. */
 async function emitJavaScript() {
-  const sources = filesIn('src');
   await build({
     absWorkingDir: ROOT,
-    entryPoints: sources.filter((source) => !WITH_PACKAGES.includes(source)),
+    entryPoints: filesIn('src'),
     outbase: 'src',
     outdir: 'dist',
     // The scripts that report pages embed are shipped as they are written.
@@ -100,7 +95,6 @@ async function emitJavaScript() {
     tsconfig: 'tsconfig.build.json',
     logLevel: 'error',
   });
-  await Promise.all(WITH_PACKAGES.map(emitWithPackages));
   removeStaleOutput('');
   // Report pages embed these parts of Chart.js.
   const charts = await bundle('tools/chart-library.js');
@@ -112,35 +106,9 @@ async function emitJavaScript() {
   await import('./playground/build.mjs');
 }
 
-/** Compiles one source together with the packages that it imports, and their licences. */
-async function emitWithPackages(source) {
-  const keepImport = ({ path, importer }) => {
-    if (isBuiltin(path)) return { path: path.replace(/^(node:)?/, 'node:'), external: true };
-    return importer === join(ROOT, source) && path.startsWith('.') ? { path, external: true } : null;
-  };
-  const { outputFiles, metafile } = await build({
-    absWorkingDir: ROOT,
-    entryPoints: [source],
-    outbase: 'src',
-    outdir: 'dist',
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'es2023',
-    plugins: [{ name: 'packages-only', setup: ({ onResolve }) => onResolve({ filter: /./ }, keepImport) }],
-    // CommonJS packages load the modules of Node.js with `require`.
-    banner: { js: 'const require = (name) => process.getBuiltinModule(name);' },
-    metafile: true,
-    write: false,
-    logLevel: 'error',
-  });
-  const [{ path, text }] = outputFiles;
-  writeFileSync(path, `/*!\n${bundledPackages(metafile).map(licenceOf).join('\n')}*/\n${text}`);
-}
-
 function emitDeclarations() {
-  const tsc = createRequire(import.meta.url).resolve('typescript/bin/tsc');
-  const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json'], {
+  const tsc = join(ROOT, 'node_modules/typescript-native/bin/tsc');
+  const { status } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.build.json', '--singleThreaded'], {
     cwd: ROOT,
     stdio: 'inherit',
   });
@@ -167,7 +135,7 @@ function ignoreUnreachableDeclarations() {
 
 const isDeclarationOutput = (name) => name.endsWith('.d.ts') || name === 'dist/.npmignore';
 
-const { values: options } = parseArgs({ options: { types: { type: 'boolean' } } });
+const { values: options } = parseArgs({ options: { 'no-types': { type: 'boolean' } } });
 const inputs = [...SETTINGS, ...filesIn('src')];
 await runIfStale(
   'javascript',
@@ -175,4 +143,4 @@ await runIfStale(
   (name) => !isDeclarationOutput(name),
   emitJavaScript,
 );
-if (options.types) await runIfStale('declarations', inputs, isDeclarationOutput, emitDeclarations);
+if (!options['no-types']) await runIfStale('declarations', inputs, isDeclarationOutput, emitDeclarations);

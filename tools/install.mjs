@@ -1,6 +1,5 @@
-// `node tools/install.mjs [SET]`: installs a set of packages that `npm ci` leaves out, so that the first run stays small.
-// Each folder of tools/packages is a set with its own lock file. The default set, `development`, has what only the slow
-// tests and the tools need, and their npm scripts begin with this one. If the set is installed already, nothing is fetched.
+// `node tools/install.mjs SET…`: installs heavy packages that `npm ci` leaves out. Each folder of tools/packages is a set with
+// its own lock file, and CONTRIBUTING.md says what needs it. If a set is installed already, nothing is fetched.
 //
 // A set is installed in a hidden folder of node_modules, and each of its direct packages is linked into node_modules. Peer
 // dependencies such as TypeScript and vitest are not installed again: a package finds the project's copy above its folder.
@@ -11,26 +10,15 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
-  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const SETS = join(ROOT, 'tools/packages');
 const SET_FILES = ['package.json', 'package-lock.json', '.npmrc'];
-
-/** Runs npm in a shell, which finds it on every platform. Its output goes to stderr, because the caller may print JSON. */
-function npm(command, cwd) {
-  const { status } = spawnSync(`npm ${command} --loglevel error`, {
-    cwd,
-    shell: true,
-    stdio: ['ignore', 2, 2],
-  });
-  if (status !== 0) process.exit(status ?? 1);
-}
 
 /** Runs `npm ci` in `target` on a copy of the set's files, unless the same files were installed there before. */
 function install(name, target) {
@@ -38,37 +26,35 @@ function install(name, target) {
   const contents = SET_FILES.map((file) => readFileSync(join(SETS, name, file), 'utf8')).join('');
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === contents) return;
 
-  console.error(`Installing the packages of tools/packages/${name}, which this script needs.`);
+  console.log(`Installing the packages of tools/packages/${name}.`);
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
   for (const file of SET_FILES) copyFileSync(join(SETS, name, file), join(target, file));
-  npm('ci --no-audit --no-fund', target);
+  // A shell finds npm on every platform.
+  const { status } = spawnSync('npm ci --no-audit --no-fund', { cwd: target, shell: true, stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
   writeFileSync(stamp, contents);
 }
 
-/** Links a set's packages and their commands into node_modules. `npm install` removes such links, so each run checks them. */
+/** Links a set's packages into node_modules. `npm install` removes such links, so each run creates them again. */
 function link(target) {
   const { dependencies } = JSON.parse(readFileSync(join(target, 'package.json'), 'utf8'));
-  const sourceOf = (name) => realpathSync(join(target, 'node_modules', name));
-  const placeOf = (name) => join(ROOT, 'node_modules', name);
-  const missing = Object.keys(dependencies).filter(
-    (name) => !existsSync(placeOf(name)) || realpathSync(placeOf(name)) !== sourceOf(name),
-  );
-  if (missing.length === 0) return;
-  for (const name of missing) {
-    rmSync(placeOf(name), { recursive: true, force: true });
-    mkdirSync(dirname(placeOf(name)), { recursive: true });
-    symlinkSync(sourceOf(name), placeOf(name), 'junction');
+  for (const name of Object.keys(dependencies)) {
+    const place = join(ROOT, 'node_modules', name);
+    rmSync(place, { recursive: true, force: true });
+    mkdirSync(dirname(place), { recursive: true });
+    symlinkSync(relative(dirname(place), join(target, 'node_modules', name)), place, 'junction');
   }
-  // Without scripts, a rebuild only creates the entries of node_modules/.bin.
-  npm(`rebuild --ignore-scripts ${missing.join(' ')}`, ROOT);
 }
 
-const [name = 'development'] = process.argv.slice(2);
-if (!readdirSync(SETS).includes(name)) {
-  console.error(`there is no set of packages "${name}"; the sets are ${readdirSync(SETS).join(', ')}`);
+const known = readdirSync(SETS).filter((name) => existsSync(join(SETS, name, 'package.json')));
+const names = process.argv.slice(2);
+if (names.length === 0 || names.some((name) => !known.includes(name))) {
+  console.error(`usage: node tools/install.mjs SET…, where the sets are ${known.join(', ')}`);
   process.exit(2);
 }
-const target = join(ROOT, 'node_modules', `.${name}`);
-install(name, target);
-link(target);
+for (const name of names) {
+  const target = join(ROOT, 'node_modules', `.${name}`);
+  install(name, target);
+  link(target);
+}

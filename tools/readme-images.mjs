@@ -1,4 +1,4 @@
-// `npm run images [-- sweep|report]` updates the README. `sweep` runs the commands above its table of bytes, rewrites that
+// `node tools/readme-images.mjs [sweep|report]` updates the README. `sweep` runs the commands above its table of bytes, rewrites that
 // table, and plots the first command. `report` takes a screenshot of the report of `npm start`, which needs Chromium.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -74,7 +74,7 @@ function sweepSvg(result, command) {
   // The picture has its own background, because a page's theme may differ from the browser's.
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${SIZE.width}" height="${SIZE.height}" viewBox="0 0 ${SIZE.width} ${SIZE.height}" role="img">
 <title>Bytes sent by ${last.banks} banks. After ${last.epoch} epochs: ${values}.</title>
-<desc>Written by npm run images, from: ${command}</desc>
+<desc>Written by node tools/readme-images.mjs, from: ${command}</desc>
 <style>
 svg { font: 17px system-ui, "Segoe UI", Roboto, Helvetica, Arial, sans-serif; color: #45443e }
 text, circle { fill: currentColor } rect { fill: #fff } rect, .grid { stroke: #dedcd4 }

@@ -13,7 +13,28 @@ concurrency:
   group: ci-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  # Missing vectors or packages fail their tests instead of skipping them. A release runs this workflow too.
+  CONCORDAT_TEST_STRICT: 1
+
 jobs:
+  lint:
+    name: Lint, types and documentation
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm run lint
+      - run: npm run typecheck
+      - run: npm run docs
+      - run: node tools/install.mjs duckdb temporal api packaging
+      # This time the calls of these packages are checked against their real types.
+      - run: npm run typecheck
+      - run: node tools/check-package.mjs
+
   check:
     name: Node ${{ matrix.node }}
     runs-on: ubuntu-latest
@@ -36,8 +57,8 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 20.20.2 }
       - run: echo "NEWER_UNICODE_NODE=$(command -v node)" >>"$GITHUB_ENV"
-      # Everything else runs on the image's own Node.js.
-      - run: PATH="/usr/local/bin:$PATH" .ci/run
+      # Everything else runs on the image's own Node.js. The script fetches the vectors and installs the heavy integrations.
+      - run: PATH="/usr/local/bin:$PATH" .ci/run --tests-only
 
   # .ci/run needs Debian, so these jobs run only the example and fast tests.
   macos:
@@ -50,6 +71,7 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm start
+      - run: node tools/vectors/fetch.mjs
       - run: npm test
         env:
           # The default folder lies behind a symbolic link, so a path in it has two spellings.
@@ -67,5 +89,6 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm start
+      - run: node tools/vectors/fetch.mjs
       # Tests of nodes, files and commands assume POSIX file modes, signals and named pipes.
       - run: npm test -- test/{crypto,data,consortium,protocol,replication/core,sim}/ test/reconcile.test.ts

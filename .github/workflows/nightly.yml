@@ -47,8 +47,8 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      - run: npm run fuzz -- --seed "$GITHUB_RUN_NUMBER"
-      - run: npm run fuzz -- --seed "$GITHUB_RUN_NUMBER" --route sharing
+      - run: node tools/run.mjs test/protocol/fuzz/main.ts --seed "$GITHUB_RUN_NUMBER"
+      - run: node tools/run.mjs test/protocol/fuzz/main.ts --seed "$GITHUB_RUN_NUMBER" --route sharing
 
   mutation:
     name: Mutation tests

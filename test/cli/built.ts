@@ -31,7 +31,7 @@ export function build({ types = false } = {}): void {
     }
   }
   try {
-    execFileSync(process.execPath, ['tools/build.mjs', ...(types ? ['--types'] : [])], { cwd: ROOT });
+    execFileSync(process.execPath, ['tools/build.mjs', ...(types ? [] : ['--no-types'])], { cwd: ROOT });
   } finally {
     rmdirSync(LOCK);
   }

@@ -1,4 +1,4 @@
-// `npm run formats`: runs record.ts against the build in `dist`, because real nodes load threads and pages from there.
+// `node test/formats/main.mjs`: runs record.ts against the build in `dist`, because real nodes load threads and pages from there.
 import { importTestModule } from '../../tools/import-test-module.mjs';
 
 await importTestModule('formats/record.ts');

@@ -3,5 +3,5 @@ import { join } from 'node:path';
 
 const FOLDER = join(import.meta.dirname, 'releases');
 
-/** The folders that `npm run formats` has written, one for each release. */
+/** The folders that `node test/formats/main.mjs` has written, one for each release. */
 export const RELEASES = readdirSync(FOLDER).map((version) => ({ version, folder: join(FOLDER, version) }));

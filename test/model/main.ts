@@ -1,8 +1,8 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
-//   npm run model               runs all parts
-//   npm run model -- PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, recovery, resolution
-//   npm run model -- golden     writes the counterexample for each removed rule to test/golden
+//   node tools/run.mjs test/model/main.ts            runs all parts
+//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, recovery, resolution
+//   node tools/run.mjs test/model/main.ts golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';

@@ -6,7 +6,7 @@ import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { PAIR_BOUNDS, withChange, withoutRule } from './traces.js';
 
-// `npm run model -- golden` regenerates these files.
+// `node tools/run.mjs test/model/main.ts golden` regenerates these files.
 const golden = (name: string): string =>
   readFileSync(new URL(`../golden/model-${name}.txt`, import.meta.url), 'utf8');
 

@@ -77,8 +77,8 @@ describe('the packages that `npm ci` installs for development', () => {
   };
   const { allowScripts } = JSON.parse(textOf('package.json')) as { allowScripts: Record<string, boolean> };
 
-  it('include none of those that scripts install on first use', () => {
-    for (const set of readdirSync(join(ROOT, 'tools/packages'))) {
+  it('include none of those that tools/install.mjs installs', () => {
+    for (const set of readdirSync(join(ROOT, 'tools/packages')).filter((name) => !name.endsWith('.ts'))) {
       const { dependencies } = JSON.parse(textOf(`tools/packages/${set}/package.json`)) as typeof PACKAGE;
       expect(Object.keys(dependencies).filter((name) => `node_modules/${name}` in lock.packages)).toEqual([]);
     }

@@ -1,4 +1,5 @@
 // The files and servers that some examples in docstrings take for granted.
+
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { manifestDocument } from '../../src/consortium/manifest/documents.js';
@@ -8,6 +9,7 @@ import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { ROOT, spawned } from '../cli/built.js';
 import { EmbeddedWorld } from '../node/bank/embedded-world.js';
 import { BANKS, founded, KEYS } from '../node/service/world.js';
+import { missingInstall } from '../optional-packages.js';
 import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
 import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-server.js';
 
@@ -109,10 +111,14 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
   'src/node/bank/open-bank.ts': consortium,
   'src/protocol/seal/verify-documents.ts': documents,
   'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
-  'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
-  'src/sources/readers/duckdb/open.ts': file('ledger.duckdb', (path) =>
-    inDuckdb(path, (db) => db.run(creation('accounts', ACCOUNTS))),
-  ),
+  'src/sources/readers/parquet/open.ts': {
+    ...file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
+    lacks: missingInstall('duckdb'),
+  },
+  'src/sources/readers/duckdb/open.ts': {
+    ...file('ledger.duckdb', (path) => inDuckdb(path, (db) => db.run(creation('accounts', ACCOUNTS)))),
+    lacks: missingInstall('duckdb'),
+  },
   'src/sources/readers/postgres/open.ts': {
     lacks: POSTGRES_BIN ? undefined : 'PostgreSQL',
     async start() {
@@ -121,5 +127,8 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
       return { env: { DATABASE_URL: url, PGPASSWORD: PASSWORD }, stop };
     },
   },
-  'src/zk/prover/prover.ts': file('ceremony/proving.zkey', (path) => writeFileSync(path, developmentZkey())),
+  'src/zk/prover/prover.ts': {
+    ...file('ceremony/proving.zkey', (path) => writeFileSync(path, developmentZkey())),
+    lacks: missingInstall('zk'),
+  },
 };

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT } from '../cli/built.js';
+import { skipWithout } from '../optional-packages.js';
 import {
   asModule,
   CONSUMERS,
@@ -212,7 +213,7 @@ it('type-checks at every entry point with TypeScript 7, declarations of packages
 });
 
 it('works under Jest, and with values of another realm', async () => {
-  await run(process.execPath, [join(ROOT, 'tools/install.mjs'), 'jest']);
+  skipWithout('jest');
   project.write('jest/caller.test.js', textOf('test/package/under-jest.mjs'));
   const config = project.write('jest/config.json', JSON.stringify({ transform: {}, testTimeout: 120_000 }));
   const jest = join(ROOT, 'node_modules/jest/bin/jest.js');

@@ -101,7 +101,7 @@ it('has no type error', () => {
 }, 240_000);
 
 it('builds, outvotes a wrong record, and verifies the result', () => {
-  node('tools/build.mjs');
+  node('tools/build.mjs', '--no-types');
   const fields = { id: { type: 'string' }, name: { type: 'string', resolve: 'majority' } };
   writeFileSync(
     at('schema.json'),

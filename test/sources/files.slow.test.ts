@@ -1,13 +1,12 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
 import { parseCsv } from '../../src/sources/dialects/csv-parser.js';
 import { defineDialect } from '../../src/sources/dialects/dialect.js';
 import { openSource, readSource } from '../../src/sources/index.js';
-import { decode as duckdb } from '../../src/sources/readers/duckdb/decoder.js';
 import { decode as parquet } from '../../src/sources/readers/parquet/decoder.js';
 import { decode as xlsx } from '../../src/sources/readers/xlsx/decoder.js';
 import { numberCell, numberFormatOf } from '../../src/sources/readers/xlsx/numbers.js';
@@ -17,6 +16,7 @@ import { SourceFile } from '../../src/sources/source-file.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 import { build } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
+import { missingInstall, skipWithout } from '../optional-packages.js';
 import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeTable, writeWorkbook } from './forms.js';
 
 const folder = new Folder();
@@ -255,10 +255,11 @@ describe('a Parquet file', () => {
 
 describe('a DuckDB file', () => {
   const path = folder.at('two.duckdb');
-  beforeAll(
-    async () =>
-      void (await inDuckdb(path, (db) => db.run('CREATE TABLE a (n double); CREATE TABLE b (n int)'))),
-  );
+  beforeAll(async () => {
+    if (missingInstall('duckdb')) return;
+    await inDuckdb(path, (db) => db.run('CREATE TABLE a (n double); CREATE TABLE b (n int)'));
+  });
+  beforeEach(() => skipWithout('duckdb'));
 
   it.each([
     [undefined, /main.a, main.b/],
@@ -268,7 +269,8 @@ describe('a DuckDB file', () => {
     ["FROM read_text('package.json')", /disabled/],
     ["SELECT if(range = 150000, 'x', '1')::int FROM range(160000)", /stopped after \d+ of 160000/],
   ])('refuses %s', async (query, reason) => {
-    await expect(decoded(duckdb, path, { query })).rejects.toThrow(reason);
+    const { decode } = await import('../../src/sources/readers/duckdb/decoder.js');
+    await expect(decoded(decode, path, { query })).rejects.toThrow(reason);
   });
 
   it('that exceeds DuckDB’s own memory limit is reported as too large', async () => {

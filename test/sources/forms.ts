@@ -3,6 +3,7 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import { strToU8, zipSync } from 'fflate';
 import type { SourceRow } from '../../src/sources/index.js';
 import { openSource, type Source, type SourceOptions } from '../../src/sources/index.js';
+import { skipWithout } from '../optional-packages.js';
 
 /** All rows of a source, which is closed. */
 export async function drained(source: Source, wanted?: number[]): Promise<SourceRow[]> {
@@ -22,7 +23,7 @@ export async function inDuckdb<T>(
   path: string,
   use: (connection: DuckDBConnection) => Promise<T>,
 ): Promise<T> {
-  // The fast tests use this file too, and run without DuckDB.
+  skipWithout('duckdb');
   const { DuckDBInstance } = await import('@duckdb/node-api');
   const instance = await DuckDBInstance.create(path, { threads: '1' });
   const connection = await instance.connect();

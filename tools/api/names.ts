@@ -1,4 +1,4 @@
-// `npm run api:names [-- ENTRY…]`: counts the public names of each entry point, and prints what breaks the rules. For
+// `node tools/run.mjs tools/api/names.ts [ENTRY…]`: counts the public names of each entry point, and prints what breaks the rules. For
 // the entry points that are named, such as `concordat/sim`, it also lists the names and the unexported types behind them.
 import {
   ambiguityProblems,

@@ -1,5 +1,6 @@
-// `npm run stryker -- SUBJECT`: has Stryker put faults into one subject, and reports those that its unit tests miss.
+// `node tools/stryker/main.mjs SUBJECT`: has Stryker put faults into one subject, and reports those that its unit tests miss.
 // Results are kept in out/stryker, so a later run repeats only what a change of the sources or the tests concerns.
+// Run `node tools/install.mjs stryker` first.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Stryker } from '@stryker-mutator/core';
 
@@ -30,7 +31,7 @@ function forgetStaticSurvivors(file) {
 
 const [name] = process.argv.slice(2);
 if (!Object.hasOwn(SUBJECTS, name)) {
-  console.error(`usage: npm run stryker -- ${Object.keys(SUBJECTS).join('|')}`);
+  console.error(`usage: node tools/stryker/main.mjs ${Object.keys(SUBJECTS).join('|')}`);
   process.exit(2);
 }
 const { sources, tests } = SUBJECTS[name];

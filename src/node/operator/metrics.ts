@@ -1,7 +1,4 @@
-/**
- * The Prometheus metrics of a node. They name banks and count keys, but contain no records. The build bundles
- * prom-client into this file's output, so no other source may import it.
- */
+/** The Prometheus metrics of a node. They name banks and count keys, but contain no records. */
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { SOFTWARE_VERSION } from '../../system/software.js';

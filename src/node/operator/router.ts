@@ -3,8 +3,6 @@
  *
  * Responses are written straight to the socket. Hono's adapter would end a stream that fails early as if it were
  * complete, and would print the error to the console of the embedding program.
- *
- * The build bundles Hono into this file's output, so no other source may import it.
  */
 
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';

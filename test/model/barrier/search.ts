@@ -49,7 +49,7 @@ export const HANDSHAKE: BarrierBounds = {
   outcome: 'stop',
 };
 
-/** The worlds of `npm run model -- barrier`. */
+/** The worlds of `node tools/run.mjs test/model/main.ts barrier`. */
 export const BARRIER_WORLDS: Readonly<Record<string, BarrierBounds>> = {
   'one run, a crash': ONE_RUN,
   'one clock behind, a crash': { ...CALM, days: [-1, 0, 0], crashes: 1 },

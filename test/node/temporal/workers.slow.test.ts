@@ -1,11 +1,11 @@
 // Four banks run two partitions on a real Temporal server. TEMPORAL_BIN names its command, `temporal`.
+
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import { DefaultLogger, Runtime } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
@@ -14,6 +14,7 @@ import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { verifyPartitions } from '../../../src/verify.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
+import { missingInstall } from '../../optional-packages.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort } from '../../ports.js';
 import { BUNDLED_CLI, concurrently, startBundledPrograms } from '../../runner/bundled-cli.js';
@@ -43,7 +44,10 @@ const payments = (factor: number): string =>
 /** Returns a cut that follows all exports written so far. */
 const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
 
-describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }, () => {
+const missing = TEMPORAL_BIN ? missingInstall('temporal') : 'TEMPORAL_BIN';
+const title = `partitions on Temporal${missing ? ` (needs ${missing})` : ''}`;
+
+describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
   let folder: Folder;
   let address: string;
   const lines: LogFields[] = [];
@@ -102,6 +106,7 @@ describe.skipIf(!TEMPORAL_BIN)('partitions on Temporal', { timeout: TIMEOUT_MS }
     build();
     // The example that runs west starts its partitions from dist/ as it is shipped.
     startBundledPrograms();
+    const { DefaultLogger, Runtime } = await import('@temporalio/worker');
     Runtime.install({ logger: new DefaultLogger('ERROR') });
     folder = new Folder();
     const port = await reservePort();

@@ -1,9 +1,9 @@
 // Fuzzes the decoders of messages and documents, and banks in the middle of an epoch. An input may be refused
 // with a typed error, but must not cause any other exception, take a second, or leak memory.
 //
-//   npm run fuzz -- [--decoders N] [--steps N] [--seed N] [--route leader|sharing]
-//   npm run fuzz -- --target NAME --hex HEX      gives one input to one decoder
-//   npm run fuzz -- --seed N --life N            repeats the run of one bank
+//   node tools/run.mjs test/protocol/fuzz/main.ts [--decoders N] [--steps N] [--seed N] [--route leader|sharing]
+//   node tools/run.mjs test/protocol/fuzz/main.ts --target NAME --hex HEX      gives one input to one decoder
+//   node tools/run.mjs test/protocol/fuzz/main.ts --seed N --life N            repeats the run of one bank
 //
 // Prints the options that reproduce each failure, and exits with 1 if there was any.
 
@@ -28,8 +28,10 @@ const MAX_BANK_GROWTH = 32 << 20;
 
 function exitWithUsage(reason: string): never {
   console.error(`fuzz: ${reason}`);
-  console.error('usage: npm run fuzz -- [--decoders N] [--steps N] [--seed N] [--life N]');
-  console.error('       npm run fuzz -- --target NAME --hex HEX');
+  console.error(
+    'usage: node tools/run.mjs test/protocol/fuzz/main.ts [--decoders N] [--steps N] [--seed N] [--life N]',
+  );
+  console.error('       node tools/run.mjs test/protocol/fuzz/main.ts --target NAME --hex HEX');
   console.error('Both take --route leader or --route sharing, the route of totals.');
   process.exit(2);
 }
