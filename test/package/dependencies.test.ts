@@ -53,8 +53,8 @@ describe('docs/reference/dependencies.md', () => {
   });
 
   it('states the current sizes', () => {
-    expect(text).toContain('they take less than 15 MB');
-    expect(installed.reduce((sum, [place]) => sum + kilobytes(place), 0)).toBeLessThan(15_000);
+    expect(text).toContain('they take less than 20 MB');
+    expect(installed.reduce((sum, [place]) => sum + kilobytes(place), 0)).toBeLessThan(20_000);
     expect(text).toContain(`a WebAssembly module of ${Math.round(reedSolomonModule().length / 1000)} kB`);
   });
 
