@@ -30,12 +30,18 @@ export default {
     // Declared in tools/packages.
     '@stryker-mutator/core',
     '@microsoft/api-extractor',
-    '@vitest/coverage-v8',
+    '@duckdb/node-api',
+    '@temporalio/.*',
+    // Loaded through `createRequire`.
+    '@mermaid-js/tiny',
+    'circomlibjs',
     // Loaded by a computed name.
     '@photostructure/sqlite',
     'zengin-code-.*',
     // merkletreejs imports it without declaring it, and a browser has none built in.
     'buffer',
   ],
+  // The theme in typedoc.json is defined by a plugin, and is not a package.
+  ignoreUnresolved: ['site'],
   ignoreBinaries: ['mount', 'prlimit', 'softhsm2-util', 'umount', 'unshare'],
 };
