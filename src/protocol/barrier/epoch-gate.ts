@@ -10,10 +10,11 @@
  * that minute at once, so banks that fail to meet also round their own wishes down to the minute.
  *
  * Banks then begin the run together, with the f + 1 and 2f + 1 thresholds of Bracha's reliable broadcast
- * ("Asynchronous Byzantine Agreement Protocols", 1987).
+ * ("Asynchronous Byzantine Agreement Protocols", 1987). docs/explanation/architecture.md draws the stages.
  */
 
 import type { Outbox } from '../../consortium/machine/effects.js';
+import { invariant } from '../../consortium/signing/invariant.js';
 import type { BarrierEntry, BarrierOptions, BarrierOutput, BarrierTick, BegunRun } from './effects.js';
 import type { BarrierStage, BarrierStatus, StatusBoard } from './status.js';
 import { type Instant, MAX_SKEW_MS, requestedRun, retryTime, StragglerTimeout, timeSince } from './time.js';
@@ -37,53 +38,76 @@ function preparationTimeout(options: BarrierOptions): number {
   return gatherMs + oprfWaitMs + runTimeout(options);
 }
 
+/** The stage that the bank announces. `timeout` times the wait for the remaining banks once a quorum is ready. */
+type StageState =
+  | { readonly name: Exclude<BarrierStage, 'ready' | 'go'>; readonly timeout?: never }
+  | { readonly name: 'ready' | 'go'; readonly timeout?: StragglerTimeout };
+
 /** Records that the host has read, and that the bank has not begun a run with. */
 interface ReadRecords {
+  readonly name: 'held';
   readonly run: number;
   readonly readAt: number;
   readonly receivedAt: Instant;
   readonly expiresAt: number | null;
 }
 
-const isReadyFor = (run: number) => (status: BarrierStatus) =>
-  status.run === run && (status.stage === 'ready' || status.stage === 'go');
+/** The state of the export's read. A bank is `retrying` instead of `reading` if its last read failed. */
+type ReadState =
+  | { readonly name: 'none' }
+  | { readonly name: 'reading' | 'retrying'; readonly run: number; readonly since: Instant }
+  | { readonly name: 'failed'; readonly retryAt: number }
+  | ReadRecords;
+
+/**
+ * The bank's offer of records in the last run that it began, which stands while it prepares a later run. `startedAt`
+ * is the time at which this process passed the run to the bank. A run from before a restart is `saved` until then.
+ */
+type OfferState =
+  | { readonly name: 'saved'; readonly begun: BegunRun; readonly startedAt?: never }
+  | { readonly name: 'started'; readonly begun: BegunRun; readonly startedAt: Instant }
+  | { readonly name: 'withdrawn'; readonly begun: BegunRun; readonly startedAt?: Instant };
+
+/**
+ * The precision of the bank's own wish. It is `scattered` while a quorum asks for runs without preparing a common
+ * one, `since` a monotonic time. If that lasts, it is `rounded` down to the minute for the rest of the epoch.
+ */
+type RoundingState =
+  | { readonly name: 'exact' | 'rounded' }
+  | { readonly name: 'scattered'; readonly since: number };
+
+/** The selected run, with the facts that end when the bank selects another. */
+interface Selection {
+  readonly run: number;
+  readonly since?: Instant;
+  /** Whether the bank has read a changed export since a quorum began to prepare the run. */
+  readonly hasReread: boolean;
+  /** Whether the run has timed out for the first time, so that the backoff doubles for the next one. */
+  readonly isOverdue: boolean;
+}
 
 const isTooOld = ({ expiresAt }: ReadRecords | BegunRun, now: Instant): boolean =>
   expiresAt !== null && now.wall > expiresAt;
 
 /** The state of the start barrier for one epoch. */
 export class EpochGate {
-  stage: BarrierStage = 'waiting';
-  /** The run that the bank prepares or takes part in, or 0 for none. It is never below a run that it began. */
-  run = 0;
+  stage: StageState = { name: 'waiting' };
+  read: ReadState = { name: 'none' };
+  private offer: OfferState | null = null;
+  private rounding: RoundingState = { name: 'exact' };
+  private selection: Selection = { run: 0, hasReread: false, isOverdue: false };
   /** The latest run for which the bank has announced `go`, or 0 for none. */
   lastGo = 0;
-  begun: BegunRun | null = null;
-  records: ReadRecords | null = null;
   isAgreed = false;
   /** The run that the schedule, the operator or a followed bank calls for. It may be taken back. */
   private ownWish = 0;
   /** The run that the bank has joined or wants as a retry. Others rely on it, so it never decreases. */
   private firmWish = 0;
-  /** The monotonic time since which a quorum has asked for runs without preparing a common one. */
-  private scatteredSince: number | null = null;
-  /** Whether the bank rounds its own wish down to the minute, which it then does for the rest of the epoch. */
-  private isRounding = false;
-  private selectedAt: Instant | null = null;
   /** The time since which a quorum has been preparing the run. */
   private preparedSince: Instant | null = null;
-  private timeout: StragglerTimeout | null = null;
-  /** The time at which this process passed the run of `begun` to the bank. */
-  private startedAt: Instant | null = null;
-  private isWithdrawn = false;
-  /** Whether the bank has read a changed export since a quorum began to prepare the run. */
-  private hasReread = false;
   private backoff = 1;
-  /** The latest run that has timed out, and whether the backoff has yet to be doubled for it. */
-  private overdue = { run: 0, isPending: false };
-  private reading: { readonly run: number; readonly since: Instant } | null = null;
-  /** The earliest time for reading again after a failure, or null unless the last read failed. */
-  private rereadAt: number | null = null;
+  /** The latest run that has timed out, or 0 for none. */
+  private lastOverdue = 0;
 
   constructor(
     private readonly options: BarrierOptions,
@@ -96,9 +120,21 @@ export class EpochGate {
     const { stored } = options;
     this.lastGo = saved.lastGo;
     this.firmWish = saved.lastGo;
-    this.begun = saved.begun;
+    const { begun } = saved;
+    if (!begun) return;
     // The bank may have committed to the records of that run, so it must not offer others for it.
-    this.isWithdrawn = saved.begun !== null && (stored?.epoch !== epoch || stored.run !== saved.begun.run);
+    const isLost = stored?.epoch !== epoch || stored.run !== begun.run;
+    this.offer = { name: isLost ? 'withdrawn' : 'saved', begun };
+  }
+
+  /** The run that the bank prepares or takes part in, or 0 for none. It is never below a run that it began. */
+  get run(): number {
+    return this.selection.run;
+  }
+
+  /** The last run that the bank began, in this process or an earlier one. */
+  get begun(): BegunRun | null {
+    return this.offer?.begun ?? null;
   }
 
   /** The latest run that the bank asks for, or 0 for none. */
@@ -108,21 +144,21 @@ export class EpochGate {
 
   /** Whether this process has started the epoch, so that the bank receives its seal without asking. */
   get isStarted(): boolean {
-    return this.startedAt !== null;
+    return this.offer?.startedAt !== undefined;
   }
 
   /** Whether the bank offers its records in a run that it has started. */
   get isOffering(): boolean {
-    return this.isStarted && !this.isWithdrawn;
+    return this.offer?.name === 'started';
   }
 
   /** Takes the answer to a `read` output. `records` is null if the export was unreadable. */
   onRead(records: { readonly expiresAt: number | null } | null, now: Instant): void {
-    if (!this.reading) return;
-    const { run, since } = this.reading;
-    this.reading = null;
-    this.records = records && { run, readAt: since.wall, receivedAt: now, expiresAt: records.expiresAt };
-    this.rereadAt = records ? null : retryTime(since.elapsed, now.elapsed);
+    if (!('since' in this.read)) return;
+    const { run, since } = this.read;
+    this.read = records
+      ? { name: 'held', run, readAt: since.wall, receivedAt: now, expiresAt: records.expiresAt }
+      : { name: 'failed', retryAt: retryTime(since.elapsed, now.elapsed) };
   }
 
   /**
@@ -130,8 +166,7 @@ export class EpochGate {
    * to hold the next run, so a schedule that is faster than its read could interrupt every further attempt.
    */
   onReadAbandoned(): void {
-    this.rereadAt = null;
-    this.reading = null;
+    if (this.read.name !== 'held') this.read = { name: 'none' };
   }
 
   /**
@@ -141,7 +176,7 @@ export class EpochGate {
    */
   advance(tick: BarrierTick, now: Instant, due: number, publish: () => void): void {
     const isHeld = this.#isHeld(now);
-    if (this.begun) this.#withdrawIfStale(this.begun, now);
+    if (this.offer) this.#withdrawIfStale(this.offer, now);
     this.#watchForScatter(isHeld, now);
     if (tick.mayEnter) {
       if (!isHeld) this.#updateOwnWishes(tick, now, due);
@@ -150,15 +185,16 @@ export class EpochGate {
       publish();
     } else this.ownWish = 0;
     this.#selectRun(now);
-    if (this.run === this.begun?.run) this.stage = this.isWithdrawn ? 'withdrawn' : 'go';
+    if (this.run === this.begun?.run)
+      this.stage = { name: this.offer?.name === 'withdrawn' ? 'withdrawn' : 'go' };
     else this.#prepare(tick, now, isHeld);
     publish();
-    if (this.stage === 'ready' && this.#isWaitOver(tick, now)) {
-      this.stage = 'go';
+    if (this.stage.name === 'ready' && this.#isWaitOver(tick, now)) {
+      this.stage = { ...this.stage, name: 'go' };
       this.lastGo = Math.max(this.lastGo, this.run);
       this.firmWish = Math.max(this.firmWish, this.run);
       // The new records replace the stored ones, which a run from before a restart would need.
-      if (this.begun && !this.startedAt) this.isWithdrawn = true;
+      if (this.offer?.name === 'saved') this.offer = { ...this.offer, name: 'withdrawn' };
       this.outbox.output({ type: 'store', epoch: this.epoch, run: this.run });
       publish();
     }
@@ -169,18 +205,18 @@ export class EpochGate {
    * schedule with a shorter period than an epoch would keep every run from finishing.
    */
   #isHeld(now: Instant): boolean {
-    const { begun, run, board, epoch, options } = this;
+    const { offer, run, board, epoch, options } = this;
     let isOverdue: boolean;
-    if (begun && run <= begun.run) {
+    if (offer && run <= offer.begun.run) {
+      const { name, begun, startedAt } = offer;
       // An agreed epoch needs a later run only to bring back a bank that has restarted.
       if (this.isAgreed && board.banksWith(epoch, ({ wish }) => wish > begun.run).length === 0) return true;
-      isOverdue = this.#hasTimedOut(begun, now);
+      isOverdue = this.#hasTimedOut(offer, now);
       if (!isOverdue)
-        return !this.isWithdrawn && !isTooOld(begun, now) && !this.#isAbandoned(this.startedAt, now);
+        return name !== 'withdrawn' && !isTooOld(begun, now) && !this.#isAbandoned(startedAt, now);
     } else {
-      const isPreparing = (status: BarrierStatus): boolean =>
-        status.run === run && ['waiting', 'evaluating', 'ready', 'go'].includes(status.stage);
-      const hasQuorum = run > 0 && board.support(epoch, isPreparing) >= options.thresholds.quorum;
+      const preparing = this.#countIn('waiting', 'evaluating', 'ready', 'go');
+      const hasQuorum = run > 0 && preparing >= options.thresholds.quorum;
       const since = this.preparedSince;
       this.preparedSince = hasQuorum ? (since ?? now) : null;
       // The hold starts with the next tick, so that a bank that was suspended first notices the time.
@@ -188,8 +224,11 @@ export class EpochGate {
       isOverdue = timeSince(since, now) > this.backoff * preparationTimeout(options);
     }
     // A Byzantine bank can make this one return to a run, so each run counts only once.
-    const current = Math.max(run, begun?.run ?? 0);
-    if (isOverdue && current > this.overdue.run) this.overdue = { run: current, isPending: true };
+    const current = Math.max(run, this.begun?.run ?? 0);
+    if (isOverdue && current > this.lastOverdue) {
+      this.lastOverdue = current;
+      this.selection = { ...this.selection, isOverdue: true };
+    }
     return !isOverdue;
   }
 
@@ -198,14 +237,14 @@ export class EpochGate {
    * it. It cannot return to the run, and they may need it for a quorum. The backoff does not apply, because it
    * differs between banks.
    */
-  #isAbandoned(since: Instant | null, now: Instant): boolean {
+  #isAbandoned(since: Instant | undefined, now: Instant): boolean {
     const hasWithdrawn = ({ stage, run }: BarrierStatus): boolean => stage === 'withdrawn' && run >= this.run;
-    if (since === null || timeSince(since, now) <= runTimeout(this.options)) return false;
+    if (!since || timeSince(since, now) <= runTimeout(this.options)) return false;
     return this.board.banksWith(this.epoch, hasWithdrawn).length > 0;
   }
 
-  #hasTimedOut({ beganAt }: BegunRun, now: Instant): boolean {
-    const age = Math.max(Math.abs(now.wall - beganAt), this.startedAt ? timeSince(this.startedAt, now) : 0);
+  #hasTimedOut({ begun, startedAt }: OfferState, now: Instant): boolean {
+    const age = Math.max(Math.abs(now.wall - begun.beganAt), startedAt ? timeSince(startedAt, now) : 0);
     return age > this.backoff * runTimeout(this.options);
   }
 
@@ -213,11 +252,11 @@ export class EpochGate {
    * Withdraws the records of a begun run when they are too old, or when the run has timed out. Otherwise banks
    * that were cut off from each other would seal them as soon as they meet again.
    */
-  #withdrawIfStale(begun: BegunRun, now: Instant): void {
-    if (this.isWithdrawn || this.isAgreed) return;
-    if (!isTooOld(begun, now) && !this.#hasTimedOut(begun, now)) return;
-    this.isWithdrawn = true;
-    this.outbox.output({ type: 'withdraw', epoch: this.epoch, run: begun.run });
+  #withdrawIfStale(offer: OfferState, now: Instant): void {
+    if (offer.name === 'withdrawn' || this.isAgreed) return;
+    if (!isTooOld(offer.begun, now) && !this.#hasTimedOut(offer, now)) return;
+    this.offer = { ...offer, name: 'withdrawn' };
+    this.outbox.output({ type: 'withdraw', epoch: this.epoch, run: offer.begun.run });
   }
 
   /**
@@ -225,16 +264,17 @@ export class EpochGate {
    * schedule's period. It ignores whether a run is named, because f banks could echo each bank's wish to it alone.
    */
   #watchForScatter(isHeld: boolean, now: Instant): void {
+    if (this.rounding.name === 'rounded') return;
     const { thresholds, delta } = this.options;
     const isAsking = ({ wish, stage }: BarrierStatus): boolean =>
       wish > (this.begun?.run ?? 0) && stage !== 'unavailable' && stage !== 'out-of-budget';
     const isPrepared = this.preparedSince !== null && this.run !== this.begun?.run;
     const isScattered =
       !isHeld && !isPrepared && this.board.support(this.epoch, isAsking) >= thresholds.quorum;
-    if (!isScattered || this.isRounding) this.scatteredSince = null;
+    if (!isScattered) this.rounding = { name: 'exact' };
     else if (this.ownWish > requestedRun(this.ownWish)) {
-      this.scatteredSince ??= now.elapsed;
-      if (now.elapsed - this.scatteredSince > MEETING_DELTAS * delta) this.isRounding = true;
+      if (this.rounding.name !== 'scattered') this.rounding = { name: 'scattered', since: now.elapsed };
+      if (now.elapsed - this.rounding.since > MEETING_DELTAS * delta) this.rounding = { name: 'rounded' };
     }
   }
 
@@ -246,8 +286,8 @@ export class EpochGate {
       .map((bank) => board.statuses.get(bank)!.wish)
       .map((wish) => (wish <= now.wall + MAX_SKEW_MS ? wish : requestedRun(now.wall)));
     this.ownWish = Math.max(due, isRequested ? requestedRun(now.wall) : 0, ...followed);
-    if (this.isRounding) this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
-    const isAbandoned = this.#isAbandoned(this.selectedAt, now);
+    if (this.rounding.name === 'rounded') this.ownWish = Math.min(this.ownWish, requestedRun(this.ownWish));
+    const isAbandoned = this.#isAbandoned(this.selection.since, now);
     if (run > 0 && (run === this.begun?.run || isAbandoned)) this.firmWish = Math.max(this.firmWish, run + 1);
   }
 
@@ -272,39 +312,37 @@ export class EpochGate {
     // A bank that is late for a sealed epoch still begins it, in order to get the rows.
     if (board.epoch > epoch) run = begun?.run ?? Math.max(board.served(epoch + 1), 1);
     if (run === this.run) return;
-    if (this.overdue.isPending) this.backoff = Math.min(2 * this.backoff, MAX_BACKOFF);
-    this.run = run;
-    this.stage = 'waiting';
-    this.selectedAt = now;
-    this.overdue.isPending = false;
-    this.hasReread = false;
+    if (this.selection.isOverdue) this.backoff = Math.min(2 * this.backoff, MAX_BACKOFF);
+    this.selection = { run, since: now, hasReread: false, isOverdue: false };
+    this.stage = { name: 'waiting' };
     this.preparedSince &&= now;
-    this.timeout = null;
   }
 
   /** Keeps the records fit for the run, and sets the stage accordingly. */
   #prepare(tick: BarrierTick, now: Instant, isHeld: boolean): void {
-    const { records, run, epoch } = this;
-    if (records) {
+    const { read, stage, epoch } = this;
+    const { run, hasReread } = this.selection;
+    if (read.name === 'held') {
       // While a quorum prepares the run, a new export delays it only once, and not at all once they are ready.
       // Exports that are rewritten more often than the slowest bank can read would otherwise stop all epochs.
-      const isChanged = tick.isExportChanged && !(isHeld && (this.timeout || this.hasReread));
-      this.hasReread = isHeld && (this.hasReread || isChanged);
-      const isAged = timeSince(records.receivedAt, now) > this.backoff * preparationTimeout(this.options);
+      const isChanged = tick.isExportChanged && !(isHeld && (stage.timeout || hasReread));
+      this.selection = { ...this.selection, hasReread: isHeld && (hasReread || isChanged) };
+      const isAged = timeSince(read.receivedAt, now) > this.backoff * preparationTimeout(this.options);
       // A later run does not interrupt OPRF evaluation, which might otherwise never finish.
-      const isOutdated = (records.run !== run || isAged) && tick.evaluation === 'ready';
+      const isOutdated = (read.run !== run || isAged) && tick.evaluation === 'ready';
       // Other banks may rely on a `go`, so the bank keeps it even if it may not enter anything new.
-      const isBarred = !tick.mayEnter && this.stage !== 'go';
-      if (isTooOld(records, now) || isChanged || isOutdated || isBarred) this.records = null;
+      const isBarred = !tick.mayEnter && stage.name !== 'go';
+      if (isTooOld(read, now) || isChanged || isOutdated || isBarred) this.read = { name: 'none' };
     }
-    if (this.records) {
-      if (this.stage !== 'go') this.stage = tick.evaluation;
+    if (this.read.name === 'held') {
+      if (stage.name !== 'go' && stage.name !== tick.evaluation) this.stage = { name: tick.evaluation };
       return;
     }
-    this.timeout = null;
-    this.stage = tick.mayEnter && this.rereadAt === null ? 'waiting' : 'unavailable';
-    if (!tick.mayEnter || run === 0 || this.reading || now.elapsed < (this.rereadAt ?? 0)) return;
-    this.reading = { run, since: now };
+    const hasFailed = read.name === 'failed' || read.name === 'retrying';
+    this.stage = { name: tick.mayEnter && !hasFailed ? 'waiting' : 'unavailable' };
+    const isDue = read.name === 'failed' ? now.elapsed >= read.retryAt : this.read.name === 'none';
+    if (!tick.mayEnter || run === 0 || !isDue) return;
+    this.read = { name: hasFailed ? 'retrying' : 'reading', run, since: now };
     this.outbox.output({ type: 'read', epoch, run });
   }
 
@@ -314,15 +352,17 @@ export class EpochGate {
    */
   #isWaitOver({ allowedWaitMs }: BarrierTick, now: Instant): boolean {
     const { thresholds, delta, gatherMs = 2 * delta, oprfWaitMs = DEFAULT_OPRF_WAIT_MS } = this.options;
-    const ready = this.board.support(this.epoch, isReadyFor(this.run));
-    if (ready < thresholds.quorum) this.timeout = null;
-    else this.timeout ??= new StragglerTimeout(now.elapsed, gatherMs, oprfWaitMs);
-    if (ready === thresholds.size || this.#countGo() > thresholds.faults) return true;
-    return this.timeout?.isOver(now.elapsed, allowedWaitMs) ?? false;
+    const ready = this.#countIn('ready', 'go');
+    if (ready < thresholds.quorum) this.stage = { name: 'ready' };
+    else if (!this.stage.timeout)
+      this.stage = { name: 'ready', timeout: new StragglerTimeout(now.elapsed, gatherMs, oprfWaitMs) };
+    if (ready === thresholds.size || this.#countIn('go') > thresholds.faults) return true;
+    return this.stage.timeout?.isOver(now.elapsed, allowedWaitMs) ?? false;
   }
 
-  #countGo(): number {
-    return this.board.support(this.epoch, ({ stage, run }) => stage === 'go' && run === this.run);
+  /** Counts the banks that are in one of these stages of the selected run, or past the epoch. */
+  #countIn(...stages: BarrierStage[]): number {
+    return this.board.support(this.epoch, ({ stage, run }) => stages.includes(stage) && run === this.run);
   }
 
   /**
@@ -331,18 +371,21 @@ export class EpochGate {
    * @param isDecided whether the banks have decided to run the epoch, and not to stop before it
    */
   beginIfOpen(isDecided: boolean, now: Instant): void {
-    if (this.stage !== 'go') return;
-    const { epoch, run, records } = this;
+    if (this.stage.name !== 'go') return;
+    const { epoch, run, read } = this;
     const isLate = this.board.epoch > epoch;
-    const isResumed = run === this.begun?.run;
-    if (isResumed && this.startedAt) return;
+    let { begun } = this;
+    if (run === begun?.run && this.isStarted) return;
     if (!isDecided && !isLate) return;
-    if (this.#countGo() <= 2 * this.options.thresholds.faults && !isLate) return;
-    if (!isResumed)
-      this.begun = { run, readAt: records!.readAt, beganAt: now.wall, expiresAt: records!.expiresAt };
-    this.records = null;
-    this.startedAt = now;
-    this.isWithdrawn = false;
+    if (this.#countIn('go') <= 2 * this.options.thresholds.faults && !isLate) return;
+    if (run !== begun?.run) {
+      invariant(read.name === 'held', 'a new run begins with records');
+      begun = { run, readAt: read.readAt, beganAt: now.wall, expiresAt: read.expiresAt };
+    }
+    if (read.name === 'held') this.read = { name: 'none' };
+    this.offer = { name: 'started', begun, startedAt: now };
+    // The wait for the remaining banks is over, so the stage drops its timeout.
+    this.stage = { name: 'go' };
     this.outbox.output({ type: 'begin', epoch, run, isLate });
   }
 }

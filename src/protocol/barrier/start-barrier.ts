@@ -92,7 +92,7 @@ export class StartBarrier {
     return {
       epoch,
       wish,
-      stage,
+      stage: stage.name,
       run,
       served,
       pending,
@@ -114,7 +114,7 @@ export class StartBarrier {
 
   /** Whether the bank holds records with which it has not yet begun a run. */
   get hasRecords(): boolean {
-    return this.gate.records !== null;
+    return this.gate.read.name === 'held';
   }
 
   /** Whether the bank is too far behind to take part in its epoch. */
@@ -124,7 +124,7 @@ export class StartBarrier {
 
   /** Returns whether the bank should not stop yet, because others rely on it in this epoch or the last. */
   isNeeded(now: Instant): boolean {
-    if (this.gate.stage === 'go' && !this.isStopped) return true;
+    if (this.gate.stage.name === 'go' && !this.isStopped) return true;
     const isBehind = (bank: number) => (this.board.statuses.get(bank)?.epoch ?? 0) < this.epoch;
     return now.elapsed <= this.neededUntil && this.board.present.some(isBehind);
   }
