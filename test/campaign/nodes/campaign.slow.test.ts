@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { sweep } from '../../sweep.js';
 import { loadCryptography } from './cryptography.js';
 import { withFunction } from './reconcile-function.js';
-import { attack, REGRESSIONS, runSeed } from './regressions.js';
+import { attack, REGRESSIONS } from './regressions.js';
 import { drawFullScenario, runNodes } from './run.js';
 import { drawNodeScenario } from './scenario.js';
 
@@ -19,11 +19,10 @@ it('a mistaken key may stay unresolved if a bank is absent and no output of the 
 });
 
 it('a node warns of a record that a power failure has torn', async () => {
-  // About a quarter of this scenario's timings tear a record, and any change to the node moves them.
-  let isTorn = false;
-  for (let timing = 1; timing <= 30 && !isTorn; timing++)
-    isTorn = (await runSeed(151, timing))!['a torn log']!;
-  expect(isTorn).toBe(true);
+  const fault = { type: 'torn-append', bank: 'a', atMs: 0, forMs: 100, change: 2, share: 0.5 } as const;
+  const scenario = { ...drawNodeScenario(1), byzantine: null, changes: [], faults: [fault] };
+  const { violations, coverage } = await runNodes(scenario, await loadCryptography());
+  expect([violations, coverage['a torn log']]).toEqual([[], true]);
 });
 
 it('nodes hold the output of a reconcile function that throws at one bank', async () => {

@@ -1,11 +1,27 @@
 /** Brings a scenario's faults upon a cluster, and does what the operations guides tell an operator to do, and no more. */
 
+import { basename } from 'node:path';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
-import type { DiskDirectory } from '../../../src/testing/disk.js';
+import { type DiskDirectory, DiskFile, findEntry } from '../../../src/testing/disk.js';
 import type { Fault, NodeScenario } from './scenario.js';
+
+/** Returns the write-ahead log that was opened with this path, if it has an append that is not durable yet. */
+function unsyncedLog(disk: DiskDirectory, path: string): DiskFile | null {
+  // A new log is opened under a temporary name, and stays open when it is renamed.
+  const renamed = path.replace(/\.next$/, '');
+  const file = basename(renamed) === 'log' && findEntry(disk, renamed);
+  return file instanceof DiskFile && file.content.length > file.durable.length ? file : null;
+}
+
+/** Makes a share of the last append durable, but at least one byte, and discards the rest. */
+function tearAppend(file: DiskFile, share: number): void {
+  const appended = file.content.length - file.durable.length;
+  file.truncate(file.durable.length + Math.max(1, Math.floor(share * appended)));
+  file.sync();
+}
 
 export class Operator {
   /** The types of the faults that have occurred. */
@@ -36,7 +52,7 @@ export class Operator {
   begin(): void {
     const { scheduler, nodes } = this.cluster;
     this.#healAt = scheduler.now + this.scenario.healMs;
-    for (const node of nodes.values()) node.computer.onDiskChange = () => this.#onDiskChange(node);
+    for (const node of nodes.values()) node.computer.onDiskChange = (path) => this.#onDiskChange(node, path);
     for (const fault of this.scenario.faults) {
       let backup: DiskDirectory | undefined;
       if (fault.type === 'restored-backup')
@@ -122,9 +138,14 @@ export class Operator {
     this.#starting.delete(node);
   }
 
-  #onDiskChange({ name }: SimulatedNode): void {
+  #onDiskChange({ name, computer }: SimulatedNode, path: string): void {
     for (const [fault, left] of this.#armed) {
       if (fault.bank !== name) continue;
+      if (fault.type === 'torn-append') {
+        const log = unsyncedLog(computer.disk, path);
+        if (!log) continue;
+        if (left === 1) tearAppend(log, fault.share);
+      }
       this.#armed.set(fault, left - 1);
       if (left === 1) this.#strike(fault);
     }
@@ -167,7 +188,7 @@ export class Operator {
         this.onDiskReplaced(node.name);
         break;
       default:
-        computer.crash(fault.type);
+        computer.crash(fault.type === 'kill' ? 'kill' : 'power');
     }
     this.#downUntil.set(node, endAt);
   }

@@ -1,7 +1,6 @@
 /** The seeds with which the campaign has found a fault. The mutation tests use them too. */
 
 import { attackTitled, once } from '../../mutation/attacks/attack.js';
-import type { Verdict } from '../campaign.js';
 import { loadCryptography } from './cryptography.js';
 import { interruptRecovery } from './interrupted-recovery.js';
 import { runNodes } from './run.js';
@@ -30,14 +29,13 @@ export const REGRESSIONS: Readonly<Record<string, () => Promise<unknown>>> = {
 };
 
 /**
- * Runs a seed, and returns the situations that occurred. Rejects with the first violation.
+ * Runs a seed, and rejects with the first violation.
  * @param timingSeed the seed of the delays. If a change to the node hides a fault, another value may show it again.
  */
-export async function runSeed(seed: number, timingSeed = seed): Promise<Verdict['coverage']> {
+async function runSeed(seed: number, timingSeed = seed): Promise<void> {
   const scenario = { ...drawNodeScenario(seed), seed: timingSeed };
-  const { violations, coverage } = await runNodes(scenario, await cryptography());
+  const { violations } = await runNodes(scenario, await cryptography());
   if (violations.length > 0) throw new Error(violations[0]);
-  return coverage;
 }
 
 export const attack = (title: string): Promise<unknown> => attackTitled(REGRESSIONS, title)();

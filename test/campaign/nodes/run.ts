@@ -26,7 +26,14 @@ import { createRecoverable } from './recovery-attempt.js';
 import { RecoveryChecker } from './recovery-checker.js';
 import { NEWCOMER, RecoveryOperators } from './recovery-operators.js';
 import { MACHINE, ReplicationClient } from './replication-client.js';
-import { DELTA, drawNodeScenario, type NodeScenario, PERIOD_MS, withTerms } from './scenario.js';
+import {
+  DELTA,
+  drawNodeScenario,
+  type NodeScenario,
+  PERIOD_MS,
+  withTerms,
+  withTornAppend,
+} from './scenario.js';
 import { csvOf, DISPUTED_KEY, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
 
 /** The situations whose share the campaign reports, with the share that each must reach. */
@@ -60,7 +67,7 @@ export const MIN_NODE_COVERAGE = {
 
 /** Draws a scenario of the campaign. */
 export const drawFullScenario = (seed: number, size?: number): NodeScenario =>
-  withDeadEnd(withTerms(withFunction(drawNodeScenario(seed, size))));
+  withDeadEnd(withTerms(withFunction(withTornAppend(drawNodeScenario(seed, size)))));
 
 /** The interval at which operators and services act. */
 const POLL_MS = 500;

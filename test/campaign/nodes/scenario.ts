@@ -33,6 +33,8 @@ export type Fault = { readonly bank: string; readonly atMs: number; readonly for
 type FaultKind =
   /** A crash just before the n-th change to the disk from then on. A `blackout` cuts the power of all banks. */
   | { readonly type: 'kill' | 'power' | 'blackout'; readonly change: number }
+  /** A power failure during the n-th append to the write-ahead log, of which only this share reaches the disk. */
+  | { readonly type: 'torn-append'; readonly change: number; readonly share: number }
   /** A disk that is full from its n-th change on. */
   | { readonly type: 'full-disk'; readonly change: number }
   | { readonly type: 'shutdown' | 'lost-disk' }
@@ -160,6 +162,25 @@ export function withTerms(scenario: NodeScenario): NodeScenario {
     protocol: random.chance(0.15) ? 8 : undefined,
     byzantine: attacksOprf ? { ...byzantine, strategy: random.pick(OPRF_STRATEGIES) } : byzantine,
   };
+}
+
+/**
+ * Adds a torn append to some scenarios. Other power failures seldom tear a log: they must fall between an append and its
+ * sync, and even then the disk keeps all or none of the record three times in four.
+ */
+export function withTornAppend(scenario: NodeScenario): NodeScenario {
+  const { seed, banks, faults, healMs } = scenario;
+  const random = new Random(seed).fork('torn append');
+  if (!random.chance(0.15)) return scenario;
+  const fault: Fault = {
+    type: 'torn-append',
+    bank: random.pick(banks),
+    atMs: random.int(healMs - PERIOD_MS),
+    forMs: 1 + random.int(PERIOD_MS),
+    change: 1 + random.int(6),
+    share: random.int(100) / 100,
+  };
+  return { ...scenario, faults: [...faults, fault] };
 }
 
 /** Yields the scenario with one fault or feature less. */
