@@ -26,7 +26,7 @@ export interface BalanceProof extends ReconciledTotal {
 type RowsByParty = Partial<Record<'ours' | 'theirs' | 'both', readonly SharedRow[]>>;
 
 /** Returns the amount of a row. A payer's is negative. */
-export const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
+const amountOf = (rules: MatchingRules, row: SharedRow): bigint =>
   signedAmount(rules, row) ?? (row[rules.amount] as bigint);
 
 const textOf = (row: SharedRow, field: number | null): string | null =>
