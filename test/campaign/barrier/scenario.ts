@@ -134,6 +134,12 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
   const isOneSpare = byzantine.length < faults || byzantine.includes('agree');
   const isOneAbsent = operators === 'unanimous' && isOneSpare && random.chance(0.7);
 
+  // A bank seldom reads during a short outage, so some exports are missing from the start.
+  const missing = new Random(seed).fork('unreadable export');
+  const neverExported = missing.chance(0.2)
+    ? [{ bank: missing.pick(banks), fromMs: 0, untilMs: healMs / 2, isMissing: true }]
+    : [];
+
   return {
     seed,
     honest,
@@ -153,7 +159,7 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
       })),
     ],
     writeCrashes: some(2, () => ({ bank: random.pick(banks), entry: 1 + random.int(5) })),
-    lateExports: some(2, () => ({ ...outage(), isMissing: random.chance(0.5) })),
+    lateExports: [...some(2, () => ({ ...outage(), isMissing: random.chance(0.5) })), ...neverExported],
     clockErrors: random.chance(0.2) ? [{ ...outage(), byMs: random.pick([-5, 3]) * MINUTE }] : [],
     partitions: some(2, () => {
       const { fromMs, untilMs } = outage();
