@@ -27,7 +27,10 @@ import { MAX_BANKS, type Manifest } from './manifest.js';
 export interface ChainState {
   /** The number of the epoch, from 0. */
   readonly epoch: number;
-  /** The hash of the previous epoch's number, value and result root; the consortium's id in epoch 0. */
+  /**
+   * The hash of the previous epoch's number, value and result root before any resolution; the consortium's id in
+   * epoch 0.
+   */
   readonly parent: Uint8Array;
   /** @internal The seed of this epoch, 32 bytes. It orders the leaders, and is the input of their VRF proofs. */
   readonly seed: Uint8Array;
@@ -126,7 +129,7 @@ export function genesisChain(manifest: Manifest): ChainState {
 export interface ChainLink {
   /** The agreed value, 32 bytes. */
   readonly value: Uint8Array;
-  /** The root of the sealed result, 32 bytes. */
+  /** The root of the sealed result before any resolution, 32 bytes. */
   readonly resultRoot: Uint8Array;
   /** The VRF output of the leader whose draft was agreed, 64 bytes. */
   readonly leaderOutput: Uint8Array;

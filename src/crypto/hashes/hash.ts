@@ -74,7 +74,7 @@ export const HASH_DOMAINS = [
    * The value that consensus decides: draft digest, attestations and the dealers whose sharings are summed.
    */
   'value',
-  /** The link from the next epoch to this one: epoch, value and result root. */
+  /** The link from the next epoch to this one: epoch, value and the result root before any resolution. */
   'parent',
   /** The subroot in the last leaf of a result's list: the result's salt, totals and opened statistics. */
   'result',

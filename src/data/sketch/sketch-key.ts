@@ -65,7 +65,9 @@ export function sketchError(detail: SketchError): never {
  * The pseudo-random functions of one view's sketches, derived from its 32-byte sketch key. They compute key
  * ids, version digests, and the hash of an item (its checksum and index sequence).
  *
- * Each function is SipHash-2-4 under its own subkey. The sketch key is revealed only after records are fixed,
+ * Each function is SipHash-2-4 with 128 bits of output, under its own subkey.
+ *
+ * The sketch key is revealed only after records are fixed,
  * so whoever chose the records cannot make items collide or make their XOR vanish. This does not hold against
  * the leader, who knows the key earlier: SipHash gives no protection against a holder of its key. Once the
  * key is public, a version digest relies on the underlying 256-bit record digest being a SHA-256 output

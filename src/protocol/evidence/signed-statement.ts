@@ -9,8 +9,8 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { bytes, type Codec, struct } from '../../crypto/encoding/encoding.js';
 
 /**
- * A statement with a bank's signature: BLS (96 bytes) for votes, timeouts and results, and otherwise Ed25519
- * (64 bytes).
+ * A statement with a bank's signature: BLS (96 bytes) for votes, timeouts, results and resolutions, and
+ * otherwise Ed25519 (64 bytes).
  */
 export interface SignedStatement {
   /** The statement that was signed. */

@@ -256,7 +256,7 @@ export interface VerifiedSeal {
   readonly totals: Totals;
   /** The link to the previous epoch. In epoch 0 it is the consortium's id. */
   readonly parent: string;
-  /** The value that the next epoch's `parent` must have. */
+  /** The value that the next epoch's `parent` must have. It hashes the root from before any resolution. */
   readonly next: string;
   /** The names of the banks whose data is in the result. */
   readonly inputs: readonly string[];
