@@ -34,6 +34,12 @@ function broken(file: string, link: string): string | null {
   return isDocument && anchors(textOf(target)).has(anchor) ? null : `${file}: ${link}: no such heading`;
 }
 
+/** Returns the paths in each sentence that begins with "Source:". They are relative to the project's root. */
+function sourcesOf(markdown: string): string[] {
+  const sentences = markdown.match(/\bSources?: .*?(?=\.\s|\n\n|$)/gs) ?? [];
+  return sentences.flatMap((sentence) => [...sentence.matchAll(/`([^`]+)`/g)].map(([, path]) => path!));
+}
+
 describe('the documentation', () => {
   it('has links that lead to a file of the project, and to a heading of it', () => {
     const links = markdownFiles().flatMap((file) =>
@@ -60,6 +66,14 @@ describe('the documentation', () => {
     expect(documents.filter((file) => !textOf('docs/contents.md').includes(`(${file.slice(5)})`))).toEqual(
       [],
     );
+  });
+
+  it('names only files and folders that exist in the "Source:" sentences of its reference pages', () => {
+    const sources = markdownFiles()
+      .filter((file) => /^docs.reference/.test(file))
+      .flatMap((file) => sourcesOf(textOf(file)).map((path) => ({ file, path })));
+    expect(sources.length).toBeGreaterThan(30);
+    expect(sources.filter(({ path }) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
   it('names the command that writes each generated page', () => {
