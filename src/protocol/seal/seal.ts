@@ -54,7 +54,7 @@ export type SealError =
   | { readonly code: 'SEAL_COMMIT_INVALID' }
   /** The result has too few signers, signers that are not executors, or an invalid signature. */
   | { readonly code: 'SEAL_RESULT_INVALID'; readonly reason: string }
-  /** The certificate of the reconcile function's output has too few signers, or an invalid signature. */
+  /** The certificate of the reconcile function's output has too few signers or an invalid signature, or the seal leaves no key to a function. */
   | { readonly code: 'SEAL_RESOLUTION_INVALID'; readonly reason: string }
   /** The evidence at `index` is invalid, or exceeds what a seal may carry. */
   | { readonly code: 'SEAL_EVIDENCE_INVALID'; readonly index: number };
@@ -304,6 +304,8 @@ export function checkSealWith(
       'it lists slices of banks that are not inputs',
     );
   const { summed } = agreed;
+  if (!areAscending(summed, manifest.size))
+    refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the summed banks are not ascending');
   if (summed.length > 0 && summed.length < minSummedBanks(manifest))
     refuse({ code: 'SEAL_HEADER_INVALID', reason: 'summed' }, 'the totals are over too few banks');
   const value = agreedValue(draftDigest(header), agreed);
@@ -378,6 +380,12 @@ function checkResult(manifest: Manifest, seal: Seal, value: Uint8Array, suite: S
     );
   const result = resultStatement(header.epoch, { value, root, base, totals, unopened });
   expectSigned('SEAL_RESULT_INVALID', { signers: seal.executors, signature: seal.signature }, result);
+  // Such a resolution would replace the result's root, and the seal's summary would not mention it.
+  if (resolution && !needsResolution(manifest, seal))
+    refuse(
+      { code: 'SEAL_RESOLUTION_INVALID', reason: 'unexpected' },
+      'it has a resolution, but leaves no key to a reconcile function',
+    );
   if (resolution)
     expectSigned(
       'SEAL_RESOLUTION_INVALID',
