@@ -37,7 +37,7 @@ describe('the packed package', () => {
 
   it('has nothing that is only for work on the project', () => {
     const wanted =
-      /^(dist|circuits|examples|docs)\/|^(README|CHANGELOG|SECURITY)\.md$|^(LICENSE|package\.json)$/;
+      /^(dist|circuits|conformance|examples|docs)\/|^(README|CHANGELOG|SECURITY)\.md$|^(LICENSE|package\.json)$/;
     expect(project.files.filter((file) => !wanted.test(file))).toEqual([]);
     expect(
       project.files.filter((file) =>
@@ -49,6 +49,11 @@ describe('the packed package', () => {
   it('is not larger than docs/reference/dependencies.md says', () => {
     expect(textOf('docs/reference/dependencies.md')).toContain('Concordat itself takes less than 8 MB');
     expect(project.unpackedSize).toBeLessThan(8_000_000);
+  });
+
+  it('has the conformance vectors', () => {
+    for (const name of readdirSync(join(ROOT, 'conformance')))
+      expect(project.files).toContain(`conformance/${name}`);
   });
 
   it('has the source of every circuit', () => {

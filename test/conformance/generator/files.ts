@@ -1,0 +1,68 @@
+// Turns the vectors into the files of conformance/.
+import { isDeepStrictEqual } from 'node:util';
+import { isObject, KINDS, type Vector } from '../vectors.js';
+import { ours, verdictOf } from '../verifiers.js';
+import { historyVectors } from './histories.js';
+import { manifestVectors } from './manifests.js';
+import { receiptVectors } from './receipts.js';
+import { sealVectors } from './seals.js';
+
+type Members = Record<string, unknown>;
+
+/** Stores each document and leaf once, as its difference from the most similar earlier one. */
+class DocumentStore {
+  readonly #whole = new Map<string, Members>();
+  readonly lines: string[] = [];
+
+  /** Returns a value with references in place of its documents and leaves. New ones are named after `name`. */
+  share(value: unknown, name: string): unknown {
+    if (Array.isArray(value)) return value.map((item, i) => this.share(item, `${name}/${i}`));
+    if (!isObject(value)) return value;
+    const nameOf = (member: string) => (name.startsWith(`${member}/`) ? name : `${name}/${member}`);
+    const members = Object.fromEntries(
+      Object.entries(value).map(([member, each]) => [member, this.share(each, nameOf(member))]),
+    );
+    return 'format' in members || 'entry' in members ? { $ref: this.#add(members, name) } : members;
+  }
+
+  #add(members: Members, name: string): string {
+    let shortest = JSON.stringify(members);
+    for (const [$ref, earlier] of this.#whole) {
+      if (Object.keys(earlier).some((member) => !(member in members))) continue;
+      const changed = Object.entries(members).filter(
+        ([member, value]) => !isDeepStrictEqual(earlier[member], value),
+      );
+      if (changed.length === 0) return $ref;
+      const text = JSON.stringify({ $ref, ...Object.fromEntries(changed) });
+      if (text.length < shortest.length) shortest = text;
+    }
+    if (this.#whole.has(name)) throw new Error(`two documents are named ${name}`);
+    this.#whole.set(name, members);
+    this.lines.push(`"${name}":${shortest}`);
+    return name;
+  }
+}
+
+/** Adds the facts that our verifier reports. Verdicts and codes are written by hand, and never taken from it. */
+async function withFacts(vector: Vector): Promise<Vector> {
+  if (!vector.valid) return vector;
+  const verdict = await verdictOf(ours, vector);
+  if (!verdict.valid) throw new Error(`${vector.name} is refused`, { cause: verdict.error });
+  return { ...vector, facts: verdict.facts };
+}
+
+/** Returns the text of each file by its path, with one line for each vector or document. */
+export async function generateFiles(): Promise<Map<string, string>> {
+  const vectors = await Promise.all(
+    [...manifestVectors, ...sealVectors, ...historyVectors, ...receiptVectors].map(withFacts),
+  );
+  const store = new DocumentStore();
+  const lineOf = (vector: Vector) =>
+    JSON.stringify({ ...vector, input: store.share(JSON.parse(JSON.stringify(vector.input)), vector.name) });
+  const files = new Map<string, string>();
+  for (const kind of KINDS) {
+    const lines = vectors.filter((vector) => vector.kind === kind).map(lineOf);
+    files.set(`conformance/${kind}.json`, `[\n${lines.join(',\n')}\n]\n`);
+  }
+  return files.set('conformance/documents.json', `{\n${store.lines.join(',\n')}\n}\n`);
+}

@@ -1,0 +1,340 @@
+import { genesisChain, parentOf } from '../../../src/consortium/manifest/chain.js';
+import { type VoidSuccessor, voidSuccessor } from '../../../src/consortium/reconfiguration/recovery.js';
+import {
+  ConfigurationHistory,
+  manifestDocument,
+  type Reconfiguration,
+  type Seal,
+  sealDocument,
+} from '../../../src/protocol/index.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import { Random } from '../../../src/protocol/local/random.js';
+import { reconfigurationDocument } from '../../../src/protocol/seal/reconfiguration-document.js';
+import {
+  bytesOf,
+  consortiumOf,
+  four,
+  older,
+  range,
+  signLink,
+  signManifest,
+  solo,
+  suite,
+} from '../signing.js';
+import { vectorsOf } from './describe.js';
+import { released } from './samples.js';
+import { resolvedBy, sealOf } from './seals.js';
+
+const { vectors, valid, wellSigned, damaged } = vectorsOf('history');
+export const historyVectors = vectors;
+
+/** A seal or a link, with its document. */
+type Step = { readonly document: object } & ({ readonly seal: Seal } | { readonly link: Reconfiguration });
+
+function chainAfter({ manifest }: Consortium, ...steps: Step[]) {
+  const history = new ConfigurationHistory(manifest, suite);
+  for (const step of steps) {
+    if ('seal' in step) history.addEpoch(step);
+    else history.reconfigure(step.link);
+  }
+  return history.chain;
+}
+
+function sealed(...[consortium, changes, chain]: Parameters<typeof sealOf>) {
+  const seal = sealOf(consortium, changes, chain);
+  return { seal, document: sealDocument(consortium.manifest, seal) };
+}
+
+/** Signs a link that follows the plain seal of epoch 0. */
+function linked(
+  from: Consortium,
+  to: Pick<Consortium, 'manifest'>,
+  changes: Partial<Reconfiguration> = {},
+  banks = range(from.manifest.quorum),
+) {
+  const terms = { predecessor: from.manifest.consortiumId, epoch: 1, successor: to.manifest, signatures: [] };
+  const link = { ...signLink(from, { ...terms, ...changes }, banks), ...changes };
+  const lastSeal = link.recovery?.lastSeal === null ? null : sealed(from).document;
+  return { link, document: reconfigurationDocument(link, lastSeal) };
+}
+
+/** Returns the terms of a recovery that follows the plain seal of epoch 0, and skips epoch 1. */
+function recovering(from: Consortium, voided: VoidSuccessor[] = []) {
+  const { commit, root } = sealOf(from);
+  return { epoch: 2, recovery: { lastSeal: { epoch: 0, next: parentOf(0, commit.value, root) }, voided } };
+}
+
+const historyOf = ({ manifest }: Consortium, ...steps: Step[]) => ({
+  manifest: manifestDocument(manifest),
+  links: steps.filter((step) => 'link' in step).map(({ document }) => document),
+  seals: steps.filter((step) => 'seal' in step).map(({ document }) => document),
+});
+const afterFirstSeal = (from: Consortium, ...steps: Step[]) => historyOf(from, sealed(from), ...steps);
+
+const other = bytesOf('other');
+const resolved = sealed(four, resolvedBy([0, 1, 3]));
+const second = sealed(four, { header: { slot: { view: 1, index: 0 } } }, chainAfter(four, resolved));
+const third = sealed(four, {}, chainAfter(four, resolved, second));
+const upgrade = linked(older, four);
+const upgradedChain = chainAfter(older, sealed(older), upgrade);
+const upgraded = sealed(four, {}, upgradedChain);
+const lateSeal = sealed(older, {}, chainAfter(older, sealed(older)));
+const survivors = consortiumOf('survivors', 'abc', { emptyStart: true });
+const recovery = linked(older, survivors, recovering(older));
+const recovered = sealed(survivors, {}, chainAfter(older, sealed(older), recovery));
+const renamed = consortiumOf('renamed', 'a');
+const renaming = linked(solo, renamed);
+const fresh = consortiumOf('fresh', 'a', { emptyStart: true });
+const stranger = consortiumOf('stranger', 'b', { emptyStart: true });
+const voiding = ({ manifest }: Consortium) =>
+  linked(solo, fresh, recovering(solo, [voidSuccessor(solo.manifest, 0, manifest)]));
+const restart = linked(solo, fresh, { recovery: { lastSeal: null, voided: [] } });
+const soloRecovery = linked(solo, fresh, recovering(solo));
+
+valid(
+  'three-epochs',
+  'The first seal is resolved, and the second has a failed leader.',
+  historyOf(four, resolved, second, third),
+);
+valid('upgrade', 'The manifest changes from protocol 8 to 9.', afterFirstSeal(older, upgrade, upgraded));
+valid('link-at-end', 'The successor has not sealed yet.', afterFirstSeal(solo, renaming));
+valid(
+  'recovery',
+  'Three of four banks recover, and skip epoch 1.',
+  afterFirstSeal(older, recovery, recovered),
+);
+valid(
+  'recovery-unseen-seal',
+  'The skipped epoch has a seal, which the successor does not build on.',
+  afterFirstSeal(older, lateSeal, recovery, recovered),
+);
+valid(
+  'recovery-without-seal',
+  'The first manifest never sealed.',
+  historyOf(solo, restart, sealed(fresh, {}, chainAfter(solo, restart))),
+);
+valid(
+  'recovery-voids-link',
+  'A recovery declares an unused successor void.',
+  afterFirstSeal(solo, renaming, voiding(renamed)),
+);
+valid('rc1', 'Release 1.0.0-rc.1 made it, with a change of a private manifest.', {
+  manifest: released('private/manifest'),
+  links: [released('private/successors/1.succession')],
+  seals: [released('private/seal-0'), released('private/seal')],
+});
+
+const CHAIN = 'SEALED_EPOCH_INVALID';
+const resolvedParent = parentOf(0, resolved.seal.commit.value, resolved.seal.resolution!.claim.root);
+wellSigned(
+  'first-parent',
+  CHAIN,
+  'The parent of epoch 0 is not the consortium id.',
+  historyOf(solo, sealed(solo, { header: { parent: other } })),
+);
+wellSigned('late-start', CHAIN, 'The seal of epoch 0 is missing.', historyOf(four, second, third));
+wellSigned('missing-seal', CHAIN, 'The seal of epoch 1 is missing.', historyOf(four, resolved, third));
+wellSigned(
+  'skipped-epoch',
+  CHAIN,
+  'Epoch 2 has epoch 0 as its parent, without a recovery.',
+  afterFirstSeal(solo, sealed(solo, { header: { epoch: 2 } }, chainAfter(solo, sealed(solo)))),
+);
+wellSigned(
+  'resolved-parent',
+  CHAIN,
+  'A parent hashes the root of the resolution.',
+  historyOf(four, resolved, sealed(four, { header: { parent: resolvedParent } }, chainAfter(four, resolved))),
+);
+wellSigned(
+  'successor-parent',
+  CHAIN,
+  'The successor starts from its own id instead of the last seal.',
+  afterFirstSeal(
+    older,
+    upgrade,
+    sealed(four, { header: { parent: four.manifest.consortiumId } }, upgradedChain),
+  ),
+);
+wellSigned(
+  'schedule',
+  CHAIN,
+  'The leaders are not in the order that the seed gives.',
+  historyOf(four, sealed(four, { header: { schedule: genesisChain(four.manifest).schedule.toReversed() } })),
+  'leaders',
+);
+wellSigned(
+  'vrf-proof',
+  CHAIN,
+  'The VRF proof is for another seed.',
+  historyOf(solo, sealed(solo, {}, { ...genesisChain(solo.manifest), seed: other })),
+  'leaders',
+);
+wellSigned(
+  'retired-keys',
+  'SEAL_WRONG_CONSORTIUM',
+  'The old manifest seals an epoch of its successor.',
+  afterFirstSeal(older, upgrade, lateSeal),
+);
+wellSigned(
+  'missing-link',
+  'SEAL_WRONG_CONSORTIUM',
+  'No link leads to the manifest of the second seal.',
+  afterFirstSeal(older, upgraded),
+);
+
+const FEW = 'RECONFIGURATION_TOO_FEW';
+const SIGNATURE = 'RECONFIGURATION_SIGNATURE_INVALID';
+wellSigned(
+  'few-old-banks',
+  FEW,
+  'Two of the four old banks signed the link.',
+  afterFirstSeal(older, linked(older, solo, {}, [0, 1])),
+);
+wellSigned(
+  'repeated-signer',
+  FEW,
+  'The three signatures of the link are from two banks.',
+  afterFirstSeal(older, linked(older, solo, {}, [0, 1, 1])),
+);
+wellSigned(
+  'link-epoch',
+  'RECONFIGURATION_WRONG_EPOCH',
+  'An ordinary link skips an epoch.',
+  afterFirstSeal(solo, linked(solo, renamed, { epoch: 2 })),
+);
+wellSigned(
+  'predecessor',
+  'RECONFIGURATION_OTHER_PREDECESSOR',
+  'The link replaces another manifest.',
+  afterFirstSeal(solo, linked(solo, renamed, { predecessor: other })),
+);
+wellSigned(
+  'downgrade',
+  'RECONFIGURATION_DOWNGRADE',
+  'The protocol goes from 9 to 8.',
+  afterFirstSeal(solo, linked(solo, consortiumOf('lower', 'a', { protocol: 8 }))),
+);
+wellSigned(
+  'dry-run',
+  'RECONFIGURATION_DRY_RUN',
+  'A real manifest follows a dry run.',
+  afterFirstSeal(
+    solo,
+    linked(solo, { manifest: signManifest(solo, { ...solo.manifest.body, dryRun: false }) }),
+  ),
+);
+wellSigned(
+  'unsigned-successor',
+  'MANIFEST_MALFORMED',
+  'The bank of the successor has not signed its manifest.',
+  afterFirstSeal(solo, linked(solo, { manifest: signManifest(stranger, stranger.manifest.body, []) })),
+);
+wellSigned(
+  'fork',
+  'RECONFIGURATION_FORK',
+  'Two links replace the same manifest.',
+  afterFirstSeal(solo, renaming, linked(solo, stranger)),
+);
+wellSigned(
+  'recovery-fork',
+  'RECONFIGURATION_FORK',
+  'A recovery competes with a link that it does not declare void.',
+  afterFirstSeal(solo, renaming, soloRecovery),
+);
+damaged(
+  'signed-by-successor',
+  SIGNATURE,
+  'The new bank signed the link in place of the old one.',
+  afterFirstSeal(solo, linked(solo, stranger, signLink(stranger, linked(solo, stranger).link, [0]))),
+);
+damaged(
+  'link-as-recovery',
+  SIGNATURE,
+  'A recovery has the signature of an ordinary link.',
+  afterFirstSeal(
+    solo,
+    linked(solo, fresh, { ...linked(solo, fresh, { epoch: 2 }).link, ...recovering(solo) }),
+  ),
+);
+
+const RECOVERY = 'RECONFIGURATION_RECOVERY_INVALID';
+wellSigned(
+  'few-confirmers',
+  FEW,
+  'Two of the four old banks confirmed the recovery.',
+  afterFirstSeal(older, linked(older, survivors, recovering(older), [0, 1])),
+);
+wellSigned(
+  'unblocked-successor',
+  FEW,
+  'The only confirmer declares a successor that could still seal.',
+  afterFirstSeal(solo, voiding(stranger)),
+);
+wellSigned(
+  'recovery-few-stay',
+  RECOVERY,
+  'The successor keeps only one of the four old banks.',
+  afterFirstSeal(older, linked(older, fresh, recovering(older))),
+);
+wellSigned(
+  'recovery-keeps-table',
+  RECOVERY,
+  'The successor declares no empty start.',
+  afterFirstSeal(solo, linked(solo, renamed, recovering(solo))),
+);
+wellSigned(
+  'recovery-protocol-8',
+  RECOVERY,
+  'The successor has protocol 8, which has no recovery.',
+  afterFirstSeal(
+    older,
+    linked(older, consortiumOf('lower', 'abc', { protocol: 8, emptyStart: true }), recovering(older)),
+  ),
+);
+wellSigned(
+  'recovery-no-skip',
+  RECOVERY,
+  'The recovery does not skip the first unsealed epoch.',
+  afterFirstSeal(solo, linked(solo, fresh, { ...recovering(solo), epoch: 1 })),
+);
+wellSigned(
+  'recovery-other-seal',
+  RECOVERY,
+  'The recovery continues from another seal of epoch 0.',
+  historyOf(solo, sealed(solo, { root: other }), soloRecovery),
+);
+
+const rotated = consortiumOf('rotated', 'a', { keyCache: new Map(), random: new Random('new keys') });
+wellSigned(
+  'voided-by-retired-keys',
+  'RECONFIGURATION_FORK',
+  'Retired keys declare void the successor that retired them.',
+  afterFirstSeal(solo, linked(solo, rotated), voiding(rotated)),
+);
+wellSigned(
+  'void-successor-seals',
+  'SEAL_WRONG_CONSORTIUM',
+  'A successor has sealed, although a recovery declares it void.',
+  afterFirstSeal(
+    solo,
+    renaming,
+    voiding(renamed),
+    sealed(renamed, {}, chainAfter(solo, sealed(solo), renaming)),
+  ),
+);
+
+const withOprf = consortiumOf('with-oprf', 'abcd', { oprf: {} });
+const sameOprf = { manifest: signManifest(withOprf, { ...withOprf.manifest.body, emptyStart: true }) };
+wellSigned(
+  'oprf-dropped',
+  'RECONFIGURATION_OPRF_KEY',
+  'The profile goes from private to shared.',
+  afterFirstSeal(withOprf, linked(withOprf, solo)),
+);
+wellSigned(
+  'recovery-keeps-oprf',
+  RECOVERY,
+  'The successor keeps the OPRF key.',
+  afterFirstSeal(withOprf, linked(withOprf, sameOprf, recovering(withOprf))),
+);

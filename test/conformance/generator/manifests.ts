@@ -1,0 +1,189 @@
+import { bls12_381 } from '@noble/curves/bls12-381.js';
+import { ed25519 } from '@noble/curves/ed25519.js';
+import { bytesToNumberBE, bytesToNumberLE, numberToBytesBE, numberToBytesLE } from '@noble/curves/utils.js';
+import type { BankEntry, ManifestBody } from '../../../src/consortium/manifest/manifest.js';
+import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { manifestDocument } from '../../../src/protocol/index.js';
+import { bytesOf, four, older, pair, signManifest, solo, suite, ten, typed } from '../signing.js';
+import { infinity, spliced, vectorsOf } from './describe.js';
+import { privateRun, released } from './samples.js';
+
+const { vectors, valid, wellSigned, damaged } = vectorsOf('manifest');
+export const manifestVectors = vectors;
+
+const withBody = (changes: Partial<ManifestBody>, consortium = solo, signatures?: Uint8Array[]) => ({
+  manifest: manifestDocument(
+    signManifest(consortium, { ...consortium.manifest.body, ...changes }, signatures),
+  ),
+});
+function withLastBank(changes: Partial<BankEntry>, consortium = solo) {
+  const { banks } = consortium.manifest;
+  return withBody({ banks: banks.with(-1, { ...banks.at(-1)!, ...changes }) }, consortium);
+}
+const document = manifestDocument(solo.manifest);
+const withSummary = (changes: object) => ({ manifest: { ...document, ...changes } });
+const [a, b] = pair.manifest.banks as [BankEntry, BankEntry];
+
+valid('solo', 'One bank tolerates no fault.', withBody({}));
+valid('pair', 'Two banks have a quorum of two.', withBody({}, pair));
+valid('four', 'Four banks name a reconcile function.', withBody({}, four));
+valid('older', 'Four banks run protocol 8.', withBody({}, older));
+valid('ten', 'Ten banks with f = 1 have a quorum of six, not 2f + 1.', withBody({}, ten));
+valid('typed', 'The schema has every type of field, and a key of two fields.', withBody({}, typed));
+valid(
+  'roles',
+  'It has roles and an empty start.',
+  withBody({
+    roles: [{ name: 'clerk', banks: [0], kinds: ['transfer'], clearance: 'internal', compliance: [] }],
+    emptyStart: true,
+  }),
+);
+valid('private', 'It has protocol 9 and the private profile.', { manifest: privateRun.manifest });
+valid('rc1-shared', 'Release 1.0.0-rc.1 made it, with the shared profile.', {
+  manifest: released('shared/manifest'),
+});
+valid('rc1-private', 'Release 1.0.0-rc.1 made it, with the private profile.', {
+  manifest: released('private/manifest'),
+});
+
+const { Point } = bls12_381.G1;
+const rogueKey = Point.fromBytes(b.bls).subtract(Point.fromBytes(a.bls)).toBytes();
+const negatedSecret = solo.secrets[0]!.use('bls', (key) =>
+  numberToBytesBE(Point.Fn.neg(bytesToNumberBE(key)), 32),
+);
+const negated = {
+  bls: Point.fromBytes(a.bls).negate().toBytes(),
+  possession: suite.bls.provePossession(negatedSecret),
+};
+const ordinarySignature = solo.secrets[0]!.use('bls', (key) => suite.bls.sign(key, a.bls));
+
+wellSigned('too-many-faults', 'TOO_MANY_FAULTS', 'n is less than 3f + 1.', withBody({ faults: 1 }));
+wellSigned('protocol-7', 'VERSION_UNSUPPORTED', 'Protocol 7 was never released.', withBody({ protocol: 7 }));
+wellSigned(
+  'protocol-999',
+  'VERSION_UNSUPPORTED',
+  'The protocol is unknown, so nothing can be verified.',
+  withBody({ protocol: 999 }),
+);
+wellSigned(
+  'rogue-key',
+  'BLS_POSSESSION_NOT_PROVEN',
+  'The BLS key of b is its own minus that of a, so b could sign for both.',
+  withLastBank({ bls: rogueKey }, pair),
+);
+wellSigned(
+  'possession-domain',
+  'BLS_POSSESSION_NOT_PROVEN',
+  'The proof of possession has the domain of ordinary signatures.',
+  withLastBank({ possession: ordinarySignature }),
+);
+wellSigned(
+  'key-at-infinity',
+  'BLS_KEY_INVALID',
+  'A BLS key and its proof are the point at infinity.',
+  withLastBank({ bls: infinity(48), possession: infinity(96) }),
+);
+wellSigned(
+  'cancelling-keys',
+  'MANIFEST_KEYS_CANCEL',
+  'Two proven BLS keys add up to zero.',
+  withLastBank(negated, pair),
+);
+wellSigned(
+  'copied-key',
+  'MANIFEST_DUPLICATE',
+  'Two banks have the same BLS key and proof.',
+  withLastBank({ bls: a.bls, possession: a.possession }, pair),
+);
+wellSigned(
+  'copied-identity',
+  'MANIFEST_DUPLICATE',
+  'Two banks have the same identity key.',
+  withLastBank({ identity: a.identity }, { ...pair, secrets: [...solo.secrets, ...solo.secrets] }),
+);
+wellSigned(
+  'genesis-share',
+  'MANIFEST_REVEAL_MISMATCH',
+  'A genesis share does not open its commitment.',
+  withLastBank({ genesisShare: bytesOf('other') }),
+);
+wellSigned(
+  'missing-signature',
+  'MANIFEST_MALFORMED',
+  'One of the two banks has not signed.',
+  withBody({}, pair, pair.manifest.signatures.slice(0, 1)),
+);
+wellSigned(
+  'vrf-key',
+  'MANIFEST_KEY_INVALID',
+  'A VRF key has small order.',
+  withLastBank({ vrf: new Uint8Array(32) }),
+  'terms',
+);
+wellSigned(
+  'delta',
+  'TERMS_INVALID',
+  'The parameter delta is 0.',
+  withBody({ parameters: { ...solo.manifest.parameters, delta: 0 } }),
+  'terms',
+);
+
+const signature = solo.manifest.signatures[0]!;
+const unreduced = numberToBytesLE(bytesToNumberLE(signature.subarray(32)) + ed25519.Point.Fn.ORDER, 32);
+const length = document.canonical.length / 2;
+
+damaged(
+  'dry-run-cleared',
+  'MANIFEST_SIGNATURE_INVALID',
+  'The mark of a dry run was removed after signing.',
+  withBody({ dryRun: false }, solo, [signature]),
+);
+damaged(
+  'unreduced-signature',
+  'MANIFEST_SIGNATURE_INVALID',
+  'The group order was added to the scalar of a signature.',
+  withBody({}, solo, [concatBytes(signature.subarray(0, 32), unreduced)]),
+);
+damaged('truncated', 'ENCODING_TRUNCATED', 'The last byte is missing.', {
+  manifest: spliced(document, length - 1, 1, ''),
+});
+wellSigned('trailing-byte', 'ENCODING_TRAILING', 'A byte follows the signatures.', {
+  manifest: spliced(document, length, 0, '00'),
+});
+wellSigned(
+  'padded-count',
+  'ENCODING_NOT_CANONICAL',
+  'The number of signatures is not in its shortest form.',
+  { manifest: spliced(document, length - 65, 1, '8100') },
+);
+damaged(
+  'format',
+  'DOCUMENT_MALFORMED',
+  'The format is that of a seal.',
+  withSummary({ format: 'concordat-seal' }),
+);
+damaged(
+  'version',
+  'VERSION_UNSUPPORTED',
+  'The version of the document is unknown.',
+  withSummary({ version: 99 }),
+);
+damaged(
+  'unsigned-member',
+  'DOCUMENT_SUMMARY_MISMATCH',
+  'The summary has an unknown member.',
+  withSummary({ audited: true }),
+);
+for (const [member, value] of Object.entries({
+  consortiumId: toHex(bytesOf('other')),
+  quorum: 3,
+  profile: 'private',
+  dryRun: false,
+  banks: [{ ...document.banks[0], id: 'b' }],
+}))
+  damaged(
+    `summary-${member}`,
+    'DOCUMENT_SUMMARY_MISMATCH',
+    `The summary misstates "${member}".`,
+    withSummary({ [member]: value }),
+  );

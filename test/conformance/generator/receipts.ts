@@ -1,0 +1,512 @@
+// Most trees here are put together by hand, so that they can hold leaves that a first epoch or an honest bank never makes.
+import { compareBytes, concatBytes, fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
+import { encode, u32 } from '../../../src/crypto/encoding/encoding.js';
+import { hash } from '../../../src/crypto/hashes/hash.js';
+import { leafHash, MerkleTree } from '../../../src/crypto/merkle/merkle.js';
+import { LEAF_STATE } from '../../../src/data/base/opening.js';
+import type { ResultList } from '../../../src/data/outcome/result.js';
+import { type ResultOutline, ResultTree } from '../../../src/data/outcome/result-tree.js';
+import { encodeRecord } from '../../../src/data/schema/record.js';
+import type { Value } from '../../../src/data/schema/value.js';
+import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
+import { manifestDocument, type Seal } from '../../../src/protocol/index.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import { type CoseReceipt, encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
+import { digestOfKey, parseCanonicalValue } from '../../../src/protocol/seal/receipts/receipt.js';
+import { ACCOUNTS, bytesOf, four, older, range, solo, suite, ten, typed } from '../signing.js';
+import { vectorsOf } from './describe.js';
+import { privateRun, released } from './samples.js';
+
+const { vectors, valid, wellSigned, damaged } = vectorsOf('receipt');
+export const receiptVectors = vectors;
+
+const EPOCH = 3;
+const idKey = bytesOf('id key').slice(0, 16);
+const other = bytesOf('other');
+
+interface BaseLeaf {
+  readonly state: number;
+  readonly keyDigest: Uint8Array;
+  readonly bytes: Uint8Array;
+}
+
+/** Builds and signs a result, and returns functions that open any of its leaves. The rows must ascend by digest. */
+function resultOf({ manifest, secrets }: Consortium, rows: BaseLeaf[], list: Partial<ResultList> = {}) {
+  const sentinel = { state: LEAF_STATE.sentinel, keyDigest: new Uint8Array(32), bytes: new Uint8Array(0) };
+  const base = [sentinel, ...rows].map(({ state, keyDigest, bytes }, number) => {
+    const rowSalt = bytesOf(`row ${number}`);
+    const gapSalt = bytesOf(`gap ${number}`);
+    const next = rows[number]?.keyDigest ?? new Uint8Array(32).fill(255);
+    const entry = concatBytes(
+      encode(u32, number),
+      hash('base-row', concatBytes(rowSalt, Uint8Array.of(state), keyDigest, bytes)),
+      hash('base-gap', concatBytes(gapSalt, keyDigest, next)),
+    );
+    return {
+      entry,
+      salt: toHex(rowSalt),
+      gap: { salt: toHex(gapSalt), keyDigest: toHex(keyDigest), nextKeyDigest: toHex(next) },
+    };
+  });
+  const baseTree = new MerkleTree(base.map(({ entry }) => leafHash(entry)));
+  const tree = new ResultTree({
+    base: {
+      format: { schema: manifest.schema },
+      summary: { root: baseTree.root, leaves: base.length, rows: rows.length },
+    },
+    list: {
+      rows: [],
+      undecidedIds: [],
+      undecidedRows: [],
+      inheritsRows: false,
+      secret: bytesOf('secret'),
+      idKey,
+      statisticsRoot: bytesOf('statistics'),
+      ...list,
+    },
+  } as ResultOutline);
+  const { root, size } = tree;
+  const seal = { root, header: { epoch: EPOCH } } as Seal;
+  function leafOf(
+    entry: Uint8Array,
+    place: Pick<CoseReceipt, 'index' | 'proof'>,
+    banks = range(manifest.quorum),
+  ) {
+    const receipts = banks.map((bank) => ({
+      ...signRoot(manifest, seal, bank, secrets[bank]!, suite),
+      size,
+      ...place,
+    }));
+    return {
+      entry: toHex(entry),
+      receipts: receipts.map((each) => toHex(encodeCose({ manifest, epoch: EPOCH, root }, each))),
+    };
+  }
+  function listLeaf(index: number, changes: Partial<CoseReceipt> = {}) {
+    const proof = [...new MerkleTree(tree.listHashes).proof(index), ...tree.pathAboveList];
+    return leafOf(tree.entry(index), { index, proof, ...changes });
+  }
+  function baseLeaf(number: number, changes: Partial<CoseReceipt> = {}, banks?: number[]) {
+    const proof = [...baseTree.proof(number), tree.listRoot];
+    return leafOf(base[number]!.entry, { index: tree.baseOffset + number, proof, ...changes }, banks);
+  }
+  return {
+    listLeaf,
+    /** Opens the last of these leaves of the list. */
+    listed: (...indices: number[]) => ({
+      salt: toHex(tree.salt(indices.at(-1)!)),
+      leaves: indices.map((index) => listLeaf(index)),
+    }),
+    row: (...args: Parameters<typeof baseLeaf>) => ({
+      salt: base[args[0]]!.salt,
+      leaves: [baseLeaf(...args)],
+    }),
+    /** Shows these leaves of the list, and opens the gap after a leaf of the base. */
+    gap: (indices: number[], number: number) => ({
+      gap: base[number]!.gap,
+      leaves: [...indices.map((index) => listLeaf(index)), baseLeaf(number)],
+    }),
+    receipt: (...parts: object[]) => ({
+      manifest: manifestDocument(manifest),
+      receipt: Object.assign(
+        {
+          format: 'concordat-receipt',
+          version: 1,
+          consortiumId: toHex(manifest.consortiumId),
+          epoch: EPOCH,
+          resultRoot: toHex(root),
+          salt: null,
+        },
+        ...parts,
+      ),
+    }),
+  };
+}
+
+const digestOf = (id: string) => digestOfKey(ACCOUNTS, [id]);
+const idOf = (id: string) => keyIdUnder(idKey, digestOf(id));
+const rowOf = (id: string, state: number = LEAF_STATE.live) => ({
+  state,
+  keyDigest: digestOf(id),
+  bytes: encodeRecord(ACCOUNTS, [BigInt(id), 1250n]),
+});
+const present = (id: string, cells: object = { balance: '12.50' }) => ({
+  key: [id],
+  claim: { state: 'present', row: { id, ...cells } },
+});
+const undecided = (id: string, kind = 'unvouched') => ({
+  key: [id],
+  claim: { state: 'undecided', class: kind },
+});
+const absent = (...key: string[]) => ({ key, claim: { state: 'absent' } });
+
+// The keys are chosen by the order of their digests and ids, so that each has the neighbours that its vectors need.
+const byDigest = range(60)
+  .map(String)
+  .sort((a, b) => compareBytes(digestOf(a), digestOf(b)));
+const byId = byDigest.slice(3, -2).sort((a, b) => compareBytes(idOf(a), idOf(b)));
+const partialKeys = [byDigest[1]!, byDigest[2]!, byDigest.at(-2)!];
+const live = byDigest[0]!;
+const partial = partialKeys[1]!;
+const suspended = byDigest.at(-1)!;
+const lonely = byId[0]!;
+const missing = byId[1]!;
+
+// The list is: 0 the head, 1 to 3 partial rows, 4 and 5 undecided ids, 6 an undecided row. The base is: 0 the sentinel, 1 a
+// live row, 2 a suspended one.
+const { receipt, row, listed, listLeaf, gap } = resultOf(
+  solo,
+  [rowOf(live), rowOf(suspended, LEAF_STATE.suspended)],
+  {
+    rows: partialKeys.map((id) => ({ keyDigest: digestOf(id), values: [BigInt(id), undefined] })),
+    undecidedIds: [lonely, byId.at(-1)!].map((id) => ({ name: idOf(id), unvouched: true })),
+    undecidedRows: [{ name: digestOf(suspended), unvouched: false }],
+    inheritsRows: true,
+  },
+);
+const small = resultOf(solo, [rowOf(live)]);
+const first = resultOf(solo, [], { undecidedIds: [{ name: idOf(lonely), unvouched: true }] });
+function signedBy(consortium: Consortium, banks: number[]) {
+  const result = resultOf(consortium, [rowOf(live)]);
+  return result.receipt(present(live), result.row(1, {}, banks));
+}
+
+const CELLS = {
+  id: '-18446744073709551617',
+  code: 'É€𝄞\uFFFD',
+  balance: '-0.05',
+  opened: '1969-12-31',
+  changed: '2024-02-29T23:59:59.123Z',
+  active: 'true',
+  kind: 'savings',
+  note: null,
+};
+const TYPED_KEY = [CELLS.code, CELLS.id];
+const { schema } = typed.manifest;
+const keyDigest = digestOfKey(schema, TYPED_KEY);
+const values = Object.values(CELLS).map(
+  (text, f): Value => text && parseCanonicalValue(schema.fields[f]!, text),
+);
+const whole = resultOf(typed, [{ state: LEAF_STATE.live, keyDigest, bytes: encodeRecord(schema, values) }]);
+const inPart = resultOf(typed, [], {
+  rows: [{ keyDigest, values: values.map((value) => (value === true ? undefined : value)) }],
+});
+const empty = resultOf(typed, []);
+const typedClaim = (changes: object = {}) => ({
+  key: TYPED_KEY,
+  claim: { state: 'present', row: { ...CELLS, ...changes } },
+});
+
+const privateReceipts = await Promise.all(
+  [1, 2, 3].map((id) => privateRun.receipt({ key: { id }, absence: true })),
+);
+const privately = (id: number, changes: object = {}) => ({
+  manifest: privateRun.manifest,
+  receipt: { ...privateReceipts[id - 1], ...changes },
+});
+
+valid('row', 'A leaf of the base has the whole row.', receipt(present(live), row(1)));
+valid('partial', 'The balance is undecided.', receipt(present(partial, {}), listed(2)));
+valid('undecided-row', 'An inherited row is disputed.', receipt(undecided(suspended, 'disputed'), listed(6)));
+valid(
+  'undecided-id',
+  'A key is unvouched, and no rows are inherited.',
+  first.receipt(undecided(lonely), first.listed(0, 1)),
+);
+valid(
+  'undecided-id-with-gap',
+  'A key is unvouched, and the inherited table lacks it.',
+  receipt(undecided(lonely), listed(4), gap([0, 4], 1)),
+);
+valid(
+  'absent',
+  'The key has all four neighbours in the list.',
+  receipt(absent(missing), gap([0, 2, 3, 4, 5], 1)),
+);
+valid('absent-from-empty', 'The result is empty.', empty.receipt(absent('X', '1'), empty.gap([0], 0)));
+valid('all-types', 'The row has every type of field.', whole.receipt(typedClaim(), whole.row(1)));
+valid(
+  'all-types-partial',
+  'One field is undecided, and another is empty.',
+  inPart.receipt(typedClaim({ active: undefined }), inPart.listed(1)),
+);
+valid('four', 'Three of four banks signed, in no particular order.', signedBy(four, [3, 0, 2]));
+valid('private-row', 'A run of protocol 9 made it, with an OPRF element.', privately(1));
+valid('private-undecided', 'A transcript proves the name of an unvouched key.', privately(2), 'oprf');
+valid('private-absent', 'A transcript proves the name of an absent key.', privately(3), 'oprf');
+valid('rc1-row', 'Release 1.0.0-rc.1 made it.', {
+  manifest: released('shared/manifest'),
+  receipt: released('shared/receipt'),
+});
+valid('rc1-absent', 'Release 1.0.0-rc.1 made it.', {
+  manifest: released('shared/manifest'),
+  receipt: released('shared/absence'),
+});
+
+const SIGNED = 'RECEIPT_NOT_SIGNED';
+const MALFORMED = 'RECEIPT_MALFORMED';
+wellSigned('below-quorum', SIGNED, 'Two of four banks signed.', signedBy(four, [0, 1]));
+wellSigned(
+  'below-quorum-of-ten',
+  SIGNED,
+  'Five of ten banks signed, which exceeds 2f + 1 but is no quorum.',
+  signedBy(ten, range(5)),
+);
+wellSigned('repeated-signer', SIGNED, 'The three signatures are from two banks.', signedBy(four, [0, 1, 1]));
+damaged(
+  'other-signer',
+  SIGNED,
+  'Bank b signed in the name of a.',
+  signedBy({ ...solo, secrets: four.secrets.slice(1) }, [0]),
+);
+wellSigned(
+  'unsigned-leaf',
+  SIGNED,
+  'The second leaf has no COSE Receipt.',
+  first.receipt(undecided(lonely), first.listed(1), {
+    leaves: [first.listLeaf(0), { ...first.listLeaf(1), receipts: [] }],
+  }),
+);
+wellSigned(
+  'other-consortium',
+  'RECEIPT_WRONG_CONSORTIUM',
+  'The same banks signed it under another manifest.',
+  { ...signedBy(four, [3, 0, 2]), manifest: manifestDocument(older.manifest) },
+);
+wellSigned(
+  'other-epoch',
+  MALFORMED,
+  'The signed subject names another epoch.',
+  receipt(present(live), row(1), { epoch: 4 }),
+);
+wellSigned(
+  'tree-size',
+  MALFORMED,
+  'The proof states another size than the entry.',
+  receipt(present(partial, {}), listed(2), { leaves: [listLeaf(2, { size: 12 })] }),
+);
+wellSigned(
+  'wrong-path',
+  'MERKLE_ROOT_MISMATCH',
+  'The path does not lead to the signed root.',
+  small.receipt(present(live), small.row(1, { proof: [other, other] })),
+);
+wellSigned(
+  'short-path',
+  'MERKLE_PROOF_WRONG_LENGTH',
+  'The path is empty.',
+  small.receipt(present(live), small.row(1, { proof: [] })),
+);
+damaged('no-leaves', MALFORMED, 'It has no leaves.', receipt(present(live), row(1), { leaves: [] }));
+damaged(
+  'unsigned-member',
+  MALFORMED,
+  'It has an unknown member.',
+  receipt(present(live), row(1), { audited: true }),
+);
+
+function withCose(pattern: RegExp, replacement: string) {
+  const { salt, leaves } = small.row(1);
+  const changed = leaves.map(({ entry, receipts }) => ({
+    entry,
+    receipts: receipts.map((hex) => hex.replace(pattern, replacement)),
+  }));
+  return small.receipt(present(live), { salt, leaves: changed });
+}
+wellSigned('cose-untagged', MALFORMED, 'The COSE_Sign1 has no tag.', withCose(/^d2/, ''));
+wellSigned(
+  'cose-long-form',
+  MALFORMED,
+  'A CBOR length is not in its shortest form.',
+  withCose(/^d284/, 'd29804'),
+);
+wellSigned('cose-trailing-byte', MALFORMED, 'A byte follows the COSE_Sign1.', withCose(/$/, '00'));
+wellSigned(
+  'cose-attached',
+  MALFORMED,
+  'The payload is attached.',
+  withCose(/f6(?=5840.{128}$)/, `5820${small.receipt().receipt.resultRoot}`),
+);
+damaged('cose-algorithm', MALFORMED, 'The algorithm is ES256.', withCose(/a40127/, 'a40126'));
+
+const PROVEN = 'RECEIPT_NOT_PROVEN';
+wellSigned(
+  'other-value',
+  PROVEN,
+  'The leaf has another balance.',
+  receipt(present(live, { balance: '12.51' }), row(1)),
+);
+wellSigned(
+  'other-key',
+  PROVEN,
+  'The leaf has the row of another key.',
+  receipt(present(live), row(1), { key: [missing] }),
+);
+wellSigned(
+  'other-salt',
+  PROVEN,
+  'The salt does not open the leaf.',
+  receipt(present(live), row(1), { salt: toHex(other) }),
+);
+wellSigned(
+  'extra-field',
+  PROVEN,
+  'The row has a field that the schema lacks.',
+  receipt(present(live, { balance: '12.50', owner: 'me' }), row(1)),
+);
+wellSigned(
+  'hidden-field',
+  PROVEN,
+  'A decided field is shown as undecided.',
+  receipt(present(live, {}), row(1)),
+);
+wellSigned(
+  'invented-field',
+  PROVEN,
+  'An undecided field is given a value.',
+  receipt(present(partial), listed(2)),
+);
+wellSigned(
+  'empty-as-undecided',
+  PROVEN,
+  'An empty field is shown as undecided.',
+  inPart.receipt(typedClaim({ active: undefined, note: undefined }), inPart.listed(1)),
+);
+wellSigned(
+  'suspended-row',
+  PROVEN,
+  'The row is in the base, but suspended.',
+  receipt(present(suspended), row(2)),
+);
+wellSigned(
+  'surplus-leaf',
+  PROVEN,
+  'It has a leaf that the claim does not need.',
+  receipt(present(partial, {}), listed(2), { leaves: listed(2, 3).leaves }),
+);
+wellSigned(
+  'other-class',
+  PROVEN,
+  'A disputed key is called unvouched.',
+  receipt(undecided(suspended), listed(6)),
+);
+wellSigned(
+  'undecided-other-id',
+  PROVEN,
+  'The leaf has the id of another key.',
+  first.receipt(undecided(missing), first.listed(0, 1)),
+);
+wellSigned(
+  'undecided-no-gap',
+  PROVEN,
+  'Rows are inherited, but no gap shows that they lack the key.',
+  receipt(undecided(lonely), listed(0, 4)),
+);
+wellSigned(
+  'rows-not-adjacent',
+  PROVEN,
+  'A row lies between the two neighbours.',
+  receipt(absent(missing), gap([0, 1, 3, 4, 5], 1)),
+);
+wellSigned(
+  'ids-not-adjacent',
+  PROVEN,
+  'The key is undecided, and its own leaf is left out.',
+  receipt(absent(lonely), gap([0, 2, 3, 5], 1)),
+);
+wellSigned(
+  'absent-no-upper-neighbour',
+  PROVEN,
+  'The lower neighbour is not the last row.',
+  receipt(absent(missing), gap([0, 2, 4, 5], 1)),
+);
+wellSigned(
+  'absent-no-head',
+  PROVEN,
+  'The head of the list is missing.',
+  receipt(absent(missing), gap([2, 3, 4, 5], 1)),
+);
+wellSigned(
+  'absent-no-gap',
+  PROVEN,
+  'Nothing shows that the base lacks the key.',
+  small.receipt(absent(live), small.listed(0), { salt: null }),
+);
+wellSigned(
+  'gap-starts-at-key',
+  PROVEN,
+  'The key is the lower end of the gap.',
+  small.receipt(absent(live), small.gap([0], 1)),
+);
+wellSigned(
+  'gap-ends-at-key',
+  PROVEN,
+  'The key is the upper end of the gap.',
+  small.receipt(absent(live), small.gap([0], 0)),
+);
+wellSigned(
+  'widened-gap',
+  PROVEN,
+  'The gap is wider than its leaf says.',
+  small.receipt(absent(live), small.gap([0], 0), {
+    gap: { ...small.gap([], 0).gap, nextKeyDigest: 'ff'.repeat(32) },
+  }),
+);
+wellSigned(
+  'shared-witness',
+  PROVEN,
+  'It has an OPRF element under the shared profile.',
+  receipt(present(live), row(1), { witness: toHex(other) }),
+);
+wellSigned(
+  'private-other-witness',
+  PROVEN,
+  'The OPRF element is not that of the key.',
+  privately(1, { witness: privateRun.manifest.oprf!.publicKey }),
+);
+wellSigned(
+  'private-no-transcript',
+  PROVEN,
+  'An absent key has an unproven OPRF element.',
+  privately(3, { transcript: undefined, witness: privateReceipts[0]!.witness }),
+);
+wellSigned(
+  'private-other-transcript',
+  PROVEN,
+  'The transcript is for another key.',
+  privately(3, { key: ['1'] }),
+  'oprf',
+);
+const transcript = fromHex(privateReceipts[2]!.transcript!);
+wellSigned(
+  'private-false-proof',
+  'OPRF_NOT_PROVEN',
+  'A proof in the transcript is false.',
+  privately(3, { transcript: toHex(transcript.with(-8, transcript.at(-8)! ^ 1)) }),
+  'oprf',
+);
+wellSigned(
+  'key-spelling',
+  'RECEIPT_SPELLING_UNCHECKED',
+  'The absent key is in lower case, which the schema turns into upper case.',
+  empty.receipt(absent('x', '1'), empty.gap([0], 0)),
+  'spelling',
+);
+wellSigned(
+  'key-length',
+  'VALUE_INVALID',
+  'The key has a value too many.',
+  receipt(present(live), row(1), { key: [live, live] }),
+);
+for (const [field, text, reason] of [
+  ['id', '-018446744073709551617', 'An integer has a leading zero.'],
+  ['balance', '-0.050', 'A decimal has more digits than its scale.'],
+  ['changed', '2024-03-01T00:59:59.123+01:00', 'A timestamp is not written in UTC.'],
+  ['active', 'yes', 'A boolean is written as "yes".'],
+] as const)
+  wellSigned(
+    `text-of-${field}`,
+    'VALUE_INVALID',
+    reason,
+    whole.receipt(typedClaim({ [field]: text }), whole.row(1)),
+  );

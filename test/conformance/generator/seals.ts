@@ -1,0 +1,318 @@
+import { type ChainState, genesisChain, leaderOf } from '../../../src/consortium/manifest/chain.js';
+import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { seedVrfInput } from '../../../src/protocol/draft/new-view.js';
+import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
+import type { Consortium } from '../../../src/protocol/local/consortium.js';
+import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
+import { bytesOf, four, older, range, signSeal, solo, suite, ten, valueOfSeal } from '../signing.js';
+import { infinity, spliced, vectorsOf } from './describe.js';
+import { privateRun, released } from './samples.js';
+
+const { vectors, valid, wellSigned, damaged } = vectorsOf('seal');
+export const sealVectors = vectors;
+
+type Changes = Partial<Omit<Seal, 'header' | 'commit'>> & {
+  header?: Partial<Seal['header']>;
+  commit?: Partial<Seal['commit']>;
+};
+
+const UNSIGNED = infinity(96);
+const ascending = (banks: readonly number[]) => banks.toSorted((a, b) => a - b);
+
+/** Signs the next seal of a chain with these changes. The digests that a verifier cannot open are arbitrary. */
+export function sealOf(
+  consortium: Consortium,
+  changes: Changes = {},
+  chain: ChainState = genesisChain(consortium.manifest),
+): Seal {
+  const { manifest, secrets } = consortium;
+  const slot = changes.header?.slot ?? { view: 0, index: 0 };
+  const leader = secrets[leaderOf(chain, slot.view)]!;
+  const header = {
+    epoch: chain.epoch,
+    slot,
+    parent: chain.parent,
+    schedule: chain.schedule,
+    vrfProof: leader.use('vrf', (key) => suite.vrf.prove(key, seedVrfInput(manifest, chain, slot.view))),
+    inputs: range(manifest.size),
+    includedByRequest: [],
+    commonRoot: bytesOf('common root'),
+    commonRecords: 200,
+    table: bytesOf('table'),
+    commitments: bytesOf('commitments'),
+    symbols: bytesOf('symbols'),
+    ...changes.header,
+  };
+  const { agreed = { holdings: [], summed: [] } } = changes;
+  return signSeal(consortium, {
+    consortiumId: manifest.consortiumId,
+    agreed,
+    root: bytesOf('root'),
+    base: { root: bytesOf('base'), leaves: 205, rows: 204 },
+    totals: { unanimous: 200, settled: 4, disputed: 2, unvouched: 1, unresolved: 2 },
+    unopened: header.inputs.map(() => 0),
+    executors: ascending(executorsOf(header, manifest.sealQuorum)),
+    signature: UNSIGNED,
+    evidence: [],
+    ...changes,
+    header,
+    commit: {
+      phase: 'commit',
+      epoch: header.epoch,
+      slot,
+      value: valueOfSeal({ header, agreed }),
+      attested: false,
+      signers: range(manifest.size).slice(-manifest.quorum),
+      signature: UNSIGNED,
+      ...changes.commit,
+    },
+  });
+}
+
+const inputOf = (seal: Seal, { manifest } = four) => ({
+  manifest: manifestDocument(manifest),
+  seal: sealDocument(manifest, seal),
+});
+const signed = (changes: Changes, consortium = four) => inputOf(sealOf(consortium, changes), consortium);
+const slices = (dealers: number[], summed: number[] = []) => ({
+  agreed: { holdings: dealers.map((dealer) => ({ dealer, root: bytesOf(`slices ${dealer}`) })), summed },
+});
+export const resolvedBy = (signers: number[]) => ({
+  resolution: {
+    claim: { root: bytesOf('resolved'), digest: bytesOf('answer'), unresolved: 1 },
+    signers,
+    signature: UNSIGNED,
+  },
+});
+const plain = sealOf(four);
+const resolved = sealOf(four, resolvedBy([0, 1, 3]));
+const { manifest, seal: document } = inputOf(plain);
+const other = bytesOf('other');
+const { schedule } = genesisChain(ten.manifest);
+const withoutSecondLeader = { inputs: ascending(schedule.toSpliced(1, 1)) };
+
+valid('plain', 'Its disputed keys still wait for the reconcile function.', inputOf(plain));
+valid(
+  'resolved',
+  'A resolution changes resultRoot and the unresolved keys, but not next.',
+  inputOf(resolved),
+);
+valid('solo', 'One bank has signed it.', signed({}, solo));
+valid('older', 'It has protocol 8.', signed({}, older));
+valid(
+  'run',
+  'It names a run, and its epoch exceeds 32 bits.',
+  signed({ header: { epoch: 2 ** 32 + 5, run: 1_767_225_600_000, parent: other } }),
+);
+valid(
+  'later-view',
+  'It was decided in a later slot than that of its draft.',
+  signed({ header: { slot: { view: 1, index: 1 } }, commit: { slot: { view: 300, index: 2 } } }),
+);
+valid(
+  'slices',
+  'It has slices, sums, unopened versions and an input by request.',
+  signed({ ...slices(range(4), range(4)), unopened: [0, 130, 0, 1], header: { includedByRequest: [2] } }),
+);
+valid(
+  'ten',
+  'Its bitmaps have two bytes, and a leader that is no input is no executor.',
+  signed({ header: withoutSecondLeader, executors: ascending(schedule.slice(2, 5)) }, ten),
+);
+valid(
+  'ten-all',
+  'All ten banks voted, and all four executors signed.',
+  signed({ commit: { signers: range(10) }, executors: ascending(schedule.slice(0, 4)) }, ten),
+);
+valid('private', 'A run of protocol 9 made it, with the private profile.', {
+  manifest: privateRun.manifest,
+  seal: privateRun.seal,
+});
+valid('rc1-private', 'Release 1.0.0-rc.1 made it.', {
+  manifest: released('private/manifest'),
+  seal: released('private/seal-0'),
+});
+const accusing = { manifest: released('shared/manifest'), seal: released('shared/seal') };
+valid('rc1-evidence', 'Release 1.0.0-rc.1 made it, with evidence against one bank.', accusing, 'evidence');
+
+const HEADER = 'SEAL_HEADER_INVALID';
+wellSigned('other-consortium', 'SEAL_WRONG_CONSORTIUM', 'The same banks signed it under another manifest.', {
+  ...signed({}, older),
+  manifest,
+});
+wellSigned(
+  'schedule-repeats',
+  HEADER,
+  'The schedule lists a bank twice.',
+  signed({ header: { schedule: [0, 1, 2, 2] } }),
+);
+wellSigned(
+  'few-inputs',
+  HEADER,
+  'It has fewer inputs than a quorum.',
+  signed({ header: { inputs: [0, 1] } }),
+);
+wellSigned(
+  'dealer-no-input',
+  HEADER,
+  'A dealer is not an input.',
+  signed({ header: { inputs: [0, 1, 2] }, ...slices([3]) }),
+);
+wellSigned('dealers-unordered', HEADER, 'The dealers are not ascending.', signed(slices([1, 0])));
+wellSigned('summed-no-dealer', HEADER, 'A summed bank is not a dealer.', signed(slices(range(3), range(4))));
+wellSigned('few-summed', HEADER, 'Fewer than f + 3 banks are summed.', signed(slices(range(3), range(3))));
+wellSigned(
+  'summed-repeats',
+  HEADER,
+  'The summed banks are one bank, listed four times.',
+  signed(slices([0], [0, 0, 0, 0])),
+);
+
+const COMMIT = 'SEAL_COMMIT_INVALID';
+wellSigned('below-quorum', COMMIT, 'Two of four banks voted.', signed({ commit: { signers: [0, 1] } }));
+wellSigned(
+  'below-quorum-of-ten',
+  COMMIT,
+  'Five of ten banks voted, which exceeds 2f + 1 but is no quorum.',
+  signed({ commit: { signers: range(5) } }, ten),
+);
+wellSigned(
+  'prepare-phase',
+  COMMIT,
+  'The certificate has prepare votes.',
+  signed({ commit: { phase: 'prepare' } }),
+);
+wellSigned(
+  'attested',
+  COMMIT,
+  'The commit votes name an electorate.',
+  signed({ commit: { attested: true } }),
+);
+wellSigned('commit-epoch', COMMIT, 'The votes are for another epoch.', signed({ commit: { epoch: 1 } }));
+wellSigned('commit-value', COMMIT, 'The votes are for another value.', signed({ commit: { value: other } }));
+damaged(
+  'relabelled',
+  COMMIT,
+  'The consortium id was replaced after signing.',
+  inputOf({ ...sealOf(older), consortiumId: plain.consortiumId }),
+);
+damaged(
+  'added-voter',
+  COMMIT,
+  'The bitmap names a bank that did not vote.',
+  inputOf({ ...plain, commit: { ...plain.commit, signers: range(4) } }),
+);
+
+const RESULT = 'SEAL_RESULT_INVALID';
+wellSigned('few-executors', RESULT, 'Only f + 1 executors signed.', signed({ executors: [0, 1] }));
+wellSigned(
+  'no-executor',
+  RESULT,
+  'A signer is not among the first 3f + 1 leaders.',
+  signed({ executors: ascending(schedule.slice(2, 5)) }, ten),
+);
+wellSigned(
+  'executor-no-input',
+  RESULT,
+  'A signer leads early but is no input, and so no executor.',
+  signed({ header: withoutSecondLeader, executors: ascending(schedule.slice(0, 3)) }, ten),
+);
+wellSigned(
+  'unopened-length',
+  RESULT,
+  'It has three unopened counts for four inputs.',
+  signed({ unopened: [0, 0, 0] }),
+);
+damaged('changed-root', RESULT, 'The root was changed after signing.', inputOf({ ...plain, root: other }));
+damaged(
+  'changed-totals',
+  RESULT,
+  'A key count was changed after signing.',
+  inputOf({ ...plain, totals: { ...plain.totals, unvouched: 0 } }),
+);
+damaged(
+  'signature-at-infinity',
+  RESULT,
+  'The signature is the point at infinity.',
+  inputOf({ ...plain, signature: UNSIGNED }),
+);
+
+const RESOLUTION = 'SEAL_RESOLUTION_INVALID';
+wellSigned(
+  'few-resolvers',
+  RESOLUTION,
+  'Only f + 1 executors signed the resolution.',
+  signed(resolvedBy([0, 1])),
+);
+wellSigned(
+  'resolution-no-function',
+  RESOLUTION,
+  'It has a resolution, but the manifest names no function.',
+  signed(resolvedBy([0, 1, 2]), older),
+);
+wellSigned(
+  'resolution-no-dispute',
+  RESOLUTION,
+  'It has a resolution, but no disputed key.',
+  signed({ ...resolvedBy([0, 1, 2]), totals: { ...plain.totals, disputed: 0, unresolved: 0 } }),
+);
+damaged(
+  'moved-resolution',
+  RESOLUTION,
+  'The resolution was signed for another root.',
+  inputOf({ ...sealOf(four, { root: other }), resolution: resolved.resolution! }),
+);
+damaged(
+  'false-evidence',
+  'SEAL_EVIDENCE_INVALID',
+  'A signature in the evidence is false.',
+  { ...accusing, seal: spliced(accusing.seal, accusing.seal.canonical.length / 2 - 8, 4, '00000000') },
+  'evidence',
+);
+
+const withBytes = (offset: number, count: number, hex: string) => ({
+  manifest,
+  seal: spliced(document, offset, count, hex),
+});
+const inputsOffset = document.canonical.indexOf(toHex(plain.header.vrfProof)) / 2 + 80;
+wellSigned(
+  'padded-epoch',
+  'ENCODING_NOT_CANONICAL',
+  'The epoch is not in its shortest form.',
+  withBytes(32, 1, '8000'),
+);
+wellSigned(
+  'run-zero',
+  'ENCODING_OUT_OF_RANGE',
+  'The run 0 is written, although it must be left out.',
+  withBytes(32, 0, '810000'),
+);
+wellSigned(
+  'padding-bit',
+  'ENCODING_NOT_CANONICAL',
+  'The bitmap of inputs has a bit beyond the last bank.',
+  withBytes(inputsOffset, 1, '1f'),
+);
+wellSigned(
+  'trailing-byte',
+  'ENCODING_TRAILING',
+  'A byte follows the evidence.',
+  withBytes(document.canonical.length / 2, 0, '00'),
+);
+damaged('upper-case', 'DOCUMENT_SUMMARY_MISMATCH', 'The hexadecimal digits are in upper case.', {
+  manifest,
+  seal: { ...document, canonical: document.canonical.toUpperCase() },
+});
+for (const [member, value] of Object.entries({
+  epoch: 1,
+  run: 1000,
+  resultRoot: toHex(other),
+  totals: { ...plain.totals, unresolved: 0 },
+  signers: [...'abcd'],
+  resolution: { ...document.resolution, isCertified: true },
+  evidence: [{ accused: 'a', kind: 'two-commitments' }],
+}))
+  damaged(`summary-${member}`, 'DOCUMENT_SUMMARY_MISMATCH', `The summary misstates "${member}".`, {
+    manifest,
+    seal: { ...document, [member]: value },
+  });

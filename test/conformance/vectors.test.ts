@@ -1,0 +1,66 @@
+import { mkdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { epochFolder } from '../../src/node/ledger/files.js';
+import { claimedEpoch } from '../../src/protocol/seal/reconfiguration-document.js';
+import { isConcordatError } from '../../src/verify.js';
+import { concordat } from '../cli/built.js';
+import { Folder } from '../cli/folder.js';
+import { generateFiles } from './generator/files.js';
+import { readVectors } from './vectors.js';
+import { ours, verdictOf } from './verifiers.js';
+
+const vectors = readVectors();
+const invalid = vectors.filter(({ valid }) => !valid);
+
+describe('the conformance vectors', () => {
+  it('are what the generator writes', async () => {
+    for (const [path, text] of await generateFiles())
+      expect(readFileSync(path, 'utf8') === text, path).toBe(true);
+  });
+
+  it('have distinct names and inputs', () => {
+    expect(new Set(vectors.map(({ name }) => name)).size).toBe(vectors.length);
+    expect(new Set(vectors.map(({ input }) => JSON.stringify(input))).size).toBe(vectors.length);
+  });
+
+  it('include at least 100 that are well signed but invalid', () => {
+    expect(invalid.filter(({ wellSigned }) => wellSigned).length).toBeGreaterThanOrEqual(100);
+  });
+});
+
+describe('the library', () => {
+  it.each(vectors.filter(({ valid }) => valid))('accepts $name', async (vector) => {
+    expect(await verdictOf(ours, vector)).toEqual({ valid: true, facts: vector.facts });
+  });
+
+  it.each(invalid)('refuses $name', async (vector) => {
+    const verdict = await verdictOf(ours, vector);
+    expect(verdict).toMatchObject({ valid: false, error: { code: vector.code } });
+    expect(!verdict.valid && isConcordatError(verdict.error)).toBe(true);
+  });
+});
+
+describe('concordat verify --history', () => {
+  // A folder has one file for each epoch, so it cannot hold the two links of this fork.
+  const histories = vectors.filter(({ kind, name }) => kind === 'history' && name !== 'history/fork');
+
+  it.each(histories)('gives the verdict of $name', async ({ input, valid, facts }) => {
+    const folder = new Folder();
+    onTestFinished(() => folder.remove());
+    folder.write('manifest.json', input.manifest as object);
+    mkdirSync(folder.at('links'));
+    for (const link of input.links as { succession: string }[])
+      folder.write(`links/${Number.parseInt(link.succession.slice(64, 80), 16)}.succession.json`, link);
+    for (const seal of input.seals!) {
+      const path = epochFolder('results', claimedEpoch(seal));
+      mkdirSync(folder.at(path), { recursive: true });
+      folder.write(`${path}/seal.json`, seal as object);
+    }
+    const line = 'verify results --history --manifest manifest.json --successors links --json';
+    const { code, stdout, stderr } = await concordat(folder.path, ...line.split(' '));
+    // A missing seal makes the folder an incomplete input.
+    const refusal = stderr.includes('it lacks the seal') ? 2 : 1;
+    expect(code, stderr).toBe(valid ? 0 : refusal);
+    if (valid) expect({ recoveries: [], ...JSON.parse(stdout) }).toMatchObject(facts!);
+  });
+});

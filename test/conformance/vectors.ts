@@ -1,0 +1,50 @@
+// Reads the vectors of conformance/, whose README describes their format.
+import { readFileSync } from 'node:fs';
+
+export const KINDS = ['manifest', 'seal', 'history', 'receipt'] as const;
+export type Kind = (typeof KINDS)[number];
+
+/** The checks that a verifier may leave out. */
+export type OptionalCheck = 'evidence' | 'leaders' | 'oprf' | 'spelling' | 'terms';
+
+/** The documents that a verifier is given. The kind decides which of them are present. */
+export interface Input {
+  readonly manifest: unknown;
+  readonly seal?: unknown;
+  readonly receipt?: unknown;
+  readonly links?: readonly unknown[];
+  readonly seals?: readonly unknown[];
+}
+
+export interface Question {
+  readonly name: string;
+  readonly kind: Kind;
+  readonly input: Input;
+  readonly needs?: readonly OptionalCheck[];
+}
+
+export interface Vector extends Question {
+  readonly valid: boolean;
+  readonly description?: string;
+  readonly facts?: object;
+  readonly reason?: string;
+  readonly code?: string;
+  readonly wellSigned?: boolean;
+}
+
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null;
+
+/** Returns all vectors, with their references resolved. The working directory must be the repository's root. */
+export function readVectors(): Vector[] {
+  const read = (name: string) => JSON.parse(readFileSync(`conformance/${name}.json`, 'utf8'));
+  const documents = read('documents');
+  function resolve(value: unknown): unknown {
+    if (Array.isArray(value)) return value.map(resolve);
+    if (!isObject(value)) return value;
+    const { $ref, ...members } = value;
+    if ($ref) return resolve({ ...documents[$ref as string], ...members });
+    return Object.fromEntries(Object.entries(members).map(([name, member]) => [name, resolve(member)]));
+  }
+  return resolve(KINDS.flatMap(read)) as Vector[];
+}
