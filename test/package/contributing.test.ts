@@ -13,10 +13,11 @@ const filesIn = (folder: string, ending: string): string[] =>
     .filter((name) => name.endsWith(ending) && !name.startsWith(join('docs', 'api')));
 
 describe('CONTRIBUTING.md', () => {
-  it('tells how to add each of six things', () => {
+  it('tells how to add each of seven things', () => {
     const sections = text.slice(text.indexOf('## How to add')).split(/^### /m).slice(1);
     expect(sections.map((section) => section.split('\n')[0])).toEqual([
       'An adversary',
+      'A conformance vector',
       'An error code',
       'A message type',
       'A primitive',
