@@ -1,7 +1,7 @@
 // Alters the valid conformance vectors at random, to give two verifiers documents that neither author has thought of.
 import { createHash } from 'node:crypto';
 import { fromHex, isBytes, toHex } from '../../src/crypto/encoding/bytes.js';
-import { decode } from '../../src/crypto/encoding/encoding.js';
+import { decode, encode } from '../../src/crypto/encoding/encoding.js';
 import { unlessRefused } from '../../src/crypto/encoding/error.js';
 import { leafHash, nodeHash } from '../../src/crypto/merkle/layers.js';
 import {
@@ -133,7 +133,7 @@ function resignedSeal(consortium: Consortium, document: unknown, random: Random)
   const { manifest } = consortium;
   const seal = alterPart(readSeal(document, manifest), random);
   // This throws if the seal has no encoding, for example because it names a signer that does not exist.
-  sealDocument(manifest, seal);
+  encode(sealCodec(manifest.size), seal);
   const commit = { ...seal.commit };
   if (random.chance(0.9)) commit.value = valueOfSeal(seal);
   if (random.chance(0.5)) commit.epoch = seal.header.epoch;
