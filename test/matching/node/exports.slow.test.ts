@@ -12,6 +12,8 @@ import { MatchingWorld } from './world.js';
 type Day = readonly [ours: string, theirs: string];
 
 interface Case {
+  /** The bank whose second export waits for confirmation. */
+  readonly confirming?: string;
   readonly data?: Partial<NonNullable<BankConfig['data']>>;
   readonly days: readonly Day[];
   /** The total of a over the standing matches. */
@@ -40,7 +42,8 @@ const CASES: Record<string, Case> = {
     matched: -100,
     breaks: [],
   },
-  'a correction among additions replaces its row': {
+  'a correction among additions replaces its open row after a confirmation': {
+    confirming: 'b',
     data: ADDITIONS,
     days: [
       ['1 P7 -100', '1 P1 100 x live 40'],
@@ -137,6 +140,12 @@ async function deliver(world: MatchingWorld, number: number, day: Day): Promise<
   }
 }
 
+async function confirm(world: MatchingWorld, bank: string): Promise<void> {
+  await world.said(bank, 'rows not offered');
+  const { detail } = world.errors[0]!.error as ConcordatError<BookError & { digest: string }>;
+  await world.bank(bank).periods.confirm(detail.digest);
+}
+
 it('a row that is left out as unreadable is not cancelled without a confirmation', async () => {
   const world = await openBanks({ skipBadRows: true });
   await deliver(world, 1, FIRST);
@@ -162,9 +171,7 @@ it('a missing statement waits for the operator, and is then a break', async () =
     }
     if (day === 1) for (const bank of 'ab') await world.summary(bank, day);
   }
-  await world.said('a', 'rows not offered');
-  const { detail } = world.errors[0]!.error as ConcordatError<BookError & { digest: string }>;
-  await world.bank('a').periods.confirm(detail.digest);
+  await confirm(world, 'a');
   await world.summary('a', 2);
   expect(world.text('a/results/000002/breaks.csv')).toContain('\n1,missing-statement,');
 });
@@ -180,10 +187,11 @@ it('an amendment and a cancellation are listed', async () => {
   );
 });
 
-it.each(Object.entries(CASES))('%s', async (_, { data, days, matched, breaks }) => {
+it.each(Object.entries(CASES))('%s', async (_, { data, days, matched, breaks, confirming }) => {
   const world = await openBanks(data);
   for (const [index, day] of days.entries()) {
     await deliver(world, index + 1, day);
+    if (confirming && index === 1) await confirm(world, confirming);
     for (const bank of 'ab') await world.summary(bank, index + 1);
   }
   for (const [bank, total] of Object.entries({ a: matched, b: -matched })) {
