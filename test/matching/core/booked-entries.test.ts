@@ -120,6 +120,27 @@ describe('the verdict', () => {
   ])('a reference in field 86 %s', check);
 });
 
+it('asks only once about a late notification that is read again and again', async () => {
+  const bank = new FedBook();
+  const notify = await bank.read(notification(1, 0, [TEN]));
+  expect(notify()).toBeFalsy();
+  expect((await bank.read(FIRST))()).toBeFalsy();
+  // The notification of a second, equal payment can have the same digest as the first.
+  expect(notify()?.message).toContain('count as known ones');
+  expect(notify(true)).toBeFalsy();
+  expect(notify()).toBeFalsy();
+});
+
+it.each(['full', 'additions'] as const)(
+  'asks before an open row gets another counterparty (%s)',
+  async (kind) => {
+    const bank = new FedBook();
+    (await bank.read(numbered([TEN]), { kind }))();
+    const rows = bank.book.pairWith('b').openRows.map((row) => ({ ...row, counterparty: 'c' }));
+    expect(() => bank.book.import({ kind, rows, digest: 'next', day: 1 })).toThrow('id of a known row');
+  },
+);
+
 it('lets a full table drop a matched row, or an open one that it shows and `where` excludes', async () => {
   const account = new Account();
   const take = async (entries: Entry[], where: string[] = []) =>

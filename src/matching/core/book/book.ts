@@ -34,6 +34,8 @@ interface Head {
   readonly layout: string;
   /** The number of rows that have ever arrived. */
   readonly arrived: number;
+  /** The digest of the latest export. */
+  readonly lastDigest?: string;
 }
 
 /** The version of the stored values, which is the first item of the layout. */
@@ -178,7 +180,7 @@ export class Book {
 
   #change(source: BookExport, isRestarting: boolean): Omit<ImportSummary, 'isRepeat'> {
     const { rules, store } = this;
-    const before = this.#head.arrived;
+    const { arrived: before, lastDigest } = this.#head;
     const closed = this.#closed;
     const open = new Map<string, Item>();
     for (const pair of this.pairs) for (const item of pair.openRows) open.set(item.id, item);
@@ -187,7 +189,7 @@ export class Book {
       yield* open.values();
       for (const { item } of closed.values()) yield item;
     }
-    const contents = { store, isEmpty: before === 0, open, get, all };
+    const contents = { store, isEmpty: before === 0, lastDigest, open, get, all };
     const doubts = isRestarting && source.kind === 'additions' ? [PARTIAL_RESTART] : [];
     const { rows, cancelled, sources } = acceptExport(rules, source, contents, doubts);
     const changed: Item[] = [];
@@ -209,7 +211,7 @@ export class Book {
     for (const { before: item } of changes) this.pairWith(item.counterparty).remove(item.id);
     for (const name of new Set(changed.map(({ counterparty }) => counterparty))) this.enter(name);
     for (const item of changed) this.pairWith(item.counterparty).open.set(item.id, item);
-    this.#heads.set('book', { ...this.#head, arrived });
+    this.#heads.set('book', { ...this.#head, arrived, lastDigest: source.digest });
     this.#imported.set(source.digest, source.day);
     this.#changes.set('last', changes);
     for (const pair of this.pairs) pair.offset(source.day);

@@ -49,6 +49,7 @@ interface KnownRows {
   readonly store: BookStore;
   /** Whether no row has ever arrived. */
   readonly isEmpty: boolean;
+  readonly lastDigest: string | undefined;
   readonly open: ReadonlyMap<string, Item>;
   /** Returns the live row with an id. */
   get(id: string): Item | undefined;
@@ -172,13 +173,18 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
     doubts.push(
       `read as full and not as additions, it would cancel booked entries, such as ${placeOf(lost.line)} of an earlier file`,
     );
+  // A full export may correct an amount if all else shows the same payment.
+  const fixed = { ...rules, shared: rules.shared.filter((at) => !isFull || at !== rules.amount) };
   for (const [id, row] of rows) {
     const item = (isFull ? known.open : known).get(id);
     if (item && !row && !isFull) cancelled.push(item);
     if (!item || !row) continue;
-    const changed = rules.shared.filter((at) => item.values[at] !== row.values[at]);
-    // A full export may correct an amount if all else shows the same payment. A change to a matched row shows as a withdrawal.
-    if (changed.some((at) => (at === rules.amount ? !isFull : known.open.has(id))))
+    // Other changes to a closed row need no confirmation, because they undo whatever has closed it.
+    if (
+      known.open.has(id)
+        ? !isSameRow(fixed, item, row)
+        : item.values[rules.amount] !== row.values[rules.amount]
+    )
       doubts.push(
         `${placeOf(row.line)} has the id of a known row with other values and would replace it, so give it an id of its own if it is another payment`,
       );
@@ -188,8 +194,9 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
   if (settled.some(({ id }) => !rows.get(id)))
     doubts.push('it lacks entries that the bank has notified, which would count as never booked');
   const unknown = notified.filter(({ id }) => !rows.get(id) && !known.get(id));
-  // Nothing tells a late notification from a second, equal payment.
-  if (unknown.length < notified.length) doubts.push('it notifies entries that would count as known ones');
+  // Nothing tells a late notification from a second, equal payment. But a node reads the same file until the next comes.
+  if (unknown.length < notified.length && source.digest !== known.lastDigest)
+    doubts.push('it notifies entries that would count as known ones, and not as further payments');
   expectConfirmed(source, [...doubts, ...chains.doubts, ...largeLosses(rules, cancelled, known)]);
   chains.commit();
   for (const { id } of settled) waiting.delete(id);
