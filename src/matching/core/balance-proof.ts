@@ -84,7 +84,7 @@ export function addReconciled(
           ours: 0n,
           theirs: 0n,
         }));
-      const amount = sign < 0n ? -amountOf(rules, row) : amountOf(rules, row);
+      const amount = sign * amountOf(rules, row);
       if (party !== 'theirs') total.ours += amount;
       if (party !== 'ours') total.theirs += amount;
     }

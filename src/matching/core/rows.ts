@@ -69,9 +69,12 @@ export function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
   if (!lists.get(key)?.push(item)) lists.set(key, [item]);
 }
 
+/** Returns the values of a row in a form that JSON can hold. */
+export const jsonCells = (row: readonly Value[]) =>
+  row.map((value) => (typeof value === 'bigint' ? String(value) : value));
+
 /** Returns a text that two rows of one schema share only if they are equal. */
-export const rowText = (row: readonly Value[]): string =>
-  JSON.stringify(row.map((value) => (typeof value === 'bigint' ? String(value) : value)));
+export const rowText = (row: readonly Value[]): string => JSON.stringify(jsonCells(row));
 
 /** Returns a text that identifies the rows of a match, whatever their order. */
 export const contentsOf = (rows: BothSides<readonly SharedRow[]>): string =>
@@ -116,7 +119,10 @@ export class RowLocator {
   hasAll(wanted: BothSides<readonly SharedRow[]>): boolean {
     return SIDES.every((side) => {
       const counts = new Map<number, number>();
-      return wanted[side].every((row) => this.#isAt(side, this.#next(side, row, counts), row));
+      return wanted[side].every((row) => {
+        const found = this.rows[side][this.#next(side, row, counts)];
+        return found && compareRows(found, row) === 0;
+      });
     });
   }
 
@@ -135,10 +141,6 @@ export class RowLocator {
     const before = counts.get(start) ?? this.#counts[side].get(start) ?? 0;
     counts.set(start, before + 1);
     return start + before;
-  }
-
-  #isAt(side: Side, index: number, row: SharedRow): boolean {
-    return index < this.rows[side].length && compareRows(this.rows[side][index]!, row) === 0;
   }
 }
 

@@ -45,9 +45,8 @@ export class SqliteBookStore implements BookStore {
       return copy;
     };
     const set = (key: string, value: T): void => {
-      const copy = loadCopy();
       file.set(prefix + key, serialize(value));
-      copy?.set(key, value);
+      loadCopy()?.set(key, value);
     };
     return {
       get: (key) => {

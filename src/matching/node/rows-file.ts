@@ -15,7 +15,7 @@ import { inputError } from '../../system/errors.js';
 import { readInput } from '../../system/input.js';
 import { leavesOf } from '../core/matcher/candidates.js';
 import type { PairResultDocument } from '../core/pair/document.js';
-import { pairedRows } from '../core/rows.js';
+import { jsonCells, pairedRows } from '../core/rows.js';
 import { passName } from '../report/counts.js';
 import {
   differingFields,
@@ -41,13 +41,10 @@ const lineShape = v.object({
   theirs: rowsShape,
 });
 
-const cells = (row: readonly Value[]) =>
-  row.map((value) => (typeof value === 'bigint' ? String(value) : value));
-
 function lineOf<L extends List>(list: L, facts: Partial<PeriodResult[L][number]>, rows?: PairedRows): string {
   const entry = rows ? { ...facts, counterparty: rows.counterparty } : facts;
-  const ours = rows?.ours.map(({ values }) => cells(values));
-  return `${withChecksum(JSON.stringify({ list, entry, ours, theirs: rows?.theirs.map(cells) }))}\n`;
+  const ours = rows?.ours.map(({ values }) => jsonCells(values));
+  return `${withChecksum(JSON.stringify({ list, entry, ours, theirs: rows?.theirs.map(jsonCells) }))}\n`;
 }
 
 /** Generates the lines of {@link ROWS_FILE}. The matches are numbered as in `matched.csv`. */

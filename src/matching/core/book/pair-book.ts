@@ -1,5 +1,6 @@
 /** The part of a book that faces one counterparty. */
 
+import { countOccurrences, takeOccurrence } from '../../../data/maps.js';
 import type { MatchingRules } from '../../../data/matching-rules/rules.js';
 import { addReconciled, type BalanceProof, counterpartySign, proveBalances } from '../balance-proof.js';
 import { leavesOf } from '../matcher/candidates.js';
@@ -240,7 +241,7 @@ export class PairBook {
     const { days, isRestart, requested, restrictions, agreed } = outcome;
     const ended = isRestart ? [...this.matches.values()] : outcome.withdrawn.map((each) => this.match(each)!);
     for (const match of ended) {
-      for (const item of this.#liveRowsOf(match)) this.#move(item, null);
+      for (const item of this.#liveRowsOf(match)) this.#moveToOpen(item);
       this.matches.delete(keyOf(match));
       this.#due.delete(keyOf(match));
     }
@@ -423,26 +424,23 @@ export class PairBook {
     return rows.flatMap((row) => this.#openItem(row, open) ?? []);
   }
 
-  /** Closes an open row, or with null opens a closed one. */
-  #move(item: Item, by: ClosedRow['by'] | null): void {
-    if (by === null) {
-      this.#closed.delete(item.id);
-      this.open.set(item.id, item);
-    } else {
-      this.open.delete(item.id);
-      this.#closed.set(item.id, { item, by });
-    }
+  #moveToOpen(item: Item): void {
+    this.#closed.delete(item.id);
+    this.open.set(item.id, item);
   }
 
   #clear(kind: Clearing['kind'], ours: readonly Item[], day: number): void {
     const { id } = ours[0]!;
     this.clearings.set(id, { id, kind, counterparty: this.counterparty, day, ours });
-    for (const item of ours) this.#move(item, id);
+    for (const item of ours) {
+      this.open.delete(item.id);
+      this.#closed.set(item.id, { item, by: id });
+    }
   }
 
   #reopen(clearing: string, byHand: boolean): void {
     for (const item of this.clearings.get(clearing)?.ours ?? [])
-      this.#move(byHand ? { ...item, mayNotOffset: true } : item, null);
+      this.#moveToOpen(byHand ? { ...item, mayNotOffset: true } : item);
     this.clearings.delete(clearing);
   }
 
@@ -478,13 +476,12 @@ export class PairBook {
   #expireDecisions({ manual }: PairOutcome, findings: readonly Finding[]): void {
     const decisions = [...this.#decisions.values()];
     if (decisions.length === 0) return;
-    const done = manual.map(contentsOf);
+    const done = countOccurrences(manual.map(contentsOf));
     const open = { ours: this.openRows, theirs: findings.flatMap(({ theirs }) => theirs) };
     const locator = new RowLocator(actionRows(this.rules, this.side, open));
     for (const { id, type, rows } of decisions) {
-      const at = type === 'match' ? done.indexOf(contentsOf(rows)) : -1;
-      if (at >= 0) done.splice(at, 1);
-      if (at >= 0 || !locator.hasAll(rows)) this.#decisions.delete(id);
+      const isDone = type === 'match' && takeOccurrence(done, contentsOf(rows));
+      if (isDone || !locator.hasAll(rows)) this.#decisions.delete(id);
     }
   }
 }
