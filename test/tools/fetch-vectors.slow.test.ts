@@ -36,6 +36,15 @@ function originalsOf({ name, make }: Source['files'][number]): Original[] {
   return [[make({ read: (path) => path, list: () => [] }), text]];
 }
 
+it.each([
+  ['prints its usage if it is given an option', '--help', 2, 'usage:'],
+  ['says so if Git is missing', join(tmpdir(), 'concordat-no-vectors'), 1, 'needs Git'],
+])('the script %s', (_, argument, status, message) => {
+  const options = { cwd: ROOT, encoding: 'utf8', env: { PATH: ROOT } } as const;
+  const result = spawnSync(process.execPath, ['tools/vectors/fetch.mjs', argument], options);
+  expect(result).toMatchObject({ status, stderr: expect.stringContaining(message) });
+});
+
 describeWithVectors('the script that fetches the vectors', () => {
   let folder: string;
 

@@ -11,7 +11,12 @@ import { SOURCES } from './sources.mjs';
 
 const GIT_TIMEOUT_MS = 300_000;
 
-const folder = resolve(process.argv[2] ?? join(import.meta.dirname, '../../.vectors'));
+const [given, ...surplus] = process.argv.slice(2);
+if (given === '' || given?.startsWith('-') || surplus.length > 0) {
+  console.error('usage: node tools/vectors/fetch.mjs [FOLDER]');
+  process.exit(2);
+}
+const folder = resolve(given ?? join(import.meta.dirname, '../../.vectors'));
 const clones = mkdtempSync(join(tmpdir(), 'concordat-vectors-'));
 
 const hashOf = (content) => createHash('sha256').update(content).digest('hex');
@@ -64,7 +69,8 @@ try {
   }
   console.log(`The vectors in ${folder} are complete. Files fetched: ${fetched.length}.`);
 } catch (error) {
-  console.error(error.message);
+  const lacksGit = error.code === 'ENOENT' && error.path === 'git';
+  console.error(lacksGit ? 'This script needs Git, which is not on the PATH.' : error.message);
   process.exitCode = 1;
 } finally {
   rmSync(clones, { recursive: true, force: true });
