@@ -14,7 +14,7 @@ import { Installed, PACKAGE } from './installed.js';
 const run = promisify(execFile);
 const TIMEOUT_MS = 240_000;
 
-/** The examples that are whole programs. The others are fragments, which package.test.ts only type-checks. */
+/** The examples that are whole programs. The others are fragments, which package.slow.test.ts only type-checks. */
 const programs = docstringExamples()
   .filter(({ code }) => /^import /m.test(code))
   .map((snippet, index) => ({ ...snippet, index, file: snippet.place.split(':')[0]! }));

@@ -54,7 +54,7 @@ describe('readBook', () => {
     );
   });
 
-  it('takes an id from several columns, and a cancellation from a column that is no field', async () => {
+  it('takes an id from several columns, and a cancellation from a column that is not a field', async () => {
     const schema = schemaWith({ ref: { type: 'string' }, leg: { type: 'integer' } }, { id: ['ref', 'leg'] });
     const text = 'ref,leg,amount,State\na,1,5,live\na,2,5,void\n';
     const { rows } = await readBook(schema, await open(text), { cancelledWhere: ['State = void'] });

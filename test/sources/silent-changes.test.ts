@@ -160,7 +160,7 @@ it.each([
 
 describe('a second header', () => {
   it.each(['id,land,rate', '\ufeff"id","land","rate"', 'ID,LAND,RATE', 'Id, Land, Rate '])(
-    '%j is passed over',
+    '%j is skipped',
     async (header) => {
       const { rows, said } = await parties(`1,a,1\n${header}\n2,b,2`);
       expect(rows).toHaveLength(2);
@@ -169,7 +169,7 @@ describe('a second header', () => {
   );
 
   it.each(['Nr,Staat\n"open\n--,--\n1,a\nNr,Staat\n2,b', 'Title\nID,Land\nkey,code\n1,a\nID,Land\n2,b'])(
-    'is passed over if the dialect skips the first: %j',
+    'is skipped if the dialect skips the first: %j',
     async (text) => {
       const dialect = { skipLines: 3, columns: ['id', 'land'] };
       const { rows } = await read(PARTIES, 'a.csv', text, dialect);

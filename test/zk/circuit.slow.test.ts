@@ -131,7 +131,7 @@ describe('the circuit of statistics', () => {
       'presence 0 with a value': { 'values.2.0': 5n },
       'a row that counts twice': { 'present.2.0': 2n },
       'a mandatory value that is absent': { 'mandatory.0': 1n },
-      'a flag that is no bit': { 'mandatory.0': 2n, 'present.2.0': 1n },
+      'a flag that is not a bit': { 'mandatory.0': 2n, 'present.2.0': 1n },
       'padding with a value': { 'values.31.0': 5n },
       'padding that is counted': { 'present.31.0': 1n, 'values.31.0': 5n },
       'padding with a salt': { 'salts.31': 1n },

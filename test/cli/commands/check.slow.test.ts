@@ -131,12 +131,12 @@ describe('check', () => {
 
   it.each<[string, object, RegExp]>([
     [
-      'for no bank',
+      'for an unknown bank',
       { dialects: { 'bank-x': {} } },
       /^schema\.json: "dialects" has an entry for "bank-x", but no file/,
     ],
     [
-      'that is none',
+      'that is invalid',
       { dialects: { 'bank-a': { decimal: ':' } } },
       /^schema\.json: dialects\.bank-a: "decimal" is none of/,
     ],

@@ -145,11 +145,11 @@ describe('keygen', () => {
       /shorter than 8/,
     ],
     [
-      'a cost to open for what is not opened',
+      '--max-kdf-cost without a keystore',
       () => ['--max-kdf-cost', '19'],
       /--max-kdf-cost requires --keystore/,
     ],
-    ['a cost to open out of bounds', () => ['--max-kdf-cost', '23'], /from 10 to 22/],
+    ['--max-kdf-cost out of range', () => ['--max-kdf-cost', '23'], /from 10 to 22/],
     ['an empty password', () => ['--password-file', folder.write('p', '\n')], /password is empty/],
     [
       'a password of controls',
@@ -168,7 +168,7 @@ describe('keygen', () => {
       /--keystore uses existing keys/,
     ],
     [
-      'words that are none',
+      'an invalid mnemonic',
       () => ['--mnemonic-file', folder.write('m', 'hunter2 words')],
       /m: a mnemonic is 24/,
     ],

@@ -336,7 +336,7 @@ describe('old output', () => {
     ['of no kind', { dryRun: true }],
     ['whose mark is none', { format: 'concordat-manifest', dryRun: 'true' }],
     ['that is null', null],
-    ['that is no JSON', '{'],
+    ['that is not JSON', '{'],
   ])(
     'is not replaced where there is a manifest %s, which is refused before a bank is read',
     async (_, document) => {

@@ -106,7 +106,7 @@ describe('loadBls', () => {
     ['nothing at all', Object.fromEntries(Object.keys(blst).map((name) => [name, undefined])), 'public keys'],
   ];
   test.each(faulty)(
-    'gives noble over a native library with %s, and says what failed',
+    'falls back to noble from a native library with %s, and says what failed',
     async (_, faults, what) => {
       const loaded = await loadedOver(() => ({ default: { ...blst, ...faults } }));
       expect(loaded.name).toBe('noble');

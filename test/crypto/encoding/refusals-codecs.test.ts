@@ -248,7 +248,7 @@ const wrongKeystores = (opens: (document: unknown, password?: string) => boolean
     canonical: documents({
       'a salt in capitals': withKdf({ salt: 'AB'.repeat(32) }),
       'a salt that is not hexadecimal': withKdf({ salt: 'zz'.repeat(32) }),
-      'a cost that is no power of two': withKdf({ n: 1000 }),
+      'a cost that is not a power of two': withKdf({ n: 1000 }),
     }),
     binding: {
       'another password': () => opens(keystore, 'correct hors'),

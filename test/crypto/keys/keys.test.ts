@@ -94,7 +94,7 @@ describe('publicKeys', () => {
     expect(identity.publicKey(secrets.vrf)).toEqual(keys.vrf);
   });
 
-  test('refuse a BLS secret that is no scalar', () => {
+  test('refuse a BLS secret that is not a scalar', () => {
     const wrong = new BankSecrets({ ...copies(secrets), bls: new Uint8Array(32) });
     expect(() => publicKeys(nobleBls, wrong)).toThrow(coded('BLS_SECRET_KEY_INVALID'));
   });

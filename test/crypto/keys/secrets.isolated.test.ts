@@ -175,7 +175,7 @@ describe('a bank’s secrets', () => {
 
   it.each<[string, () => string]>([
     ['structured cloning', () => inspect(structuredClone(secrets), { customInspect: false, depth: 9 })],
-    ['cloning of what holds them', () => JSON.stringify(structuredClone({ bank: [secrets] }))],
+    ['cloning an object that holds them', () => JSON.stringify(structuredClone({ bank: [secrets] }))],
     ['serialising', () => serialize({ secrets }).toString('latin1') + serialize(secrets).toString('hex')],
     ['a format of the console', () => format('%s %d %i %f %j %o %O %c', ...new Array(8).fill(secrets))],
     ['a message of an error', () => told(new Error(`bank ${secrets}`, { cause: { secrets } }))],

@@ -184,7 +184,7 @@ describe('decode', () => {
     for (const bad of NONSENSE) expect(accept(bad as Uint8Array[])).toBe('SHARING_WRONG_DEGREE');
   });
 
-  it('refuses, at every place, bytes that are no canonical point of the subgroup', () => {
+  it('refuses, at every place, bytes that are not a canonical point of the subgroup', () => {
     const P = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
     const little = (n: bigint) => fromHex(n.toString(16).padStart(64, '0')).reverse();
     const signed = Uint8Array.from(neutral);

@@ -256,7 +256,7 @@ describe('a header', () => {
     expect(accept({ keyCommitments: [...commitments.slice(0, 2), neutral] })).toBe('SHARING_DEGREE_TOO_LOW');
   });
 
-  it('with commitments that are no points of the group is refused', () => {
+  it('with commitments that are not points of the group is refused', () => {
     for (const bad of [
       new Uint8Array(32).fill(255),
       encodePoint(TORSION),

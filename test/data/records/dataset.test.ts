@@ -97,7 +97,7 @@ describe('entryOf', () => {
 
   it('is the entry of the same bytes', () => expect(entryOf(everyType, entry!.bytes)).toEqual(entry));
 
-  it('refuses bytes that are no record', () => {
+  it('refuses bytes that are not a record', () => {
     for (const bytes of [new Uint8Array(0), entry!.bytes.slice(1), Uint8Array.of(...entry!.bytes, 0)]) {
       expect(() => decodeRecord(everyType, bytes)).toThrow(ConcordatError);
       expect(() => entryOf(everyType, bytes)).toThrow(ConcordatError);

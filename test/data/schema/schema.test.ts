@@ -94,7 +94,7 @@ describe('parseSchema', () => {
     ['no name', with_({ name: undefined }), 'name'],
     ['an empty name', with_({ name: '' }), 'name'],
     ['a name of 65 bytes', with_({ name: `${'é'.repeat(32)}x` }), 'name'],
-    ['a version that is no integer', with_({ version: 1.5 }), 'version'],
+    ['a version that is not an integer', with_({ version: 1.5 }), 'version'],
     ['version 0', with_({ version: 0 }), 'version'],
     ['version NaN', with_({ version: Number.NaN }), 'version'],
     ['an unknown absence', with_({ absence: 'maybe' }), 'absence'],
@@ -103,7 +103,7 @@ describe('parseSchema', () => {
     ['no fields', with_({ fields: {} }), 'fields'],
     ['fields in an array', with_({ fields: [] }), 'fields'],
     ['an empty key', with_({ key: [] }), 'key'],
-    ['a key that is no field', with_({ key: ['id', 'nothing'] }), 'key[1]'],
+    ['a key with an unknown field', with_({ key: ['id', 'nothing'] }), 'key[1]'],
     ['a key field twice', with_({ key: ['id', 'id'] }), 'key[1]'],
     ['an optional key field', with_({ key: ['id', 'label'] }), 'fields.label.optional'],
     [

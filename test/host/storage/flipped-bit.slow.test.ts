@@ -148,7 +148,7 @@ describe('in an SQLite file', () => {
   it.each([
     ['a negative key', 'UPDATE numbered SET id = -1 WHERE id = (SELECT min(id) FROM numbered)'],
     [
-      'a key that is no text',
+      'a key that is not text',
       'UPDATE named SET id = CAST(id AS BLOB) WHERE id = (SELECT max(id) FROM named)',
     ],
   ])('%s is detected although it lies outside every key range', async (_, sql) => {

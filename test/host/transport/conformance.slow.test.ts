@@ -109,7 +109,7 @@ describe('the suite fails a transport that', () => {
     ['names the wrong sender', misnaming, 'in order', 'not as they were sent'],
     ['cuts messages at 4 MiB', truncating, 'arrive whole', 'not as they were sent'],
     ['loses a large message in silence', swallowing, 'over the limit', 'timed out waiting until "too-large"'],
-    ['lets a stranger in', credulous, "stranger's key", 'a stranger got in'],
+    ['accepts a non-member', credulous, "stranger's key", 'a stranger got in'],
     [
       'does not encrypt',
       (options) => tcpTransport(unencrypted, options),

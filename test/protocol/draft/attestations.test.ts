@@ -180,7 +180,10 @@ describe('a tally of attestations', () => {
       'no electorate': resigned({ ...good, electorate: null }),
       'another electorate': resigned({ ...good, electorate: [0, 1, 2, 3, 5, 6] }),
       'a smaller electorate': resigned({ ...good, electorate: C.slice(1) }),
-      'a dealer that is no input': says(0, [...full.slice(0, 3), { dealer: 3, root: new Uint8Array(32) }]),
+      'a dealer that is not an input': says(0, [
+        ...full.slice(0, 3),
+        { dealer: 3, root: new Uint8Array(32) },
+      ]),
       'a dealer twice': says(0, [full[0]!, full[0]!]),
       'dealers out of order': says(0, [full[1]!, full[0]!]),
     };

@@ -68,7 +68,7 @@ describe('a bundle of attestations', () => {
         { ...said, bank: 2, signature: acknowledgement(fixture, 2, header, list).signature },
       ],
       'it twice': [said, said],
-      'a bank that is none': [{ ...said, bank: 4 }],
+      'an unknown bank': [{ ...said, bank: 4 }],
     };
     for (const [what, acknowledged] of Object.entries(bad))
       expect(verified({ acknowledged }), what).toBeNull();

@@ -230,7 +230,7 @@ describe('a draft', () => {
         (draft) => consistent({ ...draft, table: draft.table.subarray(0, -1) }),
       ],
       [
-        'a table that is none',
+        'a malformed table',
         'table-malformed',
         (draft) => consistent({ ...draft, table: new Uint8Array(40).fill(7) }),
       ],

@@ -173,7 +173,7 @@ describe('attestations of a quorum', () => {
       'other symbols': [{ ...silent, symbols: flip(silent.symbols) }],
       'another signature': [{ ...silent, signature: flip(silent.signature) }],
       'in the name of another bank': [{ ...silent, commitment: members[2]!.commitment }],
-      'of a bank that is none': [{ ...silent, commitment: { ...silent.commitment, bank: 4 } }],
+      'of an unknown bank': [{ ...silent, commitment: { ...silent.commitment, bank: 4 } }],
       twice: [silent, silent],
     };
     for (const [what, each] of Object.entries(bad))

@@ -49,7 +49,7 @@ describe('the certificate of a resolution', () => {
   it.each<[string, ResolutionCertificate, string]>([
     ['2f signers', certify(executors.slice(2)), 'executors'],
     ['no signer', { ...valid, signers: [] }, 'executors'],
-    ['a signer that is no executor', certify([...executors.slice(2), outsider].sort()), 'executors'],
+    ['a signer that is not an executor', certify([...executors.slice(2), outsider].sort()), 'executors'],
     ['a signer that did not sign', { ...valid, signers: executors }, 'signature'],
     ['another root', changed({ root: flipBit(claim.root) }), 'signature'],
     ['another digest', changed({ digest: flipBit(claim.digest) }), 'signature'],

@@ -201,7 +201,7 @@ describe('the search for leaks raises an alarm', () => {
     expect(leaks).toEqual(expect.arrayContaining(at('after commit', 'record', 'text', 'number')));
   });
 
-  it('when a record hides in bytes that are no message', () => {
+  it('when a record hides in bytes that are not a message', () => {
     const leaks = leaksWith(
       when('draft', () => [{ to: ACCOMPLICE, bytes: concatBytes(Uint8Array.of(255, 7, 1), PRIVATE.bytes) }]),
     );

@@ -131,9 +131,9 @@ describe('the invariant checker', () => {
 
   it.each<[string, (string | null)[], Value | undefined]>([
     ['empty though more than f honest banks claim a value', ['x', 'x', 'x', null, null, null], null],
-    ['a value that a minority of those who claim any has', ['x', 'x', 'x', 'y', null, null], 'y'],
+    ['the value of a minority of the banks that do not abstain', ['x', 'x', 'x', 'y', null, null], 'y'],
     ['a value that at most f claim', [null, null, null, null, null, null], 'z'],
-    ['open though all who claim any agree', ['x', 'x', 'x', null, null, null], undefined],
+    ['unresolved although all banks agree or abstain', ['x', 'x', 'x', null, null, null], undefined],
   ])('raises an alarm if the field comes out %s', (_, phones, phone) => {
     expect(judged(phones, phone)).not.toEqual([]);
   });

@@ -182,7 +182,7 @@ describeWithExternalData('reconcile', () => {
     });
   });
 
-  it('refuses more faults than ten banks tolerate, and a seed that is no whole number', async () => {
+  it('refuses more faults than ten banks tolerate, and a seed that is not a whole number', async () => {
     expect(await failure({ faults: 4 })).toMatchObject({ code: 'TOO_MANY_FAULTS' });
     for (const seed of [-1, 0.5, Number.NaN])
       expect(await failure({ seed })).toMatchObject({ code: 'OPTION_INVALID', option: 'seed' });

@@ -122,7 +122,7 @@ describe('a custom adversary', () => {
   });
 
   it.each([{ attack: () => undefined }, { attack: () => [{ to: 'a' }] }, { records: () => [] }])(
-    'is told if a hook returns the wrong thing: %o',
+    'gets an error if a hook returns the wrong thing: %o',
     async (hook) => {
       const run = simulate({ ...own, adversaries: { a: { name: 'mine', ...hook } as never } });
       expect(await refusal(run)).toMatch(/^ADVERSARY_INVALID .* of "mine" must return/);

@@ -116,7 +116,7 @@ describe('the text of a file with a declared encoding', () => {
   });
 
   it.each<[string, Encoding, Uint8Array]>([
-    ['UTF-8 that is none', 'utf-8', Uint8Array.of(0x61, 0xe9)],
+    ['invalid UTF-8', 'utf-8', Uint8Array.of(0x61, 0xe9)],
     ['UTF-16 without a mark', 'utf-16', utf16('a', true)],
     ['UTF-16 of odd length', 'utf-16le', Uint8Array.of(0x61, 0, 0x62)],
     ['half a surrogate pair', 'utf-16be', Uint8Array.of(0xd8, 0x3d)],

@@ -129,7 +129,7 @@ test.each(['END', '1', 'TOTAL'.repeat(9)])(
   },
 );
 
-test('the end-of-file mark of DOS is passed over', async () => {
+test('the end-of-file mark of DOS is skipped', async () => {
   expect(await read('a.dat', `${RECORD}\r\n\u001a`, fixed())).toEqual(['-1.21']);
   expect(await read('a.bai', `${bai2([5n])}\u001a`)).toEqual(['0.05']);
 });
