@@ -8,6 +8,7 @@ import { folderWithSeal, sealedEpochs } from '../node/ledger/files.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../node/service/reconfiguration.js';
 import { ConfigurationHistory } from '../protocol/seal/configuration-history.js';
 import { readSeal } from '../protocol/seal/documents.js';
+import { enterConfiguration } from '../protocol/seal/reconfiguration-document.js';
 import { DRY_RUN_FACT, type Fact, headlinePage } from '../report/text/facts.js';
 import { asVerification } from '../report/text/not-verified.js';
 import { counted } from '../report/text/numbers.js';
@@ -38,10 +39,11 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
   const epochs = sealedEpochs(results);
   if (epochs.length === 0) inputError(results, 'it is not a results folder with a sealed epoch');
   const configurations = configurationsUpTo(latest);
+  const history = new ConfigurationHistory(genesis, suite);
   for (const [i, { manifest, chain }] of configurations.entries()) {
-    const { link, chain: end } = configurations[i + 1] ?? {};
-    const history = new ConfigurationHistory(manifest, suite, chain);
-    for (const epoch of epochs.filter((each) => each >= chain.epoch && each < (end?.epoch ?? Infinity))) {
+    const next = configurations[i + 1];
+    const end = next?.chain.epoch ?? Infinity;
+    for (const epoch of epochs.filter((each) => each >= chain.epoch && each < end)) {
       if (epoch > history.chain.epoch)
         inputError(
           results,
@@ -51,7 +53,7 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
       const json = readJson(file);
       asVerification(file, () => history.addEpoch({ seal: readSeal(json, manifest) }));
     }
-    if (link) asVerification(results, () => history.reconfigure(link));
+    if (next) asVerification(results, () => enterConfiguration(history, next));
   }
   const { dryRun } = genesis;
   const succession = successionOf(latest);

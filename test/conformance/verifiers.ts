@@ -12,6 +12,7 @@ import {
 import { readSeal } from '../../src/protocol/seal/documents.js';
 import {
   claimedEpoch,
+  enterConfiguration,
   extendHistory,
   followReconfiguration,
 } from '../../src/protocol/seal/reconfiguration-document.js';
@@ -75,21 +76,22 @@ async function verifyHistory(trusted: unknown, links: readonly unknown[], seals:
       ...followReconfiguration(previous, link, suite),
       previous,
     }));
-  const followed: Reconfiguration[] = [];
-  for (let each = latest; each.previous; each = each.previous) followed.unshift(each.link!);
+  const followed: Configuration[] = [];
+  for (let each = latest; each.previous; each = each.previous) followed.unshift(each);
 
   const history = new ConfigurationHistory(genesis, suite);
   const pending = [...followed];
   for (const seal of seals) {
-    while (pending[0] && pending[0].epoch <= claimedEpoch(seal)) history.reconfigure(pending.shift()!);
+    while (pending[0] && pending[0].chain.epoch <= claimedEpoch(seal))
+      enterConfiguration(history, pending.shift()!);
     history.addEpoch({ seal: readSeal(seal, history.manifest) });
   }
-  for (const link of pending) history.reconfigure(link);
+  for (const next of pending) enterConfiguration(history, next);
   return {
     seals: seals.length,
     lastEpoch: claimedEpoch(seals.at(-1)),
-    reconfigurations: followed.map(({ epoch }) => epoch),
-    recoveries: followed.filter(({ recovery }) => recovery).map(({ epoch }) => epoch),
+    reconfigurations: followed.map(({ chain }) => chain.epoch),
+    recoveries: followed.filter(({ link }) => link?.recovery).map(({ chain }) => chain.epoch),
   };
 }
 

@@ -83,6 +83,19 @@ export function followReconfiguration(previous: Configuration, document: unknown
   return { manifest: history.manifest, chain: history.chain, link };
 }
 
+/**
+ * Takes a history of seals into the configuration that {@link followReconfiguration} returned. The history must end in the
+ * link's own seal, because retired keys could otherwise replace every seal before the link.
+ */
+export function enterConfiguration(history: ConfigurationHistory, { link, chain }: Configuration): void {
+  history.reconfigure(link!);
+  if (!equalBytes(history.chain.parent, chain.parent))
+    refuseReconfiguration(
+      { code: 'RECONFIGURATION_OTHER_PREDECESSOR' },
+      `it follows another seal of epoch ${chain.epoch - 1}`,
+    );
+}
+
 /** Verifies a seal's document, and returns the epoch, the parent and the base after it. A successor inherits nothing else. */
 function endOfChain({ manifest, chain }: Configuration, document: unknown, suite: Suite): ChainState {
   const seal = readSeal(document, manifest);

@@ -157,6 +157,12 @@ wellSigned(
   ),
 );
 wellSigned(
+  'rewritten-past',
+  'RECONFIGURATION_OTHER_PREDECESSOR',
+  'Retired keys have replaced the seal before the link. The link and the later seal are genuine.',
+  historyOf(older, sealed(older, { root: other }), upgrade, upgraded),
+);
+wellSigned(
   'schedule',
   CHAIN,
   'The leaders are not in the order that the seed gives.',
