@@ -1,4 +1,8 @@
+import { ConcordatError } from '../../crypto/encoding/error.js';
 import type { NormaliseStep } from './field.js';
+
+/** The most UTF-16 code units by which steps may lengthen a text. Each `replace` step could multiply its length. */
+const MAX_GROWTH = 65_536;
 
 /**
  * Applies normalisation steps to a text, in order. Unicode NFC (UAX #15) is applied before the first step and
@@ -11,12 +15,22 @@ import type { NormaliseStep } from './field.js';
  *
  * Case mapping and NFC follow the runtime's Unicode version. Banks on different runtimes may therefore differ
  * on new characters, which causes a break. So normalise only a bank's own input, never what it receives or has stored.
+ * @throws `VALUE_INVALID` if the text grows by more than {@link MAX_GROWTH}
  */
 export function normaliseText(steps: readonly NormaliseStep[], text: string): string {
   const start = composed(text);
   let out = start;
   // The list is frozen, and V8 iterates over a frozen array much more slowly than it indexes one.
-  for (let i = 0; i < steps.length; i++) out = applyStep(steps[i]!, out);
+  for (let i = 0; i < steps.length; i++) {
+    out = applyStep(steps[i]!, out);
+    if (out.length > start.length + MAX_GROWTH) {
+      const reason = `lengthens a text by more than ${MAX_GROWTH} characters`;
+      throw new ConcordatError(
+        { code: 'VALUE_INVALID', field: 'normalise', reason },
+        `"normalise" ${reason}`,
+      );
+    }
+  }
   return out === start ? out : composed(out);
 }
 

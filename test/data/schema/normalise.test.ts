@@ -69,3 +69,9 @@ describe('a step of normalisation', () => {
     expect(new Set(digests.map(({ digest }) => digest.join())).size).toBe(3);
   });
 });
+
+it('refuses steps that keep multiplying the length of a text', () => {
+  const steps = Array.from({ length: 9 }, () => ({ replace: 'a', with: 'aaaa' }));
+  expect(normaliseText(steps.slice(1), 'a')).toHaveLength(65_536);
+  expect(() => normaliseText(steps, 'a')).toThrow('lengthens a text');
+});
