@@ -41,8 +41,9 @@ describe('the library', () => {
 });
 
 describe('concordat verify --history', () => {
-  // A folder has one file for each epoch, so it cannot hold the two links of this fork.
-  const histories = vectors.filter(({ kind, name }) => kind === 'history' && name !== 'history/fork');
+  // A folder has one file for each epoch, so it cannot hold the two links of these histories.
+  const impossible = ['history/fork', 'history/link-before-its-manifest'];
+  const histories = vectors.filter(({ kind, name }) => kind === 'history' && !impossible.includes(name));
 
   it.each(histories)('gives the verdict of $name', async ({ input, valid, facts }) => {
     const folder = new Folder();

@@ -101,6 +101,11 @@ function endOfChain({ manifest, chain }: Configuration, document: unknown, suite
   const seal = readSeal(document, manifest);
   checkSeal(manifest, seal, suite);
   const { epoch } = seal.header;
+  if (epoch < chain.epoch)
+    refuseReconfiguration(
+      { code: 'RECONFIGURATION_WRONG_EPOCH', epoch, expected: chain.epoch },
+      `its seal of epoch ${epoch} is older than the manifest that it replaces`,
+    );
   return {
     ...chain,
     epoch: epoch + 1,

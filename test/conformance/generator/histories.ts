@@ -210,6 +210,12 @@ wellSigned(
   afterFirstSeal(solo, linked(solo, renamed, { epoch: 2 })),
 );
 wellSigned(
+  'link-before-its-manifest',
+  'RECONFIGURATION_WRONG_EPOCH',
+  'The second link has a seal from before the first epoch of the manifest that it replaces.',
+  afterFirstSeal(solo, renaming, linked(renamed, stranger)),
+);
+wellSigned(
   'predecessor',
   'RECONFIGURATION_OTHER_PREDECESSOR',
   'The link replaces another manifest.',
