@@ -1,6 +1,7 @@
 // What `openReplica` and `openDecisions` share: the bank's identity under a manifest, and its links.
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { protocolFault } from '../../consortium/manifest/protocol-version.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { isBytes, toHex } from '../../crypto/encoding/bytes.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
@@ -18,7 +19,7 @@ import { ownIndex } from '../../node/epochs/own-keys.js';
  * @experimental
  */
 export interface MemberOptions {
-  /** The consortium's verified manifest. */
+  /** The consortium's verified manifest, of a protocol version that this release runs. */
   readonly manifest: Manifest;
   /** This bank's name in the manifest. */
   readonly bank: string;
@@ -40,6 +41,8 @@ export const MEMBER_OPTIONS = { manifest: true, bank: true, secrets: true, trans
 export function memberIndex({ manifest, bank, secrets, transport }: MemberOptions, suite: Suite): number {
   if (!isBytes(manifest?.consortiumId))
     optionError('manifest', 'is not a verified manifest; loadManifest creates one from JSON');
+  const fault = protocolFault(manifest.protocol);
+  if (fault) optionError('manifest', `needs another release: ${fault}`);
   if (typeof secrets?.use !== 'function') optionError('secrets', "is not a bank's secret keys");
   if (typeof transport?.links !== 'function')
     optionError('transport', 'is not a transport; tlsTransport creates one');
