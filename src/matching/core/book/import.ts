@@ -8,7 +8,7 @@ import { addReconciled } from '../balance-proof.js';
 import { append, rowText, sharedRow, valuesOf } from '../rows.js';
 import type { BookRow } from '../types.js';
 import { type AccountSource, accountKey, statedOf } from './checks.js';
-import { ChainChanges, type Entry, SpareIds } from './statements.js';
+import { ChainChanges, type Entry, entriesOf, SpareIds } from './statements.js';
 import type { BookStore, Table } from './store.js';
 import {
   type BookError,
@@ -165,9 +165,10 @@ export function acceptExport(rules: MatchingRules, source: BookExport, known: Kn
   const cancelled: Item[] = [];
   if (isFull) for (const item of known.all()) if (!rows.get(item.id)) cancelled.push(item);
   if (rows.size === 0 && cancelled.length > 0) doubts.push('it is empty');
-  // Leaving a row out explains no break. Nor does it take back an entry of a statement, which alone has a reversal mark.
+  // Leaving a row out explains no break. Nor does it take back an entry of a statement.
+  const booked = new Set(cancelled.length > 0 ? [...entriesOf(known.store).values()].flat() : []);
   const lost = cancelled.find(
-    ({ id, isReversal }) => isReversal !== undefined || (known.open.has(id) && !source.excludedIds?.has(id)),
+    ({ id }) => booked.has(id) || (known.open.has(id) && !source.excludedIds?.has(id)),
   );
   if (lost)
     doubts.push(

@@ -112,6 +112,9 @@ export const gapsOf = (links: readonly Link[]) =>
 /** Returns the table of the chains, by account and currency. */
 export const chainsOf = (store: BookStore): Table<readonly Link[]> => store.table('statements');
 
+/** Returns the table of the ids of each statement's entries. */
+export const entriesOf = (store: BookStore): Table<readonly string[]> => store.table('entries');
+
 /** The effect of an export's statements on the chains. It changes nothing in the store before {@link commit}. */
 export class ChainChanges {
   /** The reasons why a person must confirm the export. */
@@ -133,7 +136,7 @@ export class ChainChanges {
     private readonly knownRow: (id: string) => BookRow | undefined,
     private readonly identify: (entries: readonly Entry[]) => string[],
   ) {
-    this.#storedEntries = store.table('entries');
+    this.#storedEntries = entriesOf(store);
   }
 
   /**
