@@ -50,6 +50,11 @@ jobs:
       options: --init
     steps:
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
+      # The upgrade tests build the previous release from the history, so the job fails without it.
+      # Git must be told to trust the checkout, which belongs to another user than the container's.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: git cat-file -t "$(cat test/upgrade/previous-release.txt)"
       # Real nodes run on these two versions, whose Unicode tables differ.
       - uses: actions/setup-node@v4
         with: { node-version: 22.13.0 }

@@ -17,10 +17,13 @@ export const MATCH = blocks
   .split(' ')
   .slice(2);
 
+/** The tutorial's `ledger.dialect.json`. */
+export const LEDGER_DIALECT = blocks.find(({ language }) => language === 'json')!.code;
+
 /** Returns a folder in which all three days have been matched. */
 export async function threeDays(): Promise<Folder> {
   const folder = new Folder();
-  folder.write('ledger.dialect.json', blocks.find(({ language }) => language === 'json')!.code);
+  folder.write('ledger.dialect.json', LEDGER_DIALECT);
   await concordat(folder.path, 'schema', 'ready', 'nostro', '--out', 'nostro.json');
   for (const day of ['1', '2', '3']) {
     execFileSync(process.execPath, [join(ROOT, 'examples/nostro.mjs'), day], { cwd: folder.path });

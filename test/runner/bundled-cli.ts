@@ -23,21 +23,23 @@ const PROGRAMS = {
   main: 'cli/main.js',
   command: 'cli/worker.js',
   oprf: 'node/oprf/worker.js',
+  function: 'node/reconciliation/function-process.js',
   partition: 'node/temporal/job-process.js',
 };
 
 type Program = keyof typeof PROGRAMS;
 
-/** The programs in each script. The OPRF's threads are many and need few modules, so they have a small script of their own. */
+/** The programs in each script. Those that start often and need few modules have small scripts of their own. */
 const SCRIPTS: Readonly<Record<string, readonly Program[]>> = {
   'commands.cjs': ['main', 'command', 'partition'],
   'oprf.cjs': ['oprf'],
+  'function.cjs': ['function'],
 };
 
-/** A bundle's folder, and the change that it makes to each module, given by its path in dist/. */
+/** A bundle's folder, and the dist/ of the build that it holds, with a final separator. */
 interface Variant {
   readonly folder: string;
-  edit(code: string, module: string): string;
+  readonly dist: string;
 }
 
 /** Returns the URL of the file that starts a bundled program. */
@@ -51,28 +53,29 @@ function asFunction(code: string): string {
 }
 
 /** Returns a module of dist/ that still finds the files beside it, and starts the bundled programs. */
-function relocated(path: string, { folder, edit }: Variant): string {
-  let code = edit(readFileSync(path, 'utf8'), path.slice(DIST.length).replaceAll(sep, '/'));
+function relocated(path: string, { folder, dist }: Variant): string {
+  let code = readFileSync(path, 'utf8');
   code = code.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path)));
   for (const [name, program] of Object.entries(PROGRAMS)) {
     code = code.replaceAll(
       `builtProgram("${program}")`,
       `new URL(${JSON.stringify(launcherOf(name, folder))})`,
     );
-    if (path === join(DIST, program)) code = asFunction(code);
+    if (path === join(dist, program)) code = asFunction(code);
   }
-  return withCachedCrypto(code, path) ?? code;
+  // Another release must do its own arithmetic, because a shared cache would hide a difference.
+  return (dist === DIST && withCachedCrypto(code, path)) || code;
 }
 
 /** Returns one script for precompiled.cjs with these programs. A module is still evaluated only when it is imported. */
 async function bundledScript(names: readonly Program[], variant: Variant): Promise<string> {
   const load = ({ path }: esbuild.OnLoadArgs) =>
-    path.startsWith(DIST) ? { contents: relocated(path, variant) } : null;
+    path.startsWith(variant.dist) ? { contents: relocated(path, variant) } : null;
   const choices = names.map(
     (name) => `if (program === '${name}') module.exports = require('./${PROGRAMS[name]}');`,
   );
   const { outputFiles } = await esbuild.build({
-    stdin: { contents: choices.join('\n'), resolveDir: DIST },
+    stdin: { contents: choices.join('\n'), resolveDir: variant.dist },
     write: false,
     bundle: true,
     platform: 'node',
@@ -123,7 +126,7 @@ export async function bundle(variant: Variant): Promise<void> {
   }
 }
 
-if (!existsSync(FOLDER)) await bundle({ folder: FOLDER, edit: (code) => code });
+if (!existsSync(FOLDER)) await bundle({ folder: FOLDER, dist: DIST });
 
 /** The path of the bundled command line. */
 export const BUNDLED_CLI = join(FOLDER, 'main.mjs');

@@ -1,27 +1,36 @@
-// Follows docs/guides/upgrade.md with four real nodes. The tests are the steps of one story, and run in order.
+// Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
+// The tests are the steps of one story, and run in order.
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { fromHex } from '../../src/crypto/encoding/bytes.js';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { epochFolder } from '../../src/node/ledger/files.js';
-import { decodeBarrierStatus } from '../../src/protocol/barrier/status.js';
+import type { SealDocument } from '../../src/protocol/seal/documents.js';
+import { ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
 import { Submitters } from '../node/service/node-processes.js';
 import { freeAddresses, PASSWORD } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';
 import { PACKAGE } from '../package/installed.js';
-import { BUNDLED_CLI as RELEASED } from '../runner/bundled-cli.js';
-import { buildTrialRelease, TRIAL_VERSION } from './trial-release.js';
+import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
+import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-release.js';
 
+interface Release {
+  readonly cli: string;
+  readonly version: string;
+}
+
+const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
+const OLD: Release = { cli: join(OLD_BUNDLE, 'main.mjs'), version: PREVIOUS_VERSION };
+const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
 const BANKS = ['north', 'south', 'east', 'west'];
+const SUCCESSOR = 'north/successors/after-0.manifest.json';
 const TOKEN = 'a-token-of-more-than-32-characters';
 const HOUR_MS = 3_600_000;
-const LATER = { LATER_RELEASE: '1' };
 const PATIENCE_MS = 120_000;
 const SCHEMA = {
   name: 'accounts',
@@ -38,16 +47,31 @@ const read = () => Number(readFileSync(__dirname + '/offset', 'utf8'));
 let offset = read();
 setInterval(() => (offset = read()), 20).unref();
 Date.now = () => now() + offset;`;
+/** Rounds a disputed balance down to one that no bank holds. A call lasts for as long as the file `hold` exists. */
+const RECONCILE_FUNCTION = `
+import { existsSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
+export default {
+  name: 'round',
+  version: 1,
+  async run({ datasets }) {
+    while (existsSync(new URL('../hold', import.meta.url))) await setTimeout(20);
+    return datasets[0].records.map((row) => ({ row: { ...row, balance: Math.floor(Number(row.balance) / 10) * 10 } }));
+  },
+};`;
 
-const [versionLine, startLine, raiseLine, checkLine] = blocksOf(
-  // The guide raises the version to this release's, and the test to the trial release's.
-  textOf('docs/guides/upgrade.md').replace('--protocol 9', '--protocol 10'),
-).flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n')) as string[];
+const guideLines = (language: string): string[] =>
+  blocksOf(textOf('docs/guides/upgrade.md'))
+    .filter((block) => block.language === language)
+    .flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n'));
+const [versionLine, startLine, raiseLine, checkLine, historyLine] = guideLines('sh');
+const [versionOutput, checkOutput] = guideLines('text');
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
 type LogLine = Record<string, any>;
 
 interface Run {
+  readonly line: string;
   readonly child: ChildProcess;
   readonly lines: LogLine[];
   readonly ended: Promise<number>;
@@ -58,23 +82,22 @@ const folder = new Folder();
 const runs: Run[] = [];
 const nodes = new Map<string, Run>();
 const apis = new Map<string, Api>();
-const submitters = new Submitters(250);
+const submitters = new Submitters(1000);
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
 const firstHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
-let trial: string;
 
 const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: PATIENCE_MS, interval: 20 });
 const logged = (msg: string, from: Iterable<Run> = runs): LogLine[] =>
   [...from].flatMap(({ lines }) => lines.filter((line) => line.msg === msg));
 const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK', bank).split(' ');
 
-function start(release: string, line: string, bank = '', env = {}): Run {
-  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), release, ...wordsOf(line, bank)], {
+function start({ cli }: Release, line: string, bank = ''): Run {
+  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
     cwd: folder.path,
-    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD, ...env },
+    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
   });
-  const run: Run = { child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
+  const run: Run = { line, child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
   for (const stream of [child.stdout, child.stderr])
     createInterface(stream).on('line', (text) => {
       if (/^\{.*\}$/.test(text)) run.lines.push(JSON.parse(text));
@@ -90,16 +113,12 @@ async function outputOf(run: Run, code = 0): Promise<string> {
   return run.output;
 }
 
-async function waitForLine(run: Run, msg: string): Promise<void> {
-  await until(() => logged(msg, [run]).length > 0 || run.child.exitCode !== null);
-  expect(run.child.exitCode, run.output).toBeNull();
-}
-
-async function startNode(release: string, bank: string): Promise<Run> {
+async function startNode(release: Release, bank: string): Promise<void> {
   const node = start(release, startLine!, bank);
-  await waitForLine(node, 'in service');
   nodes.set(bank, node);
-  return node;
+  await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
+  expect(node.child.exitCode, node.output).toBeNull();
+  expect(logged('listening', [node])).toMatchObject([{ protocol: 8, software: release.version }]);
 }
 
 async function stopNode(bank: string): Promise<void> {
@@ -115,16 +134,51 @@ function replaceText(name: string, text: string): void {
 
 const setClock = (time: number): void => replaceText('offset', String(time - Date.now()));
 const resultOf = (bank: string, epoch: number): string => epochFolder(`${bank}/results`, epoch);
+const sealOf = (bank: string, epoch: number): SealDocument =>
+  JSON.parse(folder.text(`${resultOf(bank, epoch)}/seal.json`));
+const roundBalanceOf = (epoch: number): number => 100 * (epoch + 1);
 
-/** Changes a row, lets the next scheduled time come, and waits until the running nodes have written its epoch. */
-async function sealNextEpoch(): Promise<LogLine> {
+/** Writes each bank's export: a constant row, a row that changes, one that west has wrong, and a disputed one. */
+function writeExports(epoch: number): void {
+  for (const [i, bank] of BANKS.entries()) {
+    const rows = [
+      '1,10',
+      `2,${epoch}`,
+      `3,${bank === 'west' ? 31 : 30}`,
+      `4,${roundBalanceOf(epoch) + i + 1}`,
+    ];
+    replaceText(`${bank}.csv`, `account,balance\n${rows.join('\n')}\n`);
+  }
+}
+
+/** Changes the exports, lets the next scheduled time come, and returns the number of its epoch. */
+function beginEpoch(): number {
   const epoch = scheduled.length;
-  replaceText('export.csv', `account,balance\n1,10\n2,${epoch}\n`);
+  writeExports(epoch);
   scheduled.push(firstHour + (epoch + 1) * HOUR_MS);
   setClock(scheduled[epoch]!);
-  const isWritten = (node: Run) => logged('results written', [node]).some((line) => line.epoch === epoch);
-  await until(() => [...nodes.values()].every(isWritten));
-  return logged('epoch sealed').find((line) => line.epoch === epoch)!;
+  return epoch;
+}
+
+/** Waits until every running node has logged an event of an epoch. */
+const awaitEvent = (msg: string, epoch: number) =>
+  until(() => [...nodes.values()].every((node) => logged(msg, [node]).some((line) => line.epoch === epoch)));
+
+/** Waits for an epoch's results, checks that they have the function's certified output, and returns the seal. */
+async function awaitResults(epoch: number): Promise<SealDocument> {
+  await awaitEvent('results written', epoch);
+  const running = [...nodes.keys()];
+  const seal = sealOf(running[0]!, epoch);
+  for (const bank of running) {
+    expect(sealOf(bank, epoch)).toMatchObject({
+      resultRoot: seal.resultRoot,
+      resolution: { isCertified: true },
+      totals: { unresolved: 0 },
+    });
+    if (seal.inputs.includes(bank))
+      expect(folder.text(`${resultOf(bank, epoch)}/changes.csv`)).toContain(`,4,${roundBalanceOf(epoch)}`);
+  }
+  return seal;
 }
 
 /** Waits until the log has executed a further operation of each running bank. */
@@ -133,66 +187,67 @@ async function awaitOperations(): Promise<void> {
   await until(() => before.every(([bank, count]) => submitters.countAt(bank) > count));
 }
 
-/** Waits until a bank is ready, and has contributed to an epoch and to the log. */
-async function awaitFullService(bank: string): Promise<void> {
-  await until(async () => (await apis.get(bank)!.request('/ready')).status === 200);
-  // On a slow machine, the others may begin an epoch without it.
-  for (let attempts = 1; !(await sealNextEpoch()).inputs.includes(bank); attempts++)
-    expect(attempts).toBeLessThan(10);
+/**
+ * Checks which release each bank runs, and that all running banks contribute to one epoch and to the log. While a bank is
+ * stopped, every quorum needs all three others, so the banks of one release cannot succeed without those of the other.
+ * @param releases the release of each bank, in the order of `BANKS`, or null if it is stopped
+ */
+async function expectService(...releases: (Release | null)[]): Promise<void> {
+  const softwareOf = (node?: Run) => node && logged('listening', [node]).at(-1)!.software;
+  expect(BANKS.map((bank) => softwareOf(nodes.get(bank)))).toEqual(releases.map((each) => each?.version));
+  for (const bank of nodes.keys())
+    await until(async () => (await apis.get(bank)!.request('/ready')).status === 200);
   await awaitOperations();
+  // On a slow machine, three banks may begin an epoch without the fourth.
+  for (let attempts = 1; (await awaitResults(beginEpoch())).inputs.length < nodes.size; attempts++)
+    expect(attempts).toBeLessThan(10);
 }
 
-async function upgrade(bank: string): Promise<void> {
+async function switchRelease(release: Release, bank: string): Promise<void> {
   await stopNode(bank);
-  const node = await startNode(trial, bank);
-  expect(logged('migrating state', [node])).toMatchObject([{ from: 1 }]);
-  expect(logged('listening', [node])).toMatchObject([{ protocol: 9, software: TRIAL_VERSION }]);
-  await awaitFullService(bank);
+  await startNode(release, bank);
 }
 
-/** Returns the name, modification time and bytes of everything in a bank's state folder. */
-function snapshotOf(bank: string): string[] {
-  const names = readdirSync(folder.at(`${bank}/state`), { recursive: true }) as string[];
-  return ['', ...names.sort()].map((name) => {
-    const path = folder.at(`${bank}/state/${name}`);
-    const stats = statSync(path);
-    return `${name} ${stats.mtimeMs} ${stats.isFile() ? readFileSync(path, 'base64') : ''}`;
-  });
-}
-
-beforeAll(async () => {
-  trial = await buildTrialRelease(join(process.env.CONCORDAT_TEST_RUN!, 'trial'));
+async function createConsortium(): Promise<void> {
   const addresses = await freeAddresses(2 * BANKS.length);
-  folder.write('clock.cjs', CLOCK);
-  setClock(firstHour + 1000);
   folder.write('schema.json', SCHEMA);
-  folder.write('export.csv', 'account,balance\n');
+  writeExports(0);
   folder.write('machine.mjs', COUNTING_MACHINE);
   folder.write('consortium.json', {
     schema: 'schema.json',
     banks: Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]])),
-    delta: 200,
+    profile: 'private',
+    reconcileFunction: 'round@1',
+    delta: 500,
     epochs: { cron: '0 * * * *', gatherMs: 1000 },
     replication: { machine: 'machine.mjs' },
   });
-  const init = 'node init consortium.json --bank $BANK --data export.csv --kdf-cost 10 --http';
+  const init = 'node init consortium.json --bank $BANK --data $BANK.csv --kdf-cost 10 --http';
   await Promise.all(
     BANKS.map(async (bank, i) => {
       const http = addresses[BANKS.length + i];
-      await outputOf(start(RELEASED, `${init} ${http}`, bank));
+      await outputOf(start(OLD, `${init} ${http}`, bank));
       chmodSync(folder.write(`${bank}/token`, TOKEN), 0o600);
       folder.alter(`${bank}/node.json`, { oprfThreads: 0 });
-      await startNode(RELEASED, bank);
+      folder.write(`${bank}/reconcile-function.mjs`, RECONCILE_FUNCTION);
+      await startNode(OLD, bank);
       apis.set(bank, new Api(`http://${http}`, TOKEN));
     }),
   );
   for (const [bank, api] of apis) submitters.add(bank, api);
-  await awaitFullService('north');
-}, 300_000);
+}
+
+usePreviousRelease();
+
+beforeAll(() => {
+  folder.write('clock.cjs', CLOCK);
+  setClock(firstHour + 1000);
+});
 
 let hasFailed = false;
+beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
 afterEach(({ task }) => {
-  if (task.result?.state !== 'fail' || hasFailed) return;
+  if (task.result?.state !== 'fail') return;
   hasFailed = true;
   for (const { lines } of nodes.values())
     console.log(
@@ -212,95 +267,94 @@ afterAll(async () => {
 });
 
 describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
-  it('is between releases that name their versions', async () => {
-    expect(await outputOf(start(RELEASED, versionLine!))).toBe(`${PACKAGE.version} (protocol 8 and 9)\n`);
-    expect(await outputOf(start(trial, versionLine!))).toBe(`${TRIAL_VERSION} (protocol 9 and 10)\n`);
+  it('is between two releases that name their versions', async () => {
+    await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8)\n`);
+    expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
+    expect(NEW.version).not.toBe(OLD.version);
   });
 
-  it('neither migrates the folder of a running node, nor raises the version too early', async () => {
-    expect(await outputOf(start(trial, startLine!, 'north'), 2)).toContain('a second copy of the bank');
-    expect(await outputOf(start(trial, raiseLine!, 'north'), 2)).toContain('it has state folder version 1');
-    expect(await outputOf(start(RELEASED, raiseLine!, 'north'), 2)).toContain(
-      'runs protocol 8 and 9, not protocol 10',
-    );
+  it('begins with a consortium that the old release has created', async () => {
+    await createConsortium();
+    await expectService(OLD, OLD, OLD, OLD);
   });
 
-  it('leaves the folder untouched if the release does not run the manifest in force', async () => {
-    await stopNode('north');
-    const before = snapshotOf('north');
-    expect(await outputOf(start(trial, startLine!, 'north', LATER), 2)).toContain(
-      'runs protocol 10 and 11, not protocol 9',
-    );
-    expect(snapshotOf('north')).toEqual(before);
+  it('refuses to start the new release while the old one runs on the folder', async () => {
+    expect(await outputOf(start(NEW, startLine!, 'north'), 1)).toContain('a second copy of the bank');
+    // `node change` relies on this label to know which release runs.
+    expect(folder.json('north/state/version.json').software).toBe(OLD.version);
   });
 
-  it('survives a kill during the migration, while the other banks go on', async () => {
-    const killed = start(trial, startLine!, 'north', { HANG_IN_MIGRATION: '1' });
-    await waitForLine(killed, 'migration hangs');
-    await sealNextEpoch();
-    await awaitOperations();
+  it('continues with one new bank, also while the next one is stopped', async () => {
+    await switchRelease(NEW, 'north');
+    await expectService(NEW, OLD, OLD, OLD);
+    await stopNode('south');
+    await expectService(NEW, null, OLD, OLD);
+  });
+
+  it('continues with two new banks', async () => {
+    await startNode(NEW, 'south');
+    await expectService(NEW, NEW, OLD, OLD);
+  });
+
+  it('lets the new release finish an epoch in which the old one was killed', async () => {
+    folder.write('hold', '');
+    const epoch = beginEpoch();
+    await awaitEvent('reconcile function called', epoch);
+    const killed = nodes.get('east')!;
     killed.child.kill('SIGKILL');
     await killed.ended;
-    expect(readdirSync(folder.at('north/state'))).toContain('migration-copy');
-    await startNode(trial, 'north');
-    expect(readdirSync(folder.at('north/state'))).not.toContain('migration-copy');
-    await awaitFullService('north');
+    nodes.delete('east');
+    await awaitOperations();
+    await startNode(NEW, 'east');
+    rmSync(folder.at('hold'));
+    await awaitResults(epoch);
+    await expectService(NEW, NEW, NEW, OLD);
   });
 
-  it('is refused by the old release, which leaves the new folder untouched', async () => {
-    await upgrade('south');
-    await stopNode('south');
-    const before = snapshotOf('south');
-    const receipt = `receipt ${resultOf('south', 0)} --key 1 --manifest $BANK/manifest.json`;
-    const readers = ['export --out table', 'breaks list'].map((line) => `${line} --config $BANK/node.json`);
-    for (const line of [startLine!, checkLine!, receipt, ...readers])
-      expect(await outputOf(start(RELEASED, line, 'south'), 2)).toMatch(
-        /^concordat: .*state: it has state folder version 2, and this release reads version 1: upgrade Concordat\n$/,
-      );
-    expect(snapshotOf('south')).toEqual(before);
-  });
-
-  it('reaches all banks, and they still run protocol 9', async () => {
-    await startNode(trial, 'south');
-    await awaitFullService('south');
-    for (const bank of ['east', 'west']) await upgrade(bank);
-  });
-
-  it('raises the protocol version by a successor, which keeps the table and the OPRF key', async () => {
-    const last = scheduled.length - 1;
-    await Promise.all(BANKS.map((bank) => outputOf(start(trial, raiseLine!, bank))));
-    await until(
-      () => logged('listening', nodes.values()).filter(({ protocol }) => protocol === 10).length === 4,
+  it('lets a bank roll back and sign at once, but not sign for the new protocol', async () => {
+    await switchRelease(OLD, 'north');
+    expect(await outputOf(start(NEW, raiseLine!, 'north'), 2)).toContain(
+      `node runs Concordat ${OLD.version}, which lacks protocol 9`,
     );
-    await awaitFullService('north');
+    await stopNode('west');
+    await expectService(OLD, NEW, NEW, null);
+  });
+
+  it('reaches all banks, which still run protocol 8', async () => {
+    await startNode(NEW, 'west');
+    await expectService(OLD, NEW, NEW, NEW);
+    await switchRelease(NEW, 'north');
+    await expectService(NEW, NEW, NEW, NEW);
+  });
+
+  it('leaves seals of protocol 8 that both releases verify', async () => {
+    const manifest = folder.json('north/manifest.json');
+    const seals = scheduled.map((_, epoch) => sealOf('north', epoch));
+    // One process checks all seals, because a command for each would take longer than the epochs did.
+    const program = `
+      import { verifySeal } from 'concordat/verify';
+      const manifest = ${JSON.stringify(manifest)};
+      for (const seal of ${JSON.stringify(seals)}) console.log((await verifySeal(manifest, seal)).epoch);`;
+    for (const cwd of [PREVIOUS_DIST, ROOT]) {
+      const output = execFileSync(process.execPath, ['--input-type=module'], { cwd, input: program });
+      expect(String(output).trim().split('\n')).toEqual(Object.keys(scheduled));
+    }
+  });
+
+  it('raises the protocol version, and keeps the table and the OPRF key', async () => {
+    const first = scheduled.length;
+    await Promise.all(BANKS.map((bank) => outputOf(start(NEW, raiseLine!, bank))));
+    await until(() => logged('listening').filter(({ protocol }) => protocol === 9).length === BANKS.length);
+    await expectService(NEW, NEW, NEW, NEW);
     const before = folder.json('north/manifest.json');
-    const after = folder.json('north/successors/after-0.manifest.json');
-    expect([before.protocol, after.protocol]).toEqual([9, 10]);
+    const after = folder.json(SUCCESSOR);
+    expect([before.protocol, after.protocol]).toEqual([8, 9]);
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf });
     // A successor that started empty would have a store of bases of its own.
-    expect(readdirSync(folder.at(`north/state/from-${last + 1}`))).not.toContain('bases');
-    expect(await outputOf(start(trial, checkLine!, 'north'))).toContain(
-      `Protocol 10 is in force. Concordat ${TRIAL_VERSION} runs protocol 9 and 10.`,
-    );
-    expect(await outputOf(start(trial, raiseLine!.replace('10', '9'), 'north'), 2)).toContain(
-      'cannot go back',
-    );
-  });
-
-  it('lets a later release read the older manifest, but not sign for a protocol that the running node lacks', async () => {
-    expect(await outputOf(start(trial, raiseLine!.replace('10', '11'), 'north', LATER), 2)).toContain(
-      `node runs Concordat ${TRIAL_VERSION}, which lacks protocol 11`,
-    );
-  });
-
-  it('uses the new encoding of the changed message under the successor, and not before', () => {
-    const kinds = logged('status received').map(({ protocol, hex }) => {
-      const bytes = fromHex(hex);
-      const isNew = Buffer.from(bytes).indexOf('trial') === 0;
-      return `${protocol}: ${decodeBarrierStatus(9, bytes) ? 'old' : ''}${isNew ? 'new' : ''}`;
-    });
-    expect([...new Set(kinds)].sort()).toEqual(['10: new', '9: old']);
-    expect(logged('message refused').filter(({ code }) => code.includes('MALFORMED'))).toEqual([]);
+    expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
+    expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
+    expect(await outputOf(start(NEW, raiseLine!.replace('9', '8'), 'north'), 2)).toContain('cannot go back');
   });
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', async () => {
@@ -319,18 +373,31 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     expect(positions).toEqual(Array.from({ length: total }, (_, i) => i + 1));
     for (const api of apis.values())
       await until(async () => (await api.request('/log/state/total')).body.value === total);
-    for (const event of ['evidence', 'log evidence', 'amnesia', 'recovered', 'log stopped'])
+    for (const event of [
+      'evidence',
+      'log evidence',
+      'amnesia',
+      'recovered',
+      'log stopped',
+      'OPRF answer wrong',
+      'OPRF cache damaged',
+      'OPRF counts lost',
+      'damaged bases set aside',
+      'result differs from the seal',
+    ])
       expect(logged(event)).toEqual([]);
+    const refusals = [...logged('message refused'), ...logged('log message refused')];
+    expect(refusals.filter(({ code }) => /MALFORMED|INVALID/.test(code))).toEqual([]);
   });
 
-  it('leaves seals that the new release verifies, while the old one cannot check the newer of them', async () => {
-    const verify = (manifest: string, epoch: number) =>
-      `verify --manifest north/${manifest} ${resultOf('north', epoch)}/seal.json`;
-    const older = verify('manifest.json', 0);
-    const newer = verify('successors/after-0.manifest.json', scheduled.length - 1);
-    await Promise.all(
-      [start(trial, older), start(trial, newer), start(RELEASED, older)].map((run) => outputOf(run)),
-    );
-    expect(await outputOf(start(RELEASED, newer), 2)).toMatch(/protocol version 10.*upgrade Concordat/);
+  it('leaves a history that the new release verifies at every bank, and the old one cannot check', async () => {
+    for (const bank of BANKS)
+      expect(await outputOf(start(NEW, historyLine!, bank))).toContain(`${scheduled.length} seals`);
+    const newest = `verify --manifest ${SUCCESSOR} ${resultOf('north', scheduled.length - 1)}/seal.json`;
+    expect(await outputOf(start(OLD, newest), 2)).toMatch(/protocol version 9.*upgrade Concordat/);
+  });
+
+  it('has run every command of the guide', () => {
+    expect(runs.map(({ line }) => line)).toEqual(expect.arrayContaining(guideLines('sh')));
   });
 });

@@ -1,0 +1,75 @@
+/**
+ * Builds the previous release from the commit in previous-release.txt, unchanged and with its own build script. Nothing is
+ * installed: the build lies under this checkout's node_modules, so it finds the packages there.
+ */
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach } from 'vitest';
+import { ROOT } from '../cli/built.js';
+
+const COMMIT = readFileSync(join(import.meta.dirname, 'previous-release.txt'), 'utf8').trim();
+const FOLDER = join(ROOT, 'node_modules/.cache', `release-${COMMIT}`);
+
+/** The development packages that the previous release bundles into its node. */
+const BUNDLED = ['@hono/node-server', 'hono', 'prom-client'].map((name) => `node_modules/${name}`);
+
+/** The version of the previous release's package. */
+export const PREVIOUS_VERSION = '1.0.0-rc.1';
+
+/** The previous release's built files. */
+export const PREVIOUS_DIST = join(FOLDER, 'dist/');
+
+/** The path of the previous release's command line. */
+export const PREVIOUS_CLI = join(PREVIOUS_DIST, 'cli/main.js');
+
+const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));
+
+/** Throws unless each package that the release runs on is installed in the version that its lock file names. */
+function checkPackages(release: string): void {
+  const locked: Record<string, { version: string; dev?: true; optional?: true }> = readJson(
+    release,
+    'package-lock.json',
+  ).packages;
+  for (const [path, { version, dev, optional }] of Object.entries(locked)) {
+    if (path === '' || (dev && !BUNDLED.includes(path))) continue;
+    const isInstalled = existsSync(join(ROOT, path, 'package.json'));
+    if (optional && !isInstalled) continue;
+    const found = isInstalled ? readJson(ROOT, path, 'package.json').version : 'none';
+    if (found !== version)
+      throw new Error(
+        `${PREVIOUS_VERSION} needs ${path} in version ${version}, but this checkout has ${found}`,
+      );
+  }
+}
+
+function buildRelease(): void {
+  const work = mkdtempSync(join(process.env.CONCORDAT_TEST_RUN!, 'release-'));
+  const archive = `${work}.tar`;
+  execFileSync('git', ['archive', '--output', archive, COMMIT], { cwd: ROOT });
+  execFileSync('tar', ['-xf', archive], { cwd: work });
+  checkPackages(work);
+  execFileSync(process.execPath, ['tools/build.mjs'], { cwd: work });
+  try {
+    renameSync(work, FOLDER);
+  } catch (error) {
+    // Another test file may have finished the same build first.
+    if (!existsSync(FOLDER)) throw error;
+  }
+}
+
+/** Makes {@link PREVIOUS_CLI} available to the tests of a file, or skips them if this checkout lacks the commit. */
+export function usePreviousRelease(): void {
+  const hasCommit =
+    existsSync(join(ROOT, '.git')) &&
+    spawnSync('git', ['cat-file', '-e', COMMIT], { cwd: ROOT }).status === 0;
+  beforeEach(({ skip }) => {
+    skip(
+      !hasCommit,
+      `needs ${PREVIOUS_VERSION} in the git history: use a full clone, or run \`git fetch origin ${COMMIT}\``,
+    );
+    if (existsSync(FOLDER)) checkPackages(FOLDER);
+    else buildRelease();
+  }, 300_000);
+}
