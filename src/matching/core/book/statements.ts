@@ -122,7 +122,6 @@ export class ChainChanges {
   readonly #chains = new Map<string, Link[]>();
   /** The ids of the entries of each changed statement. They are stored apart from the chains, which every export reads. */
   readonly #entries = new Map<string, readonly string[]>();
-  readonly #storedEntries: Table<readonly string[]>;
 
   /**
    * @param rows receives the entries by id, with null for those that a replacement no longer has
@@ -135,9 +134,7 @@ export class ChainChanges {
     private readonly rows: Map<string, UnnamedRow | null>,
     private readonly knownRow: (id: string) => BookRow | undefined,
     private readonly identify: (entries: readonly Entry[]) => string[],
-  ) {
-    this.#storedEntries = entriesOf(store);
-  }
+  ) {}
 
   /**
    * Places the statements in their chains, which a full export begins anew.
@@ -166,14 +163,15 @@ export class ChainChanges {
   }
 
   commit(): void {
-    if (this.source.kind === 'full')
-      for (const table of [chainsOf(this.store), this.#storedEntries]) table.clear();
+    if (this.source.kind === 'full') for (const tableOf of [chainsOf, entriesOf]) tableOf(this.store).clear();
     for (const [key, links] of this.#chains) chainsOf(this.store).set(key, links);
-    for (const [key, ids] of this.#entries) this.#storedEntries.set(key, ids);
+    for (const [key, ids] of this.#entries) entriesOf(this.store).set(key, ids);
   }
 
   #idsOf(links: readonly Link[]): string[] {
-    return links.flatMap(({ key }) => (key ? (this.#entries.get(key) ?? this.#storedEntries.get(key)!) : []));
+    return links.flatMap(({ key }) =>
+      key ? (this.#entries.get(key) ?? entriesOf(this.store).get(key)!) : [],
+    );
   }
 
   /** Pairs entries with the equal ones of known statements. Returns their ids, and the entries and ids that are left. */
