@@ -11,7 +11,7 @@ const ERRORS: Record<OptionalCheck, RegExp> = {
   leaders: /^SEALED_EPOCH_INVALID (schedule|opening)/,
   oprf: /^OPRF_NOT_PROVEN/,
   spelling: /^RECEIPT_SPELLING_UNCHECKED/,
-  terms: /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID)/,
+  terms: /^(TERMS_INVALID|SCHEMA_|MANIFEST_KEY_INVALID|RECONFIGURATION_OPRF_KEY)/,
 };
 
 /** Returns the vectors that need none of these checks. */

@@ -350,3 +350,16 @@ wellSigned(
   'The successor keeps the OPRF key.',
   afterFirstSeal(withOprf, linked(withOprf, sameOprf, recovering(withOprf))),
 );
+const skippedVersion = { ...withOprf.manifest.body.oprf!, version: 3 };
+wellSigned(
+  'oprf-version',
+  'RECONFIGURATION_OPRF_KEY',
+  'The version of the OPRF key goes from 1 to 3.',
+  afterFirstSeal(
+    withOprf,
+    linked(withOprf, {
+      manifest: signManifest(withOprf, { ...withOprf.manifest.body, oprf: skippedVersion }),
+    }),
+  ),
+  'terms',
+);
