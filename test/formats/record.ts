@@ -16,6 +16,7 @@ import { sealDocument } from '../../src/protocol/seal/documents.js';
 import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
+import { readVectors } from '../conformance/vectors.js';
 import {
   MATCHING_BANKS,
   openBanks,
@@ -68,6 +69,8 @@ const VERIFICATIONS = [
   '--manifest matching/manifest.json matching/pair-1.json',
   '--manifest matching/manifest.json matching/pair-2.json --successors matching/successors',
   '--manifest matching/manifest.json matching/receipt.json --receipt',
+  '--manifest resolved/manifest.json resolved/seal.json',
+  '--manifest recovery/manifest.json recovery/seal.json --successors recovery/successors',
   '--manifest faults/west.pub.json faults/complaint.json --complaint',
 ];
 
@@ -151,6 +154,18 @@ async function recordComplaint(): Promise<void> {
   await concordat(sign, 'setup').catch(() => {});
   keep('setup', ['west.pub.json'], 'faults');
   cpSync(at('setup/against-west.complaint.json'), at('release/faults/complaint.json'));
+}
+
+/** A resolved seal and a recovery. They are copied from the conformance vectors, which a later release may generate anew. */
+function recordVectors(): void {
+  const inputOf = (name: string) => readVectors().find((vector) => vector.name === name)!.input;
+  const resolved = inputOf('seal/resolved');
+  write('release/resolved/manifest.json', resolved.manifest as object);
+  write('release/resolved/seal.json', resolved.seal as object);
+  const { manifest, links, seals } = inputOf('history/recovery');
+  write('release/recovery/manifest.json', manifest as object);
+  write('release/recovery/successors/2.succession.json', links![0] as object);
+  write('release/recovery/seal.json', seals!.at(-1) as object);
 }
 
 async function recordPartitions(): Promise<void> {
@@ -247,6 +262,7 @@ async function recordMatching(): Promise<void> {
 }
 
 try {
+  recordVectors();
   await recordShared();
   await recordProofs();
   await recordComplaint();
