@@ -8,7 +8,7 @@ const accounts = [
   { id: 2, balance: '7.00' },
 ];
 const bank = await openBank({ config: process.argv[2], records: () => accounts, onError: console.error });
-process.once('SIGINT', () => bank.close());
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => bank.close());
 
 for await (const { epoch, manifest, changes, breaks } of bank.results()) {
   if (changes === null) continue; // This bank missed the epoch, and has only its seal.

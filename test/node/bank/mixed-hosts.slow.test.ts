@@ -87,6 +87,7 @@ it('two embedded banks and two nodes seal three epochs under the private profile
   }
 
   // The programs end by themselves once their banks are closed.
-  for (const { child } of [...programs, ...nodes]) child.kill('SIGINT');
+  for (const { child } of programs) child.kill('SIGTERM');
+  for (const { child } of nodes) child.kill('SIGINT');
   for (const { closed, stderr } of [...programs, ...nodes]) expect(await closed, stderr).toEqual([0, null]);
 });
