@@ -39,7 +39,7 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
   const epochs = sealedEpochs(results);
   if (epochs.length === 0) inputError(results, 'it is not a results folder with a sealed epoch');
   const configurations = configurationsUpTo(latest);
-  const history = new ConfigurationHistory(genesis, suite);
+  let history = new ConfigurationHistory(genesis, suite);
   for (const [i, { manifest, chain }] of configurations.entries()) {
     const next = configurations[i + 1];
     const end = next?.chain.epoch ?? Infinity;
@@ -53,7 +53,13 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
       const json = readJson(file);
       asVerification(file, () => history.addEpoch({ seal: readSeal(json, manifest) }));
     }
-    if (next) asVerification(results, () => enterConfiguration(history, next));
+    if (next?.link) asVerification(results, () => enterConfiguration(history, next));
+    else if (next) {
+      // A manifest without a table passes on no parent, so its successor begins a new chain.
+      if (epochs[0]! < end && end <= epochs.at(-1)!)
+        inputError(results, `it has two chains of seals, because there was no table before epoch ${end}`);
+      history = new ConfigurationHistory(next.manifest, suite, next.chain);
+    }
   }
   const { dryRun } = genesis;
   const succession = successionOf(latest);
