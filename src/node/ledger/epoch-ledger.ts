@@ -4,7 +4,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
-import type { Seal, VerifiedSeal } from '../../protocol/seal/seal.js';
+import type { Seal } from '../../protocol/seal/seal.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { epochFolder, epochsIn, folderWithSeal, readJsonAs, sealsFolder } from './files.js';
 import { Ledger } from './ledger.js';
@@ -66,18 +66,22 @@ export class EpochLedger extends Ledger<Manifest> {
   }
 
   protected verifySeals() {
-    const { suite } = this.options;
-    let last: VerifiedSeal | undefined;
+    const { suite, isSkipped = () => false } = this.options;
+    const parents = new Map<number, string>();
     for (const [epoch, { manifest, seal }] of this.#epochs) {
-      const checked = checkSeal(manifest, seal, suite);
-      const follows = last?.epoch === epoch - 1 && !this.options.isSkipped?.(last.epoch);
-      if (follows && checked.parent !== last?.next)
+      const { parent, next } = checkSeal(manifest, seal, suite);
+      if (parents.has(epoch) && parents.get(epoch) !== parent)
         ledgerError(`epoch ${epoch} does not follow the one before`);
-      last = checked;
+      if (isSkipped(epoch)) continue;
+      // The first seal after a recovery follows this one too. Retired keys could otherwise replace all seals before the gap.
+      let resumed = epoch + 1;
+      while (resumed <= this.epoch && isSkipped(resumed)) resumed++;
+      parents.set(epoch + 1, next);
+      parents.set(resumed, next);
     }
     let expected = 0;
     for (let epoch = 0; epoch <= this.epoch; epoch++)
-      if (this.#epochs.has(epoch) || !this.options.isSkipped?.(epoch)) expected++;
+      if (this.#epochs.has(epoch) || !isSkipped(epoch)) expected++;
     return { seals: this.#epochs.size, expected };
   }
 }
