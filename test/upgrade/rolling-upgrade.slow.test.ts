@@ -1,9 +1,9 @@
 // Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
-// The tests are the steps of one story, and run in order.
+// The tests are the steps of one story, and run in order. A second story recovers a consortium that the old release has halted.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -78,11 +78,11 @@ interface Run {
   output: string;
 }
 
-const folder = new Folder();
+let folder: Folder;
 const runs: Run[] = [];
 const nodes = new Map<string, Run>();
 const apis = new Map<string, Api>();
-const submitters = new Submitters(1000);
+let submitters: Submitters;
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
 const firstHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
@@ -113,12 +113,16 @@ async function outputOf(run: Run, code = 0): Promise<string> {
   return run.output;
 }
 
-async function startNode(release: Release, bank: string): Promise<void> {
-  const node = start(release, startLine!, bank);
+async function startNode(
+  release: Release,
+  bank: string,
+  { line = startLine!, protocol = 8 } = {},
+): Promise<void> {
+  const node = start(release, line, bank);
   nodes.set(bank, node);
   await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
   expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([{ protocol: 8, software: release.version }]);
+  expect(logged('listening', [node])).toMatchObject([{ protocol, software: release.version }]);
 }
 
 async function stopNode(bank: string): Promise<void> {
@@ -239,10 +243,9 @@ async function createConsortium(): Promise<void> {
 
 usePreviousRelease();
 
-beforeAll(() => {
-  folder.write('clock.cjs', CLOCK);
-  setClock(firstHour + 1000);
-});
+beforeEach(async () => {
+  if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
+}, PATIENCE_MS);
 
 let hasFailed = false;
 beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
@@ -259,16 +262,29 @@ afterEach(({ task }) => {
     );
 });
 
-afterAll(async () => {
+function beginStory(): void {
+  folder = new Folder();
+  submitters = new Submitters(1000);
+  hasFailed = false;
+  runs.length = 0;
+  scheduled.length = 0;
+  nodes.clear();
+  folder.write('clock.cjs', CLOCK);
+  setClock(firstHour + 1000);
+}
+
+async function endStory(): Promise<void> {
   submitters.abort();
   for (const { child } of runs) child.kill('SIGKILL');
   await Promise.all(runs.map(({ ended }) => ended));
   folder.remove();
-});
+}
 
 describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
+  beforeAll(beginStory);
+  afterAll(endStory);
+
   it('is between two releases that name their versions', async () => {
-    await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
     expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8)\n`);
     expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
     expect(NEW.version).not.toBe(OLD.version);
@@ -399,5 +415,51 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
 
   it('has run every command of the guide', () => {
     expect(runs.map(({ line }) => line)).toEqual(expect.arrayContaining(guideLines('sh')));
+  });
+});
+
+describe('a consortium that has halted under the old release', { timeout: 300_000 }, () => {
+  beforeAll(beginStory);
+  afterAll(endStory);
+
+  /** Runs one step of the recovery at all banks, and returns what the first one prints. */
+  async function recover(...options: string[]) {
+    const line = ['node recover --config $BANK/node.json', ...options].join(' ');
+    const [output] = await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
+    return output!;
+  }
+
+  it('is recovered by the new release, without first starting its nodes, and keeps its history', async () => {
+    await createConsortium();
+    await awaitOperations();
+    await awaitResults(beginEpoch());
+    await submitters.stop();
+    for (const bank of ['east', 'west']) {
+      await stopNode(bank);
+      for (const lost of ['state', 'shares']) rmSync(folder.at(`${bank}/${lost}`), { recursive: true });
+      await startNode(OLD, bank, { line: `${startLine} --log lost` });
+    }
+    // Two of four banks have no OPRF share and may not sign. They fetch the old seal, but the next epoch has no quorum.
+    beginEpoch();
+    await awaitEvent('results written', 0);
+    await Promise.all(BANKS.map(stopNode));
+
+    expect.soft(await recover()).toMatch(/Last seal +epoch 0\s+First epoch +2 or later/);
+    const [, code] = /Code\s+([0-9a-f]{64})/.exec(await recover('--from 2 --end-log'))!;
+    await recover(`--confirm ${code}`);
+    expect.soft(await outputOf(start(OLD, startLine!, 'north'), 2)).toContain('upgrade Concordat');
+
+    // The nodes may begin the missed epoch as soon as they start, so its records must be there already.
+    writeExports(2);
+    await Promise.all(BANKS.map((bank) => startNode(NEW, bank, { protocol: 9 })));
+    await awaitResults(beginEpoch());
+    for (const bank of ['north', 'west']) {
+      const history = await outputOf(start(NEW, `${historyLine} --json`, bank));
+      expect(JSON.parse(history)).toMatchObject({ valid: true, recoveries: [2] });
+    }
+    submitters = new Submitters(1000);
+    for (const [bank, api] of apis) submitters.add(bank, api);
+    await awaitOperations();
+    expect(logged('evidence')).toEqual([]);
   });
 });
