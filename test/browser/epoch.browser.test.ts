@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
-import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { launchChromium } from './chromium.js';
 
 const ENTRY = new URL('epoch.js', import.meta.url);
 
@@ -19,12 +19,7 @@ const { outputFiles, metafile } = await build({
   write: false,
   logLevel: 'error',
 });
-const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM!,
-  // Chromium's sandbox does not work as root, which is the usual user in containers.
-  chromiumSandbox: process.getuid?.() !== 0,
-  args: ['--disable-gpu', '--disable-background-networking', '--disable-component-update'],
-});
+const browser = await launchChromium();
 afterAll(() => browser.close());
 
 /** Runs the epoch in a new process, where vitest transforms none of the built files. */
