@@ -424,7 +424,7 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       },
       tests: {
         'test/model/slices.test.ts': ['a reveal opens only to what all slices give'],
-        'test/protocol/dispersal/reveal.test.ts': [],
+        'test/protocol/dispersal/reveal.slow.test.ts': [],
       },
       mutations: ['revealed-key-unchecked', 'failed-reveal-is-verdict'],
     },
