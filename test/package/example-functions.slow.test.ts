@@ -34,6 +34,8 @@ const found = [
   ...readdirSync(join(ROOT, 'examples'), { recursive: true })
     .map((name) => `examples/${name}`)
     .filter((file) => /\.[cm]?[jt]s$/.test(file))
+    // The second verifier only decodes a function's name and a seal's run. It defines no function.
+    .filter((file) => !file.startsWith('examples/verifier'))
     .map((place) => ({ place, code: textOf(place) })),
 ].filter(({ code }) => hasFunction(code));
 
