@@ -205,7 +205,8 @@ it('the example of the README prints what it says, in a project of somebody else
   const [example, ...others] = snippets().filter(({ place }) => place.startsWith('README.md'));
   expect(others).toEqual([]);
   const { stdout } = await run(process.execPath, [project.write('readme.mjs', transpiled(example!.code))]);
-  expect(stdout).toBe(/^console\.log.* \/\/ (.+\n)/m.exec(example!.code)![1]);
+  const statedLines = example!.code.match(/(?<=^console\.log.* \/\/ ).+\n/gm);
+  expect(stdout).toBe(statedLines?.join(''));
 });
 
 it('type-checks at every entry point with TypeScript 7, declarations of packages included', () => {
