@@ -6,9 +6,7 @@ import { toHex } from '../crypto/encoding/bytes.js';
 import { genesisConfiguration } from '../node/jobs/registry.js';
 import { folderWithSeal, sealedEpochs } from '../node/ledger/files.js';
 import { type ConsortiumConfiguration, configurationsUpTo } from '../node/service/reconfiguration.js';
-import { ConfigurationHistory } from '../protocol/seal/configuration-history.js';
-import { readSeal } from '../protocol/seal/documents.js';
-import { enterConfiguration } from '../protocol/seal/reconfiguration-document.js';
+import { SealChainVerifier } from '../protocol/seal/reconfiguration-document.js';
 import { DRY_RUN_FACT, type Fact, headlinePage } from '../report/text/facts.js';
 import { asVerification } from '../report/text/not-verified.js';
 import { counted } from '../report/text/numbers.js';
@@ -38,29 +36,25 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
   const latest = followSuccessors(input, genesis) ?? genesisConfiguration(genesis);
   const epochs = sealedEpochs(results);
   if (epochs.length === 0) inputError(results, 'it is not a results folder with a sealed epoch');
-  const configurations = configurationsUpTo(latest);
-  let history = new ConfigurationHistory(genesis, suite);
-  for (const [i, { manifest, chain }] of configurations.entries()) {
-    const next = configurations[i + 1];
-    const end = next?.chain.epoch ?? Infinity;
-    for (const epoch of epochs.filter((each) => each >= chain.epoch && each < end)) {
-      if (epoch > history.chain.epoch)
-        inputError(
-          results,
-          `it lacks the seal of epoch ${history.chain.epoch}: get it from another bank, or give the --successors that skip it`,
-        );
-      const file = join(folderWithSeal(results, epoch), 'seal.json');
-      const json = readJson(file);
-      asVerification(file, () => history.addEpoch({ seal: readSeal(json, manifest) }));
-    }
-    if (next?.link) asVerification(results, () => enterConfiguration(history, next));
-    else if (next) {
-      // A manifest without a table passes on no parent, so its successor begins a new chain.
-      if (epochs[0]! < end && end <= epochs.at(-1)!)
-        inputError(results, `it has two chains of seals, because there was no table before epoch ${end}`);
-      history = new ConfigurationHistory(next.manifest, suite, next.chain);
-    }
+  for (const { link, chain } of configurationsUpTo(latest))
+    if (!link && epochs[0]! < chain.epoch && chain.epoch <= epochs.at(-1)!)
+      inputError(
+        results,
+        `it has two chains of seals, because there was no table before epoch ${chain.epoch}`,
+      );
+  const verifier = new SealChainVerifier(latest, suite);
+  for (const epoch of epochs) {
+    const expected = asVerification(results, () => verifier.advanceTo(epoch));
+    if (epoch > expected)
+      inputError(
+        results,
+        `it lacks the seal of epoch ${expected}: get it from another bank, or give the --successors that skip it`,
+      );
+    const file = join(folderWithSeal(results, epoch), 'seal.json');
+    const json = readJson(file);
+    asVerification(file, () => verifier.addSeal(json));
   }
+  asVerification(results, () => verifier.advanceTo(Infinity));
   const { dryRun } = genesis;
   const succession = successionOf(latest);
   const facts: Fact[] = [

@@ -1,7 +1,6 @@
 // Asks any verifier for its verdict, and puts our own behind the interface that conformance/README.md describes.
 import { type ChainState, genesisChain } from '../../src/consortium/manifest/chain.js';
 import {
-  ConfigurationHistory,
   loadManifest,
   loadSuite,
   type Manifest,
@@ -9,12 +8,11 @@ import {
   type ReceiptDocument,
   type Reconfiguration,
 } from '../../src/protocol/index.js';
-import { readSeal } from '../../src/protocol/seal/documents.js';
 import {
   claimedEpoch,
-  enterConfiguration,
   extendHistory,
   followReconfiguration,
+  SealChainVerifier,
 } from '../../src/protocol/seal/reconfiguration-document.js';
 import { verifyReceipt, verifySeal } from '../../src/verify.js';
 import type { Kind, Question } from './vectors.js';
@@ -66,7 +64,7 @@ interface Configuration {
   readonly previous?: this;
 }
 
-/** Takes the steps of `concordat verify --history` without files. vectors.test.ts also runs the command itself. */
+/** Runs the checks of `concordat verify --history` without files. vectors.test.ts also runs the command itself. */
 async function verifyHistory(trusted: unknown, links: readonly unknown[], seals: readonly unknown[]) {
   const suite = await loadSuite();
   const genesis = await loadManifest(trusted);
@@ -79,14 +77,12 @@ async function verifyHistory(trusted: unknown, links: readonly unknown[], seals:
   const followed: Configuration[] = [];
   for (let each = latest; each.previous; each = each.previous) followed.unshift(each);
 
-  const history = new ConfigurationHistory(genesis, suite);
-  const pending = [...followed];
+  const verifier = new SealChainVerifier(latest, suite);
   for (const seal of seals) {
-    while (pending[0] && pending[0].chain.epoch <= claimedEpoch(seal))
-      enterConfiguration(history, pending.shift()!);
-    history.addEpoch({ seal: readSeal(seal, history.manifest) });
+    verifier.advanceTo(claimedEpoch(seal));
+    verifier.addSeal(seal);
   }
-  for (const next of pending) enterConfiguration(history, next);
+  verifier.advanceTo(Infinity);
   return {
     seals: seals.length,
     lastEpoch: claimedEpoch(seals.at(-1)),

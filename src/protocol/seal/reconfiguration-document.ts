@@ -83,17 +83,50 @@ export function followReconfiguration(previous: Configuration, document: unknown
   return { manifest: history.manifest, chain: history.chain, link };
 }
 
-/**
- * Takes a history of seals into the configuration that {@link followReconfiguration} returned. The history must end in the
- * link's own seal, because retired keys could otherwise replace every seal before the link.
- */
-export function enterConfiguration(history: ConfigurationHistory, { link, chain }: Configuration): void {
-  history.reconfigure(link!);
-  if (!equalBytes(history.chain.parent, chain.parent))
-    refuseReconfiguration(
-      { code: 'RECONFIGURATION_OTHER_PREDECESSOR' },
-      `it follows another seal of epoch ${chain.epoch - 1}`,
-    );
+/** Verifies that seal documents form one chain across the configurations that {@link followReconfiguration} returned. */
+export class SealChainVerifier {
+  #history: ConfigurationHistory;
+  /** The configurations that are not yet in force, the earliest last. */
+  readonly #pending: Configuration[] = [];
+
+  /** Starts at the first of the configurations that led to `latest`. */
+  constructor(
+    latest: Configuration,
+    private readonly suite: Suite,
+  ) {
+    let first = latest;
+    for (; first.previous; first = first.previous) this.#pending.push(first);
+    this.#history = new ConfigurationHistory(first.manifest, suite, first.chain);
+  }
+
+  /**
+   * Enters every configuration that begins in or before an epoch, and returns the epoch whose seal must come next. Call it
+   * before each seal, and with `Infinity` after the last.
+   * @throws `ReconfigurationError`
+   */
+  advanceTo(epoch: number): number {
+    while (this.#pending.length > 0 && this.#pending.at(-1)!.chain.epoch <= epoch) {
+      const { manifest, chain, link } = this.#pending.pop()!;
+      if (link) this.#history.reconfigure(link);
+      // A manifest without a table passes on no parent, so its successor begins a new chain.
+      else this.#history = new ConfigurationHistory(manifest, this.suite, chain);
+      // The seals must end in the link's own, because retired keys could otherwise replace every seal before the link.
+      if (!equalBytes(this.#history.chain.parent, chain.parent))
+        refuseReconfiguration(
+          { code: 'RECONFIGURATION_OTHER_PREDECESSOR' },
+          `it follows another seal of epoch ${chain.epoch - 1}`,
+        );
+    }
+    return this.#history.chain.epoch;
+  }
+
+  /**
+   * Verifies and appends the next seal.
+   * @throws `DocumentError`, or the errors of {@link ConfigurationHistory.addEpoch}
+   */
+  addSeal(document: unknown): void {
+    this.#history.addEpoch({ seal: readSeal(document, this.#history.manifest) });
+  }
 }
 
 /** Verifies a seal's document, and returns the epoch, the parent and the base after it. A successor inherits nothing else. */
