@@ -59,16 +59,18 @@ function buildRelease(): void {
   }
 }
 
-/** Makes {@link PREVIOUS_CLI} available to the tests of a file, or skips them if this checkout lacks the commit. */
+/**
+ * Makes {@link PREVIOUS_CLI} available to the tests of a file. If this checkout lacks the commit, they are skipped, or they fail
+ * under `CONCORDAT_TEST_STRICT`.
+ */
 export function usePreviousRelease(): void {
   const hasCommit =
     existsSync(join(ROOT, '.git')) &&
     spawnSync('git', ['cat-file', '-e', COMMIT], { cwd: ROOT }).status === 0;
   beforeEach(({ skip }) => {
-    skip(
-      !hasCommit,
-      `needs ${PREVIOUS_VERSION} in the git history: use a full clone, or run \`git fetch origin ${COMMIT}\``,
-    );
+    const need = `needs ${PREVIOUS_VERSION} in the git history: use a full clone, or run \`git fetch origin ${COMMIT}\``;
+    if (!hasCommit && process.env.CONCORDAT_TEST_STRICT) throw new Error(`This test ${need}`);
+    skip(!hasCommit, need);
     if (existsSync(FOLDER)) checkPackages(FOLDER);
     else buildRelease();
   }, 300_000);
