@@ -54,10 +54,7 @@ export default defineConfig({
       project('slow', { include: ['test/**/*.slow.test.ts'], exclude: ['**/*.isolated.slow.test.ts'] }),
       project('slow-isolated', { include: ['test/**/*.isolated.slow.test.ts'], isolate: true }),
       project('long', { include: ['test/**/*.long.test.ts'], isolate: true }),
-      project('browser', {
-        include: ['test/**/*.browser.test.ts'],
-        globalSetup: ['test/browser/global-setup.mjs'],
-      }),
+      project('browser', { include: ['test/**/*.browser.test.ts'] }),
     ],
     globalSetup: ['test/runner/global-setup.ts'],
     sequence: { sequencer: LongestFirstSequencer },

@@ -4,10 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { chromium } from 'playwright-core';
 import { cumulative, runsOf } from '../dist/report/model/sweep.js';
 import { byteSize, grouped } from '../dist/report/text/numbers.js';
-import { findBrowser } from './chromium.mjs';
+import { launchChromium } from './chromium.mjs';
 
 /** Matches the README's block of sweeps, and the table that follows it. */
 const SWEEPS_AND_TABLE = /```sh\n((?:npx concordat sweep .+\n)+)```\n\n((?:\|.+\n)+)/;
@@ -130,12 +129,9 @@ function writeSweep() {
 }
 
 async function writeScreenshot() {
-  const executablePath = findBrowser();
-  if (executablePath === null) throw new Error('no Chromium was found; set CHROMIUM to the path of one');
   node('tools/start.mjs');
-  // Chromium refuses to run as root with its sandbox. Text in shades of grey makes a smaller file.
-  const chromiumSandbox = process.getuid?.() !== 0;
-  const browser = await chromium.launch({ executablePath, chromiumSandbox, args: ['--disable-lcd-text'] });
+  // Text in shades of grey makes a smaller file.
+  const browser = await launchChromium(['--disable-lcd-text']);
   try {
     const page = await browser.newPage({ viewport: { width: 1200, height: 800 }, colorScheme: 'light' });
     await page.goto(pathToFileURL('out/report.html').href);

@@ -9,9 +9,9 @@ import type { Ledger } from '../../src/node/ledger/ledger.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
 import { twoDesks } from '../matching/node/ledger-fixture.js';
-import { launchChromium } from './chromium.js';
 
 /** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
 async function openPage(ledger: Ledger, at: (name: string) => string) {

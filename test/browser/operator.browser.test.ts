@@ -2,8 +2,8 @@ import { cpSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { HOSTILE, served, TOKEN } from '../node/operator/served.js';
-import { launchChromium } from './chromium.js';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 let bank: Awaited<ReturnType<typeof served>>;

@@ -5,8 +5,8 @@ import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ReportPage, reportPage } from '../../src/report/html/report-page.js';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { sampleBank, sampleReport, sampleTimeline } from '../report/html/sample-report.js';
-import { launchChromium } from './chromium.js';
 
 const HOSTILE = `</script><img src=x onerror="window.hacked = true"><script>window.hacked = true</script>`;
 const sides = [

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { expect, it, onTestFinished } from 'vitest';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { linesOf, startReview, threeDays } from '../cli/review-fixture.js';
-import { launchChromium } from './chromium.js';
 
 it('one person works through the tutorial’s third day by keyboard alone', async () => {
   const folder = await threeDays();

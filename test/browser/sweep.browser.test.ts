@@ -6,8 +6,8 @@ import axe from 'axe-core';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sweepPage } from '../../src/report/sweep/page.js';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { sampleSweep } from '../report/sample-sweep.js';
-import { launchChromium } from './chromium.js';
 
 const VIOLATIONS = `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`;
 /** Counts the points of the first line of each plot, which is the protocol's. */

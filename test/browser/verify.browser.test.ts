@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { launchChromium } from '../../tools/chromium.mjs';
 import { bundle, gzippedSize } from '../package/bundler.js';
 import { Installed } from '../package/installed.js';
 import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
-import { launchChromium } from './chromium.js';
 
 const project = new Installed();
 const browser = await launchChromium();

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { gzipSync } from 'node:zlib';
-import { chromium } from 'playwright-core';
-import { findBrowser } from '../chromium.mjs';
+import { launchChromium } from '../chromium.mjs';
 
 const PAGE = new URL('../../dist/playground/index.html', import.meta.url);
 const PARTS = { frames, blocking };
@@ -14,13 +13,7 @@ assert(
   asked.every((part) => Object.hasOwn(PARTS, part)),
   'the parts are frames and blocking',
 );
-const executablePath = findBrowser();
-assert(executablePath, 'no Chromium was found: name one in CHROMIUM');
-const browser = await chromium.launch({
-  executablePath,
-  chromiumSandbox: process.getuid?.() !== 0,
-  args: ['--disable-gpu'],
-});
+const browser = await launchChromium();
 const report = (what, value) => console.log(`${value.toFixed(1).padStart(9)}  ${what}`);
 const sum = (values) => values.reduce((a, b) => a + b, 0);
 const most = (values) => values.reduce((a, b) => Math.max(a, b));
