@@ -22,9 +22,12 @@ interface Example {
 
 /** Matches a member `run`: a property, a shorthand or a method. */
 const RUN = /[{,]\s*(?:\/\/.*\s*)*(?:async\s+)?\*?run\s*[:(,}]/g;
+/** Matches a helper that builds a function, the function's type, or the option that takes one. */
+const USE = /\b(perKey|perField|ReconcileFunction)\b(?!")|\breconcileFunction\s*[:}]/;
+/** Matches the literal name or version that a function has beside its `run`. */
+const IDENTITY = /\b(name\s*[:=]\s*['"`]|version\s*[:=]\s*\d)/;
 const hasFunction = (code: string): boolean =>
-  /\b(perKey|perField|[rR]econcileFunction)\b(?!")/.test(code) ||
-  (/\bversion\b/.test(code) && code.search(RUN) >= 0);
+  USE.test(code) || (IDENTITY.test(code) && code.search(RUN) >= 0);
 
 const found = [
   ...markdownFiles().flatMap((file) =>
@@ -34,8 +37,6 @@ const found = [
   ...readdirSync(join(ROOT, 'examples'), { recursive: true })
     .map((name) => `examples/${name}`)
     .filter((file) => /\.[cm]?[jt]s$/.test(file))
-    // The second verifier only decodes a function's name and a seal's run. It defines no function.
-    .filter((file) => !file.startsWith('examples/verifier'))
     .map((place) => ({ place, code: textOf(place) })),
 ].filter(({ code }) => hasFunction(code));
 
