@@ -1,9 +1,8 @@
 /** Skips the tests that need a set of tools/packages which is not installed. */
 import { existsSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { TestRunner } from 'vitest';
-
-const ROOT = resolve(import.meta.dirname, '..');
+import { ROOT } from './cli/built.js';
 
 type PackageSet = 'api' | 'duckdb' | 'jest' | 'temporal' | 'zk';
 
