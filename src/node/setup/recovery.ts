@@ -90,7 +90,7 @@ const CONFIRMATION_FORMAT = 'concordat-recovery-confirmation';
 const bankIndex = integerIn(0, MAX_BANKS - 1);
 const listOf = <S extends v.GenericSchema>(item: S, most: number) => v.pipe(v.array(item), v.maxLength(most));
 
-/** A position needs no signature: its seal verifies itself, and each bank checks before it confirms that the link covers its own. */
+/** A position needs no signature: its seal verifies itself, and altered declarations give their bank another code than the rest. */
 const positionShape = v.object({
   ...header(POSITION_FORMAT),
   predecessor: hexOf(32),
@@ -247,7 +247,10 @@ async function exchangePositions(
     const verified =
       seal === null ? null : asInput(file, () => checkSeal(manifest, readSeal(seal, manifest), suite));
     const bank = manifest.indexOf(id);
-    return { seal, verified, voided: position.voided.map((each) => ({ ...each, bank })) };
+    // A Byzantine bank that can write to the exchange folder could otherwise declare a successor in this bank's name, and so
+    // make this bank's confirmation depend on its own.
+    const declared = id === among.bank ? own.voided : position.voided;
+    return { seal, verified, voided: declared.map((each) => ({ ...each, bank })) };
   });
   const highest = Math.max(chain.epoch, ...positions.map(({ verified }) => verified?.epoch ?? -1));
   const { seal = null, verified = null } = positions.find((each) => each.verified?.epoch === highest) ?? {};

@@ -205,6 +205,24 @@ describe('a power cut at any write can be resumed', () => {
 });
 
 describe('an unconfirmed attempt', () => {
+  it('gives a bank another code if somebody adds a declaration to every copy of its position', async () => {
+    const cluster = await running(0);
+    cluster.kill();
+    const attempt = new RecoveryAttempt(cluster);
+    const codes = Promise.all([...BANKS].map((bank) => attempt.prepare(bank, { from: 1 })));
+    const victim = cluster.node('a');
+    const file = 'exchange/recover-from-1/a.position.json';
+    // With this declaration, bank a's confirmation would count only together with that of bank d.
+    const voided = [{ successor: 'ab'.repeat(32), members: [3], needed: 1 }];
+    victim.computer.onDiskChange = () => {
+      const text = victim.read(file);
+      if (text) victim.write(file, JSON.stringify({ ...JSON.parse(text), voided }));
+    };
+    const [own, ...others] = await codes;
+    expect(new Set(others).size).toBe(1);
+    expect(others).not.toContain(own);
+  });
+
   it('lets the old manifest seal, and an ordinary successor begin at the same epoch', async () => {
     const cluster = await running(1, PRIVATE);
     const { from, confirm } = await prepare(cluster);
