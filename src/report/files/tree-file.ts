@@ -35,6 +35,7 @@ import { receiptError } from '../../protocol/seal/receipts/receipt.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { asInput, inputError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { InputFile, readJson } from '../../system/input.js';
 import type { FileContent } from '../../system/output.js';
 import { jsonText } from '../text/formats.js';
@@ -171,6 +172,11 @@ export function verifySealedTable(
 ): { file: string; rows: number; undecidedKeys: number } {
   if (basename(file) === CHANGES_FILE)
     inputError(file, 'only a whole table can be verified; `concordat export` writes it');
+  if (existsSync(file) && !existsSync(treeFile))
+    inputError(
+      treeFile,
+      `no such file; a table is verified with the ${TREE_FILE} that was written with it: put that beside the table, or give its path with --tree`,
+    );
   return InputFile.use(file, (table) =>
     InputFile.use(treeFile, (input) => {
       const tree = new TreeReader(format, seal, input);

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { memoryBases } from '../../../src/data/base/base-store.js';
@@ -55,6 +55,13 @@ describe('the files of a whole table', () => {
   it('are not replaced by changes.csv, whose reader is sent to the export', () => {
     const seal = write(outcomesOf([[{ held: [1, 1, 1, 1] }]]).at(-1)!);
     expect(() => verifySealedTable(format, seal, folder.at('changes.csv'))).toThrow('concordat export');
+  });
+
+  it('are both needed, and the error says where a missing tree comes from', () => {
+    const seal = write(outcomesOf([[{ held: [1, 1, 1, 1] }]]).at(-1)!);
+    rmSync(tree);
+    expect(() => verifySealedTable(format, seal, table)).toThrow(/written with it.*--tree/);
+    expect(() => verifySealedTable(format, seal, folder.at('typo.csv'))).toThrow('typo.csv: no such file');
   });
 
   it('are refused if a byte of the tree is changed, cut off or added', () => {
