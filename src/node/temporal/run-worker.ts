@@ -71,6 +71,8 @@ export async function runWorker(options: RunWorkerOptions): Promise<void> {
       maxConcurrentActivityTaskExecutions: bank.count + 1,
       // With a single poll each, the workers take turns, and so get about equally many partitions.
       maxConcurrentActivityTaskPolls: 1,
+      // By default the SDK holds heartbeats back for 80% of their timeout, so a short pause would look like a dead worker.
+      maxHeartbeatThrottleInterval: '1s',
       stickyQueueScheduleToStartTimeout: '2s',
     });
     const stop = (): void => {
