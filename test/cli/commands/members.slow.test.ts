@@ -118,7 +118,6 @@ describe('the guide to changing members and terms, under the private profile', (
     await Promise.all(first.map(({ ended }) => ended));
     const second = staying.map((bank) => start(removeLine, bank));
     await said(second, 'for the node to switch');
-    for (const bank of staying) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
     expect(await seal(staying, 2)).toEqual(staying);
     await expectDone(second);
     expect(folder.json('north/successors/after-1.manifest.json').banks).toHaveLength(4);
