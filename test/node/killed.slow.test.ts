@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
 import { decodeFrame } from '../../src/host/transport/channels.js';
@@ -110,7 +110,10 @@ class Consortium {
     this.#tell({ type: 'start' });
   }
 
-  /** Kills it at the moment when so many more letters of it are here, or after so many milliseconds; returns once it is gone. */
+  /**
+   * Kills the process when it has sent so many more messages, or after `patience` milliseconds, and waits until it is gone.
+   * The time does not run before the bank's first signature, because a slow start would leave nothing to contradict.
+   */
   async kill(letters: number, patience = 300): Promise<void> {
     const child = this.#process!;
     expect([child.exitCode, child.signalCode], 'it ended by itself').toEqual([null, null]);
@@ -119,6 +122,7 @@ class Consortium {
     child.on('message', () => {
       if (--letters < 0) end();
     });
+    await vi.waitUntil(() => this.signatures > 0, { timeout: 60_000, interval: 5 });
     const late = setTimeout(end, patience);
     await gone;
     clearTimeout(late);
@@ -196,7 +200,7 @@ describe('a process that is killed at any moment', () => {
           if (epoch > 0) all.next();
           const roots = all.begin(epoch);
           for (let kill = 0; kill < KILLS; kill++) {
-            // On a busy machine it would else be killed each time before it has said anything.
+            // The first process gets more time, so that it can reach the drawn message on a busy machine.
             await all.kill(random.int(LETTERS), kill === 0 ? 3000 : 300);
             expect(await all.unlogged(), `epoch ${epoch}, kill ${kill}`).toBe(0);
             await all.start('existing');
