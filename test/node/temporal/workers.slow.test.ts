@@ -146,9 +146,12 @@ describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {
   }, TIMEOUT_MS);
 
   it('partitions on two workers a bank give one verified seal, although a worker hangs and is killed', async () => {
+    const create = vi.spyOn((await import('@temporalio/worker')).Worker, 'create');
     northWorkers.push(startWorkerCommand('north'), startWorkerCommand('north'));
     for (const bank of ['south', 'south', 'east', 'east']) startWorker(bank);
     await until(() => logged('worker started').length === 6);
+    // With the SDK's default, a pause of a fifth of the heartbeat timeout could move a partition.
+    expect(create.mock.lastCall![0]).toHaveProperty('maxHeartbeatThrottleInterval', '1s');
     const cut = newCut();
     const example = start(
       process.execPath,
