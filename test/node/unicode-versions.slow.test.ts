@@ -10,21 +10,9 @@ import { epochFolder } from '../../src/node/ledger/files.js';
 import { Folder } from '../cli/folder.js';
 import { BUNDLED_CLI } from '../runner/bundled-cli.js';
 import { freeAddresses, PASSWORD } from './service/world.js';
+import { expectDifferentTables, NAME, NEWER, OLDER, RUNTIMES, SCHEMA } from './unicode-runtimes.js';
 
-const OLDER = process.env.OLDER_UNICODE_NODE!;
-const NEWER = process.env.NEWER_UNICODE_NODE ?? process.execPath;
-const RUNTIMES: Record<string, string> = { north: NEWER, south: NEWER, east: OLDER, west: OLDER };
 const BANKS = Object.keys(RUNTIMES);
-/** Unicode 17 assigns the first mark, and orders it after the second. */
-const NAME = 'Zo\u1acf\u0316';
-const REORDERED = 'Zo\u0316\u1acf';
-const SCHEMA = {
-  name: 'names',
-  version: 1,
-  absence: 'abstain',
-  key: ['account'],
-  fields: { account: { type: 'string' }, name: { type: 'string' } },
-};
 
 const folder = new Folder();
 const options = { cwd: folder.path, env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD } };
@@ -75,11 +63,7 @@ afterAll(async () => {
 
 describe.skipIf(!OLDER)('nodes on two Unicode versions (needs OLDER_UNICODE_NODE)', () => {
   beforeAll(async () => {
-    const normalised = `'${NAME}'.normalize('NFC')`;
-    expect(await run(OLDER, '-p', normalised), 'OLDER_UNICODE_NODE must lack Unicode 17').toBe(`${NAME}\n`);
-    expect(await run(NEWER, '-p', normalised), 'NEWER_UNICODE_NODE must have Unicode 17').toBe(
-      `${REORDERED}\n`,
-    );
+    expectDifferentTables();
     const addresses = await freeAddresses(BANKS.length);
     const apis = await freeAddresses(BANKS.length);
     folder.write('schema.json', SCHEMA);

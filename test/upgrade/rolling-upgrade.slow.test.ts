@@ -1,37 +1,44 @@
 // Follows docs/guides/upgrade.md with four real nodes, from a build of the previous release to this one.
 // The tests are the steps of one story, and run in order. A second story recovers a consortium that the old release has halted.
 
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmodSync, existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { epochFolder } from '../../src/node/ledger/files.js';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, readdirSync, rmSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { SealDocument } from '../../src/protocol/seal/documents.js';
 import { ROOT } from '../cli/built.js';
-import { Folder } from '../cli/folder.js';
 import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
 import { Submitters } from '../node/service/node-processes.js';
-import { freeAddresses, PASSWORD } from '../node/service/world.js';
-import { blocksOf, textOf } from '../package/documents.js';
-import { PACKAGE } from '../package/installed.js';
-import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
-import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-release.js';
+import { freeAddresses } from '../node/service/world.js';
+import { PREVIOUS_DIST } from './previous-release.js';
+import {
+  awaitEvent,
+  BANKS,
+  firstHour,
+  folder,
+  guideLines,
+  HOUR_MS,
+  logged,
+  NEW,
+  nodes,
+  OLD,
+  outputOf,
+  type Release,
+  type Run,
+  recover,
+  replaceText,
+  resultOf,
+  runs,
+  sealOf,
+  setClock,
+  start,
+  startNode,
+  stopNode,
+  until,
+  useStory,
+} from './story.js';
 
-interface Release {
-  readonly cli: string;
-  readonly version: string;
-}
-
-const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
-const OLD: Release = { cli: join(OLD_BUNDLE, 'main.mjs'), version: PREVIOUS_VERSION };
-const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
-const BANKS = ['north', 'south', 'east', 'west'];
 const SUCCESSOR = 'north/successors/after-0.manifest.json';
 const TOKEN = 'a-token-of-more-than-32-characters';
-const HOUR_MS = 3_600_000;
-const PATIENCE_MS = 120_000;
 const SCHEMA = {
   name: 'accounts',
   version: 1,
@@ -39,14 +46,6 @@ const SCHEMA = {
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'integer' } },
 };
-/** Shifts a process's wall clock by the number in a file. Epochs are hourly, so each is due exactly when the test says. */
-const CLOCK = `
-const { readFileSync } = require('node:fs');
-const { now } = Date;
-const read = () => Number(readFileSync(__dirname + '/offset', 'utf8'));
-let offset = read();
-setInterval(() => (offset = read()), 20).unref();
-Date.now = () => now() + offset;`;
 /** Rounds a disputed balance down to one that no bank holds. A call lasts for as long as the file `hold` exists. */
 const RECONCILE_FUNCTION = `
 import { existsSync } from 'node:fs';
@@ -60,86 +59,14 @@ export default {
   },
 };`;
 
-const guideLines = (language: string): string[] =>
-  blocksOf(textOf('docs/guides/upgrade.md'))
-    .filter((block) => block.language === language)
-    .flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n'));
 const [versionLine, startLine, raiseLine, checkLine, historyLine] = guideLines('sh');
 const [versionOutput, checkOutput] = guideLines('text');
 
-// biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
-type LogLine = Record<string, any>;
-
-interface Run {
-  readonly line: string;
-  readonly child: ChildProcess;
-  readonly lines: LogLine[];
-  readonly ended: Promise<number>;
-  output: string;
-}
-
-let folder: Folder;
-const runs: Run[] = [];
-const nodes = new Map<string, Run>();
 const apis = new Map<string, Api>();
 let submitters: Submitters;
 /** The scheduled time of each epoch that has come. */
 const scheduled: number[] = [];
-const firstHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
 
-const until = (holds: () => unknown) => vi.waitUntil(holds, { timeout: PATIENCE_MS, interval: 20 });
-const logged = (msg: string, from: Iterable<Run> = runs): LogLine[] =>
-  [...from].flatMap(({ lines }) => lines.filter((line) => line.msg === msg));
-const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK', bank).split(' ');
-
-function start({ cli }: Release, line: string, bank = ''): Run {
-  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
-    cwd: folder.path,
-    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
-  });
-  const run: Run = { line, child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
-  for (const stream of [child.stdout, child.stderr])
-    createInterface(stream).on('line', (text) => {
-      if (/^\{.*\}$/.test(text)) run.lines.push(JSON.parse(text));
-      else run.output += `${text}\n`;
-    });
-  runs.push(run);
-  return run;
-}
-
-/** Waits for a command's exit code, and returns its output. */
-async function outputOf(run: Run, code = 0): Promise<string> {
-  expect(await run.ended, run.output).toBe(code);
-  return run.output;
-}
-
-async function startNode(
-  release: Release,
-  bank: string,
-  { line = startLine!, protocol = 8 } = {},
-): Promise<void> {
-  const node = start(release, line, bank);
-  nodes.set(bank, node);
-  await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
-  expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([{ protocol, software: release.version }]);
-}
-
-async function stopNode(bank: string): Promise<void> {
-  const node = nodes.get(bank)!;
-  nodes.delete(bank);
-  node.child.kill('SIGTERM');
-  await outputOf(node);
-}
-
-function replaceText(name: string, text: string): void {
-  renameSync(folder.write(`${name}.new`, text), folder.at(name));
-}
-
-const setClock = (time: number): void => replaceText('offset', String(time - Date.now()));
-const resultOf = (bank: string, epoch: number): string => epochFolder(`${bank}/results`, epoch);
-const sealOf = (bank: string, epoch: number): SealDocument =>
-  JSON.parse(folder.text(`${resultOf(bank, epoch)}/seal.json`));
 const roundBalanceOf = (epoch: number): number => 100 * (epoch + 1);
 
 /** Writes each bank's export: a constant row, a row that changes, one that west has wrong, and a disputed one. */
@@ -163,10 +90,6 @@ function beginEpoch(): number {
   setClock(scheduled[epoch]!);
   return epoch;
 }
-
-/** Waits until every running node has logged an event of an epoch. */
-const awaitEvent = (msg: string, epoch: number) =>
-  until(() => [...nodes.values()].every((node) => logged(msg, [node]).some((line) => line.epoch === epoch)));
 
 /** Waits for an epoch's results, checks that they have the function's certified output, and returns the seal. */
 async function awaitResults(epoch: number): Promise<SealDocument> {
@@ -241,48 +164,17 @@ async function createConsortium(): Promise<void> {
   for (const [bank, api] of apis) submitters.add(bank, api);
 }
 
-usePreviousRelease();
-
-beforeEach(async () => {
-  if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
-}, PATIENCE_MS);
-
-let hasFailed = false;
-beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
-afterEach(({ task }) => {
-  if (task.result?.state !== 'fail') return;
-  hasFailed = true;
-  for (const { lines } of nodes.values())
-    console.log(
-      lines
-        .filter(({ bank }) => bank)
-        .slice(-12)
-        .map((line) => JSON.stringify(line))
-        .join('\n'),
-    );
-});
-
-function beginStory(): void {
-  folder = new Folder();
-  submitters = new Submitters(1000);
-  hasFailed = false;
-  runs.length = 0;
-  scheduled.length = 0;
-  nodes.clear();
-  folder.write('clock.cjs', CLOCK);
-  setClock(firstHour + 1000);
-}
-
-async function endStory(): Promise<void> {
-  submitters.abort();
-  for (const { child } of runs) child.kill('SIGKILL');
-  await Promise.all(runs.map(({ ended }) => ended));
-  folder.remove();
+function useScheduledStory(): void {
+  useStory();
+  beforeAll(() => {
+    submitters = new Submitters(1000);
+    scheduled.length = 0;
+  });
+  afterAll(() => submitters.abort());
 }
 
 describe('a rolling upgrade under the private profile', { timeout: 300_000 }, () => {
-  beforeAll(beginStory);
-  afterAll(endStory);
+  useScheduledStory();
 
   it('is between two releases that name their versions', async () => {
     expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8)\n`);
@@ -419,15 +311,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
 });
 
 describe('a consortium that has halted under the old release', { timeout: 300_000 }, () => {
-  beforeAll(beginStory);
-  afterAll(endStory);
-
-  /** Runs one step of the recovery at all banks, and returns what the first one prints. */
-  async function recover(...options: string[]) {
-    const line = ['node recover --config $BANK/node.json', ...options].join(' ');
-    const [output] = await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
-    return output!;
-  }
+  useScheduledStory();
 
   it('is recovered by the new release, without first starting its nodes, and keeps its history', async () => {
     await createConsortium();

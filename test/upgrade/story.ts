@@ -1,0 +1,173 @@
+/**
+ * Runs the commands and nodes of four banks as real processes, from the previous release or from this one. A story is a suite
+ * whose tests run in order on one consortium.
+ */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from 'vitest';
+import { epochFolder } from '../../src/node/ledger/files.js';
+import type { SealDocument } from '../../src/protocol/seal/documents.js';
+import { Folder } from '../cli/folder.js';
+import { PASSWORD } from '../node/service/world.js';
+import { blocksOf, textOf } from '../package/documents.js';
+import { PACKAGE } from '../package/installed.js';
+import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
+import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-release.js';
+
+export interface Release {
+  readonly cli: string;
+  readonly version: string;
+}
+
+const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
+export const OLD: Release = { cli: join(OLD_BUNDLE, 'main.mjs'), version: PREVIOUS_VERSION };
+export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
+export const BANKS = ['north', 'south', 'east', 'west'];
+export const HOUR_MS = 3_600_000;
+const PATIENCE_MS = 120_000;
+/** Shifts a process's wall clock by the number in a file. Epochs are hourly, so each is due exactly when the test says. */
+const CLOCK = `
+const { readFileSync } = require('node:fs');
+const { now } = Date;
+const read = () => Number(readFileSync(__dirname + '/offset', 'utf8'));
+let offset = read();
+setInterval(() => (offset = read()), 20).unref();
+Date.now = () => now() + offset;`;
+
+export const guideLines = (language: string): string[] =>
+  blocksOf(textOf('docs/guides/upgrade.md'))
+    .filter((block) => block.language === language)
+    .flatMap(({ code }) => code.trim().replaceAll('npx concordat ', '').split('\n'));
+const [, startLine] = guideLines('sh');
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
+type LogLine = Record<string, any>;
+
+export interface Run {
+  readonly line: string;
+  readonly child: ChildProcess;
+  readonly lines: LogLine[];
+  readonly ended: Promise<number>;
+  output: string;
+}
+
+/** The working folder of the current story. */
+export let folder: Folder;
+export const runs: Run[] = [];
+export const nodes = new Map<string, Run>();
+/** The Node.js programs of the banks that do not use the one of the tests. */
+export const runtimes = new Map<string, string>();
+export const firstHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
+
+export const until = (holds: () => unknown, timeout = PATIENCE_MS) =>
+  vi.waitUntil(holds, { timeout, interval: 20 });
+export const logged = (msg: string, from: Iterable<Run> = runs): LogLine[] =>
+  [...from].flatMap(({ lines }) => lines.filter((line) => line.msg === msg));
+const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK', bank).split(' ');
+
+export function start({ cli }: Release, line: string, bank = ''): Run {
+  const runtime = runtimes.get(bank) ?? process.execPath;
+  const child = spawn(runtime, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
+    cwd: folder.path,
+    env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
+  });
+  const run: Run = { line, child, lines: [], output: '', ended: once(child, 'close').then(([code]) => code) };
+  for (const stream of [child.stdout, child.stderr])
+    createInterface(stream).on('line', (text) => {
+      if (/^\{.*\}$/.test(text)) run.lines.push(JSON.parse(text));
+      else run.output += `${text}\n`;
+    });
+  runs.push(run);
+  return run;
+}
+
+/** Waits for a command's exit code, and returns its output. */
+export async function outputOf(run: Run, code = 0): Promise<string> {
+  expect(await run.ended, run.output).toBe(code);
+  return run.output;
+}
+
+export async function startNode(
+  release: Release,
+  bank: string,
+  { line = startLine!, protocol = 8 } = {},
+): Promise<void> {
+  const node = start(release, line, bank);
+  nodes.set(bank, node);
+  await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
+  expect(node.child.exitCode, node.output).toBeNull();
+  expect(logged('listening', [node])).toMatchObject([{ protocol, software: release.version }]);
+}
+
+export async function stopNode(bank: string): Promise<void> {
+  const node = nodes.get(bank)!;
+  nodes.delete(bank);
+  node.child.kill('SIGTERM');
+  await outputOf(node);
+}
+
+export function replaceText(name: string, text: string): void {
+  renameSync(folder.write(`${name}.new`, text), folder.at(name));
+}
+
+export const setClock = (time: number): void => replaceText('offset', String(time - Date.now()));
+export const resultOf = (bank: string, epoch: number): string => epochFolder(`${bank}/results`, epoch);
+export const sealOf = (bank: string, epoch: number): SealDocument =>
+  JSON.parse(folder.text(`${resultOf(bank, epoch)}/seal.json`));
+
+/** Waits until every running node has logged an event of an epoch. */
+export const awaitEvent = (msg: string, epoch: number, timeout?: number) =>
+  until(
+    () => [...nodes.values()].every((node) => logged(msg, [node]).some((line) => line.epoch === epoch)),
+    timeout,
+  );
+
+/** Runs one step of the recovery at all banks, and returns what the first one prints. */
+export async function recover(...options: string[]) {
+  const line = ['node recover --config $BANK/node.json', ...options].join(' ');
+  const [output] = await Promise.all(BANKS.map((bank) => outputOf(start(NEW, line, bank))));
+  return output!;
+}
+
+/** Gives the calling suite an empty folder, skips its remaining tests after a failure, and finally kills its processes. */
+export function useStory(): void {
+  usePreviousRelease();
+
+  beforeEach(async () => {
+    if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
+  }, PATIENCE_MS);
+
+  let hasFailed = false;
+  beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
+  afterEach(({ task }) => {
+    if (task.result?.state !== 'fail') return;
+    hasFailed = true;
+    for (const { lines } of nodes.values())
+      console.log(
+        lines
+          .filter(({ bank }) => bank)
+          .slice(-12)
+          .map((line) => JSON.stringify(line))
+          .join('\n'),
+      );
+  });
+
+  beforeAll(() => {
+    folder = new Folder();
+    runs.length = 0;
+    nodes.clear();
+    runtimes.clear();
+    folder.write('clock.cjs', CLOCK);
+    setClock(firstHour + 1000);
+  });
+
+  afterAll(async () => {
+    for (const { child } of runs) child.kill('SIGKILL');
+    await Promise.all(runs.map(({ ended }) => ended));
+    folder.remove();
+  });
+}
