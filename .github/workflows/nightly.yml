@@ -60,3 +60,21 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm run mutation
+
+  unicode-halt:
+    name: Recovery from the previous release's Unicode halt
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
+      # The test builds the previous release from the history, so the job fails without it.
+      - run: git cat-file -t "$(cat test/upgrade/previous-release.txt)"
+      # Real nodes run on these two versions, whose Unicode tables differ.
+      - uses: actions/setup-node@v4
+        with: { node-version: 22.13.0 }
+      - run: echo "OLDER_UNICODE_NODE=$(command -v node)" >>"$GITHUB_ENV"
+      - uses: actions/setup-node@v4
+        with: { node-version: 20.20.2, cache: npm }
+      - run: npm ci
+      - run: npx vitest run --project=long unicode-halt
