@@ -347,7 +347,7 @@ const VERIFYING: Area = {
     SEAL_COMMIT_INVALID: DISTRUST_SEAL,
     SEAL_RESULT_INVALID: DISTRUST_SEAL,
     SEAL_RESOLUTION_INVALID: DISTRUST_SEAL,
-    SEAL_EVIDENCE_INVALID: DISTRUST_SEAL,
+    SEAL_EVIDENCE_INVALID: `${DISTRUST_SEAL} Under protocol 8, also try a Node.js with newer Unicode tables.`,
     SEALED_EPOCH_INVALID:
       'Apply the epochs in order, without a gap. If you did, get this epoch from another bank.',
     EVIDENCE_INVALID:
