@@ -232,7 +232,8 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     });
     isPulled = false;
     await world.open('a', { pin: PIN });
-    expect(await world.result('a', 0)).toMatchObject({ seal: { epoch: 0 } });
+    // A bank that is still in this epoch would take the next request as one for this epoch.
+    for (const bank of BANKS) expect(await world.result(bank, 0)).toMatchObject({ seal: { epoch: 0 } });
     expect((await world.seal(1))[0]).toMatchObject({ state: 'complete', rows: ROWS });
     expect(world.lines.filter(({ msg }) => ['evidence', 'amnesia'].includes(msg as string))).toEqual([]);
   });

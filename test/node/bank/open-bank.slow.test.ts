@@ -172,7 +172,8 @@ describe('an embedded bank', () => {
     expect((await log.outcomeOf('first')).status).toBe('executed');
     const ballot = { id: 'q', subject: 'Adopt it', choice: 'approve' } as const;
     const decided = decisions.decided('q');
-    await Promise.all(BANKS.map((bank) => world.bank(bank).decisions.vote(ballot)));
+    // Only a quorum votes. A fourth vote could arrive after the decision, between the two reads below.
+    await Promise.all([...'abc'].map((bank) => world.bank(bank).decisions.vote(ballot)));
     expect(await decided).toMatchObject({ outcome: 'approved' });
     expect(await decisions.list()).toEqual([await decisions.get('q')]);
     await world.closeAll();
@@ -366,9 +367,9 @@ describe('the results', () => {
 
   it('wait for a disk that refuses them, although the logger and onError throw', async () => {
     await world.configure();
-    const fail = vi.fn((): never => {
+    const fail = (): never => {
       throw new Error('broken');
-    });
+    };
     const onError = vi.fn(fail);
     await world.open('a', { onError, logger: { debug: fail, info: fail, warn: fail, error: fail } });
     await world.open('bcd');

@@ -23,6 +23,7 @@ it('installs no signal handler when it writes, so that a node still stops gracef
     expect(deferSignals).not.toHaveBeenCalled();
     expect(process.listenerCount('SIGTERM')).toBe(handlers);
   } finally {
+    deferSignals.mockRestore();
     await bank.close();
   }
 });

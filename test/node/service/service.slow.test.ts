@@ -174,18 +174,21 @@ describe('nodes in service', () => {
   });
 
   it('go on without a bank that cannot read its records, which gets the seals; a jump of the clock makes one epoch', async () => {
+    // The clock starts in the middle of a year, so that only its jump makes an epoch due.
+    const { now } = Date;
+    let offset = Date.UTC(2031, 5) - now();
+    vi.spyOn(Date, 'now').mockImplementation(() => now() + offset);
     await world.configure({ epochs: { cron: '0 0 1 1 *', gatherMs: 0 } });
     world.write('d/data.csv', 'k,v\nconfidential,x\n');
     await world.start('abcd', { log: 'new' });
-    const { now } = Date;
-    vi.spyOn(Date, 'now').mockImplementation(() => now() + 1e11);
+    offset = Date.UTC(2034, 5) - now();
     await world.sealed('abc', 0);
     await world.said('d', 'records unreadable');
     await world.said('abcd', 'clock jumped');
     world.request('ab');
     expect(await world.sealed('ad', 1)).toEqual(['complete', 'seal-only']);
     const scheduled = [0, 1].map((epoch) => world.json(`a/results/00000${epoch}/epoch.json`).scheduled);
-    expect(scheduled).toEqual([`${new Date(Date.now()).getUTCFullYear()}-01-01T00:00:00.000Z`, null]);
+    expect(scheduled).toEqual(['2034-01-01T00:00:00.000Z', null]);
     // As if it was killed between store and folder.
     await world.halt();
     rmSync(world.at('d/results'), { recursive: true });

@@ -63,7 +63,8 @@ describe('a state file', () => {
 
 describe('records that waited for a quorum', () => {
   it('are not sealed days later, when one export was late and another bank died', async () => {
-    await world.configure({ epochs: { ...DAILY, gatherMs: 3000 } });
+    // The three banks that are ready must still be waiting for d when c dies.
+    await world.configure({ epochs: { ...DAILY, gatherMs: 600_000 } });
     exportBalance('abc', 'old');
     rmSync(world.at('d/data.csv'));
     await world.start(BANKS, { log: 'new' });
