@@ -41,7 +41,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The node has evidence against a bank. First rule out a second copy, a restored backup and, under protocol 8, different versions of Node.js.
+          summary: The node has evidence against a bank. First rule out a second copy and a restored backup.
 
       - alert: ConcordatNodeNotReady
         expr: concordat_ready == 0 unless ignoring (cause) concordat_epoch_halted

@@ -11,7 +11,6 @@ import { manifestDocument } from '../consortium/manifest/documents.js';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import { proposedAllowance, usualLimit } from '../consortium/manifest/oprf-terms.js';
 import { plannedRecordLength } from '../consortium/manifest/payload-size.js';
-import { protocolRules } from '../consortium/manifest/protocol-version.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { defaultSuite } from '../consortium/signing/suite.js';
 import { loadBls } from '../crypto/bls/load.js';
@@ -288,8 +287,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const records = await ownRecords(flags, schema);
   const allowance = agreed.oprf && ownAllowance(flags, records);
   // The records of the first partition say nothing about those of the others.
-  const statesLength = records?.size && !count && protocolRules(agreed.protocol).statesRecordLength;
-  const recordLength = statesLength ? plannedRecordLength(records) : undefined;
+  const recordLength = records?.size && !count ? plannedRecordLength(records) : undefined;
   // The notice comes before the password prompt, because the rest signs without asking again.
   showPrivacyNotice({ ...agreed, banks: ids.map((id) => ({ id })) });
   const suite = defaultSuite(await loadBls());

@@ -199,7 +199,7 @@ export class Bank {
   constructor(private readonly options: BankCoreOptions) {
     expectBankOptions(options);
     const { manifest, index, secrets, suite } = options;
-    this.#sender = new MessageSender(manifest.size, index, this.#outbox, manifest.protocol);
+    this.#sender = new MessageSender(manifest.size, index, this.#outbox);
     this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);
     this.#rateLimiter = new ResponseRateLimiter(this.#outbox, manifest.parameters.delta);
     this.#wal = new WriteAheadLog({

@@ -71,8 +71,8 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
         'the private profile': Boolean(scenario.oprf),
-        'protocol 8': scenario.protocol === 8,
-        'the private profile under protocol 8': Boolean(scenario.oprf) && scenario.protocol === 8,
+        'protocol 9': scenario.protocol === 9,
+        'the private profile under protocol 9': Boolean(scenario.oprf) && scenario.protocol === 9,
         'a view change': verdict.viewChanged,
         ...crashCoverage(verdict),
         'a lost disk': verdict.lost > 0,
@@ -95,7 +95,7 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
     maxShrinkRuns: 60,
     minCoverage: {
       'the private profile': 0.15,
-      'protocol 8': 0.1,
+      'protocol 9': 0.1,
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'disputed keys': 0.2,

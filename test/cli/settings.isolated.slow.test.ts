@@ -187,7 +187,7 @@ describe('every parameter of a manifest', () => {
   // None is a default, except the only protocol version. The types make the compiler ask for each member that a manifest gains.
   const settings = {
     profile: 'private',
-    protocol: 8,
+    protocol: 9,
     name: 'Four',
     faults: 1,
     delta: 250,
@@ -206,7 +206,7 @@ describe('every parameter of a manifest', () => {
   type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
   type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
   const expected = {
-    protocol: 8,
+    protocol: 9,
     name: 'Four',
     faults: 1,
     parameters: {

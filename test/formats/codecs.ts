@@ -118,9 +118,9 @@ const LINK: Codecs = {
  * of signed documents. One that a version adds is listed only from that version on.
  */
 const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
-  epochs: epochsCodec(BANKS, protocol),
+  epochs: epochsCodec(BANKS),
   oprf: oprfMessageCodec,
-  'start-barrier': statusCodec(protocol),
+  'start-barrier': statusCodec,
   ...(protocol >= 9 && { recovery: recoveryCodec }),
   receipts: rootSignatureCodec,
   log: logMessageCodec,

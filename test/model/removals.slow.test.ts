@@ -20,16 +20,10 @@ describe('without one rule of consensus', () => {
 });
 
 describe('two honest banks among Byzantine ones', () => {
-  it.each([
-    ['by itself', 9],
-    ['brought in', 9],
-    ['by itself', 8],
-    ['brought in', 8],
-  ] as const)(
-    'neither omits the other, or the slices that it holds: %s, protocol %i',
-    (beginning, protocol) => {
-      const rules = { ...RULES, notifies: protocol === 9 };
-      const { found, states } = search(new PairWorld(rules, beginning, PAIR_BOUNDS));
+  it.each(['by itself', 'brought in'] as const)(
+    'neither omits the other, or the slices that it holds: %s',
+    (beginning) => {
+      const { found, states } = search(new PairWorld(RULES, beginning, PAIR_BOUNDS));
       expect(found).toBeNull();
       expect(states).toBeGreaterThan(3000);
     },

@@ -24,7 +24,6 @@ const EPOCHS: readonly EpochSettings[] = [
   // Inclusion.
   { strategies: ['censor'] },
   { strategies: ['censor'], leads: true, farLinks: true },
-  { strategies: ['censor'], leads: true, farLinks: true, protocol: 8 },
   { strategies: ['reorder-slots'], leads: true, farLinks: true, disputed: 0 },
   { strategies: ['silent-asker'], farLinks: true },
   { strategies: ['deaf-leader'], disputed: 0.5 },

@@ -139,13 +139,10 @@ it('under protocol 8, a dealt record that is not in form C is still evidence aga
   for (const each of evidence) checkEvidence(manifest, each, suite);
 });
 
-it.each([
-  [8, 'invalid', 'Ada'],
-  [9, expect.any(Uint8Array), undefined],
-])('a reconcile function’s output and look-ups follow the rule of protocol %i', (protocol, answer, found) => {
+it('a reconcile function’s output and look-ups are not normalised', () => {
   const seen: unknown[] = [];
   runEpoch(
-    protocol,
+    9,
     disputeWith('Zo').map((rows) => [...rows, ['é', 'Ada']]),
     {
       parameters: { reconcileFunction: { name: 'own', version: 1, timeLimitMs: 5000 } },
@@ -157,7 +154,7 @@ it.each([
       },
     },
   );
-  expect(seen).toEqual(ids.map(() => [answer, found]));
+  expect(seen).toEqual(ids.map(() => [expect.any(Uint8Array), undefined]));
 });
 
 it.each([

@@ -51,10 +51,6 @@ export async function measureOprf(): Promise<Table[]> {
     ...(await timedRows('combine, check, unblind and finalize', onEach(without(3)))),
     ...(await timedRows('the same with fractions as coefficients', onEach(without(2)))),
     ...(await timedRows(
-      'evaluate and prove, as under protocol 8',
-      onEach((on) => blindEvaluate(on, keys[0]!, blinded)),
-    )),
-    ...(await timedRows(
       'one sum of the check',
       onEach((on) => on.weightedSum(weights, elements)),
     )),

@@ -25,12 +25,5 @@ export interface Committee extends Voters {
   readonly delta: number;
   /** The milliseconds that are allowed for making and verifying proofs; 0 if there are none. */
   readonly provingTime: number;
-  /** The growth of the timeouts. Only under `linear` can the backoff level be below the view. */
-  readonly viewBackoff: 'linear' | 'exponential';
-  /**
-   * The time, in units of Δ, within which a leader learns which banks its draft wrongly leaves out: the draft
-   * reaches all banks (Δ), they wait for inclusion requests (4Δ, or 2Δ under protocol 8), and they refuse it (Δ).
-   */
-  readonly objectionDelays: number;
   readonly votes: VoteRoute;
 }

@@ -323,12 +323,11 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
       (view === 0) === (justification === null),
       'a view above 0 is entered with a timeout certificate',
     );
-    const { committee, self } = this.deps;
+    const { self } = this.deps;
     this.#view = view;
-    this.#backoffLevel =
-      justification && committee.viewBackoff === 'linear'
-        ? this.#timeouts.backoffLevel(justification, self, this.#backoffLevel + 1)
-        : view;
+    this.#backoffLevel = justification
+      ? this.#timeouts.backoffLevel(justification, self, this.#backoffLevel + 1)
+      : view;
     this.#justification = justification;
     this.#voting.retain((round) => this.counts(round));
     this.#waiting = null;
@@ -414,11 +413,10 @@ export class Consensus<V extends SignedBallot = SignedBallot, A = unknown> {
   }
 
   #sendTimeout(view: number, signature: Uint8Array, justification: TimeoutCertificate | null): void {
-    const { committee, sender, epoch, safety } = this.deps;
+    const { sender, epoch, safety } = this.deps;
     const timeout = { epoch, view, certificate: safety.reported, justification, signature };
     const uncountedViews = Math.max(view, this.#view) - this.#backoffLevel;
-    const isStated = committee.viewBackoff === 'linear' && uncountedViews > 0;
-    sender.timeout(isStated ? { ...timeout, uncountedViews } : timeout);
+    sender.timeout(uncountedViews > 0 ? { ...timeout, uncountedViews } : timeout);
   }
 
   #scheduleResend(): void {

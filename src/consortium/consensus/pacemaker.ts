@@ -29,28 +29,28 @@ export const VIEW_TIMERS: readonly string[] = [NEW_VIEW_TIMER, PROGRESS_TIMER, L
 export const CONSENSUS_TIMERS: readonly string[] = [...VIEW_TIMERS, RESEND_TIMER];
 
 /** The view timers grow at most by this factor, which outlasts any delay that is worth waiting for. */
-const MAX_GROWTH = 1024;
+export const MAX_GROWTH = 1024;
 
 /** The terms from which all timeouts of a view are computed. Δ does not include the time for proofs. */
-export type Pace = Pick<Committee, 'faults' | 'delta' | 'viewBackoff'>;
+export type Pace = Pick<Committee, 'faults' | 'delta'>;
 
 /**
  * Returns the Δ that applies in a view, in milliseconds. It is the committee's at levels 0 to f, since one of f + 1
- * views has an honest leader, and grows with each later level: linearly as in Tendermint, or by doubling as in PBFT.
+ * views has an honest leader, and grows linearly with each later level, as in Tendermint.
  * All waits of a view are multiples of it, so on a slow network some view eventually waits long enough.
  * @param level the view's backoff level, which is at most its number: see {@link TimeoutCollector.backoffLevel}
  */
-export function deltaIn({ faults, delta, viewBackoff }: Pace, level: number): number {
+export function deltaIn({ faults, delta }: Pace, level: number): number {
   const steps = Math.max(level - faults, 0);
-  return delta * Math.min(viewBackoff === 'linear' ? 1 + steps : 2 ** steps, MAX_GROWTH);
+  return delta * Math.min(1 + steps, MAX_GROWTH);
 }
 
 /**
  * Returns the milliseconds that a view allows for making and verifying proofs. They grow from view to view
  * as Δ does.
  */
-export const provingTimeIn = ({ faults, provingTime, viewBackoff }: Committee, level: number): number =>
-  deltaIn({ faults, delta: provingTime, viewBackoff }, level);
+export const provingTimeIn = ({ faults, provingTime }: Committee, level: number): number =>
+  deltaIn({ faults, delta: provingTime }, level);
 
 /**
  * Returns the milliseconds that a bank waits for the new-view message: Δ for the leader to enter the view, Δ
@@ -75,12 +75,11 @@ export const slotTimeout = (pace: Pace, level: number): number => 10 * deltaIn(p
 /**
  * Returns the overall time limit of a view in milliseconds, which is what an honest leader needs in the worst
  * case. All banks enter (Δ), the leader collects sketches (8Δ), the first draft is refused
- * (`objectionDelays`), the second is attested ({@link attestationTimeout}), the agreed slices are refused
+ * and the second attested ({@link attestationTimeout} each), the agreed slices are refused
  * (6Δ), and they are proposed again, voted for and certified (3Δ). The commit votes are cast by then, and
  * still count in the next view.
  */
-export const viewLimit = (pace: Pace & Pick<Committee, 'objectionDelays'>, level: number): number =>
-  (24 + pace.objectionDelays) * deltaIn(pace, level);
+export const viewLimit = (pace: Pace, level: number): number => 30 * deltaIn(pace, level);
 
 /**
  * Returns the milliseconds after which a bank resends its timeout. It does not grow, because no work is

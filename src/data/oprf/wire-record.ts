@@ -36,7 +36,7 @@ export interface WireRecordFormat {
   readonly schema: Schema;
   /** The terms of the OPRF under the `private` profile, and otherwise null. */
   readonly oprf: object | null;
-  /** True under protocol 8, where a peer's record is invalid unless its texts are in Unicode form C. */
+  /** True under protocol 8, whose evidence may accuse a dealer of a text that is not in Unicode form C. */
   readonly requiresNfc?: boolean;
 }
 

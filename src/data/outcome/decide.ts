@@ -226,7 +226,6 @@ function applyRule(dispute: Dispute, group: Group): Resolution {
   return resolveField(rule, claims, {
     tolerance,
     faults: request.faults,
-    hasMajorityFallback: request.hasMajorityFallback,
     bankIds: request.banks,
     withheld,
     withholds,
@@ -264,8 +263,8 @@ function claimsOf({ request: { schema }, row, open }: Dispute, [f, ...others]: G
  * to exist.
  */
 function resolveKeyField(request: ReconcileRequest, row: ConflictRow, value: Value): Resolution {
-  const { faults, banks, hasMajorityFallback } = request;
+  const { faults, banks } = request;
   const holders = banks.flatMap((_, input) => (row.column[input]! > 0 ? [input] : []));
-  const context = { faults, hasMajorityFallback, bankIds: banks, withheld: 0, tolerance: null };
+  const context = { faults, bankIds: banks, withheld: 0, tolerance: null };
   return majority([{ value, banks: holders }], context);
 }

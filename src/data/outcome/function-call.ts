@@ -11,7 +11,7 @@ import { compareValues } from '../resolve/field-claims.js';
 import { decodeRecord, keyDigest, partialRecordCodec } from '../schema/record.js';
 import { readKey, readPartialRow, readVerbatim, toFieldValue, toKey, toRow } from '../schema/row.js';
 import type { Schema } from '../schema/schema.js';
-import { readValue, type Value, valueError } from '../schema/value.js';
+import { type Value, valueError } from '../schema/value.js';
 import type { KeyAnswer } from './decide.js';
 import type { DisputedKey, ReconcileFunction, ReconcileInput } from './reconcile-function.js';
 
@@ -19,8 +19,6 @@ import type { DisputedKey, ReconcileFunction, ReconcileInput } from './reconcile
 export interface FunctionCall {
   readonly epoch: number;
   readonly faults: number;
-  /** True under protocol 8, where the output must be in Unicode form C and the keys of look-ups are normalised. */
-  readonly requiresNfc?: boolean;
   /** The names of the inputs. */
   readonly banks: readonly string[];
   /** The disputed keys in key order. */
@@ -62,7 +60,7 @@ const firstVersion = ({ versions }: FunctionCall['keys'][number]) => versions.fi
  */
 export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): ReconcileInput {
   const { schema } = base.format;
-  const { epoch, faults, banks, keys, requiresNfc } = call;
+  const { epoch, faults, banks, keys } = call;
   const disputes = keys.map((key): DisputedKey => {
     const { column, versions } = key;
     const held = banks.map((_, input) => versions[column[input]! - 1]).filter((values) => !!values);
@@ -87,7 +85,7 @@ export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): Re
   }));
   const agreed: ReconcileInput['agreed'] = {
     get(key) {
-      const row = base.find(keyDigest(schema, readKey(schema, key, requiresNfc ? readValue : readVerbatim)));
+      const row = base.find(keyDigest(schema, readKey(schema, key, readVerbatim)));
       return row && !row.isSuspended ? toRow(schema, decodeRecord(schema, row.bytes)) : undefined;
     },
     *[Symbol.iterator]() {
@@ -95,11 +93,11 @@ export function inputOf(call: FunctionCall, base: Base, signal: AbortSignal): Re
         if (!row.isSuspended) yield toRow(schema, decodeRecord(schema, row.bytes));
     },
   };
-  return { schema, epoch, faults, datasets, disputes, agreed, signal, ...(requiresNfc && { requiresNfc }) };
+  return { schema, epoch, faults, datasets, disputes, agreed, signal };
 }
 
 /** Checks and encodes the output of a reconcile function. The order of its items does not affect the answer. */
-export function resultOf(schema: Schema, { keys, requiresNfc }: FunctionCall, output: unknown): CallResult {
+export function resultOf(schema: Schema, { keys }: FunctionCall, output: unknown): CallResult {
   const nameOf = (values: readonly Value[]): string => toHex(keyDigest(schema, values));
   const open = new Map(keys.map((key, i) => [nameOf(firstVersion(key)), i]));
   const answers = keys.map(
@@ -111,7 +109,7 @@ export function resultOf(schema: Schema, { keys, requiresNfc }: FunctionCall, ou
       valueError('output', 'is not a list of { row } or { key, unresolved }');
     for (const item of output as Iterable<Record<string, unknown>>) {
       const unresolved = typeof item?.unresolved === 'string' ? item.unresolved : null;
-      const values = readPartialRow(schema, unresolved === null ? item?.row : item.key, requiresNfc);
+      const values = readPartialRow(schema, unresolved === null ? item?.row : item.key);
       const missing = schema.keyIndexes.find((f) => values[f] === undefined);
       if (missing !== undefined) valueError(schema.fields[missing]!.name, 'is missing');
       const name = nameOf(values as Value[]);

@@ -60,14 +60,12 @@ export interface ReconcileInput<S extends Schema = Schema> {
   readonly agreed: Iterable<Row<S>> & {
     /**
      * Returns the agreed row with this key, or undefined if there is none. Spell the key as the table does: its texts are
-     * not normalised, except under protocol 8.
+     * not normalised.
      */
     get(key: KeyInput<S>): Row<S> | undefined;
   };
   /** Aborts when the output is no longer needed: the time is over, other banks have certified theirs, or the bank closes. */
   readonly signal: AbortSignal;
-  /** @internal True under protocol 8, where the output must be in Unicode form C. */
-  readonly requiresNfc?: boolean;
 }
 
 /**

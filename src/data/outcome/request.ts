@@ -22,8 +22,6 @@ export interface ReconcileRequest {
   readonly banks: readonly string[];
   /** @internal Whether the manifest names a reconcile function, to which the result then leaves its disputed keys. */
   readonly hasFunction?: boolean;
-  /** @internal The protocol's rule of this name, for the median and the trimmed mean. */
-  readonly hasMajorityFallback: boolean;
   /** @internal The claims that all inputs share. `common.base` is the base of the epoch. */
   readonly common: Claims;
   /**

@@ -32,8 +32,6 @@ export interface ResolveContext {
    * requires equality.
    */
   readonly tolerance: bigint | null;
-  /** Whether `median` and `trimmed-mean` fall back to an exact majority. The protocol version decides this. */
-  readonly hasMajorityFallback: boolean;
   /** The names of the inputs, by index. */
   readonly bankIds: readonly string[];
   /** Returns the date that a bank gives its record, or null if it gives none. Only `latest` uses this. */

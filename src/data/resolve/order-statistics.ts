@@ -37,8 +37,8 @@ function orderRule(rule: string, pick: (sorted: readonly bigint[], faults: numbe
     const bound = 2 * context.faults + 1;
     if (sorted.length >= bound)
       return decided(rule, pick(sorted, context.faults), sorted.length - bound, claims, context, tied);
-    const exact = context.hasMajorityFallback ? majority(claims, { ...context, tolerance: null }) : null;
-    if (exact?.state === 'decided')
+    const exact = majority(claims, { ...context, tolerance: null });
+    if (exact.state === 'decided')
       return decided(exact.rule, exact.value, exact.margin, claims, context, exact.tied);
     return unresolved(`${rule} needs ${bound} numbers, ${sorted.length} are claimed`);
   };

@@ -257,15 +257,16 @@ export function unknownPropertyReason({ fields }: Schema, property: string): str
  * @throws `ValueError`
  * @internal
  */
-export function readPartialRow(schema: Schema, row: unknown, requiresNfc = false): (Value | undefined)[] {
+export function readPartialRow(schema: Schema, row: unknown): (Value | undefined)[] {
   if (!isRowObject(row))
     valueError('row', `is of type ${typeName(row)}: give an object of values by field name`);
   const given = new Map(Object.entries(row));
   for (const name of given.keys())
     if (!schema.fields.some((field) => field.name === name))
       valueError(name.slice(0, 64), unknownPropertyReason(schema, name));
-  const read = requiresNfc ? parseValue : readVerbatim;
   return schema.fields.map((field) =>
-    given.get(field.name) === undefined ? undefined : fromFieldValue(field, given.get(field.name), read),
+    given.get(field.name) === undefined
+      ? undefined
+      : fromFieldValue(field, given.get(field.name), readVerbatim),
   );
 }

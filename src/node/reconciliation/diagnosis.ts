@@ -6,7 +6,6 @@
  * banks alone cannot make a node advise a recovery.
  */
 
-import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import type { Stall, StalledBank } from '../../protocol/barrier/effects.js';
 import type { StallDetector } from '../../protocol/barrier/stall.js';
 import type { BarrierStage, BarrierStatus, Losses } from '../../protocol/barrier/status.js';
@@ -79,7 +78,7 @@ export class HaltDetector {
 
   /** Returns the cause and the remedy of a halt, or null if the epoch may merely be slow. */
   diagnose(stall: Stall, machine: EpochMachine, { epochs }: NodeConfig, nameOf: NameOf): Halt | null {
-    const { proofs, parameters, protocol } = machine.parts.manifest;
+    const { proofs, parameters } = machine.parts.manifest;
     const workMs = (proofs?.provingTime ?? 0) + (parameters.reconcileFunction?.timeLimitMs ?? 0);
     const limitMs = PATIENCE_MS + (epochs.oprfWaitMs ?? 0) + (epochs.gatherMs ?? 0) + workMs;
     const isOverdue = stall.waitedMs - this.progress.waitedMs > limitMs || this.retries > TOLERATED_RETRIES;
@@ -88,13 +87,10 @@ export class HaltDetector {
     const [remedy, words] = CAUSES[cause];
     const banks = indices.map(nameOf).sort();
     const named = banks.length > 0 ? ` (${banks.join(', ')})` : '';
-    // Where banks do not announce their losses, any other cause may hide a dead end.
-    const mayBeDeadEnd =
-      remedy === 'inspect' || (remedy !== 'recover' && !protocolRules(protocol).announcesLosses);
     const advice = [REMEDIES[remedy]];
     // A cause that only the passing of time shows is a guess.
     if (!this.#findCause(stall, machine, false)) advice.push(HEAVY_EPOCH);
-    if (mayBeDeadEnd) advice.push(LAST_RESORT);
+    if (remedy === 'inspect') advice.push(LAST_RESORT);
     const reason = `epoch ${stall.epoch} is halted: ${words}${named}. Remedy: ${advice.join('; ')}. Details: ${describeStall(stall, nameOf)}`;
     return { epoch: stall.epoch, cause, banks, remedy, reason };
   }

@@ -8,7 +8,7 @@ import type { Schedule } from './time.js';
 /** The arguments of the `StartBarrier` constructor. Durations are in milliseconds. */
 export interface BarrierOptions {
   readonly thresholds: Thresholds;
-  /** The manifest's protocol version, which fixes the encoding of a status. */
+  /** The manifest's protocol version. */
   readonly protocol: number;
   /** This bank's index in the manifest. */
   readonly self: number;

@@ -27,7 +27,7 @@ const MEETING_DELTAS = 4;
 
 /**
  * Returns the time that a run is given to be agreed once it has begun: the bound of "Termination" in
- * docs/explanation/security.md, f + 1 views of 32Δ each. That also covers the shorter views of protocol 8.
+ * docs/explanation/security.md, f + 1 views of 32Δ each.
  */
 const runTimeout = ({ thresholds, delta, provingTime }: BarrierOptions): number =>
   (thresholds.faults + 1) * (32 * delta + provingTime);

@@ -181,7 +181,7 @@ export class StartBarrier {
   }
 
   #onMessage(from: number, bytes: Uint8Array, now: Instant): void {
-    const status = decodeBarrierStatus(this.options.protocol, bytes);
+    const status = decodeBarrierStatus(bytes);
     if (status) {
       this.board.statuses.set(from, status);
       this.stalls.onClock(from, status.sentAt, now);
@@ -295,11 +295,11 @@ export class StartBarrier {
 
   /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
   #announce(linked: readonly number[], now: Instant): void {
-    const undated = encodeBarrierStatus(this.options.protocol, this.status, 0);
+    const undated = encodeBarrierStatus(this.status, 0);
     if (this.announced && equalBytes(undated, this.announced) && now.elapsed < this.repeatAt) return;
     this.announced = undated;
     this.repeatAt = now.elapsed + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
-    const bytes = encodeBarrierStatus(this.options.protocol, this.status, now.wall);
+    const bytes = encodeBarrierStatus(this.status, now.wall);
     for (const to of linked) this.outbox.send(to, bytes);
   }
 }

@@ -1,6 +1,5 @@
 /** The one message of the start barrier and the reconfiguration handshake, and the thresholds over it. */
 
-import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import {
   bool,
@@ -116,22 +115,15 @@ export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
 /** The codecs of a bank's votes on whether to stop. */
 export const voteCodecs = { rounds: list(u8, MAX_ROUNDS, 'rounds'), decision: nullable(oneOf(DECISIONS)) };
 
-const leadingCodecs = {
+const requiredCodecs = {
   epoch: varint,
   wish: varint,
   stage: oneOf(BARRIER_STAGES),
   run: varint,
   served: varint,
-};
-
-/** The codec of a status with absolute times and without losses. */
-const plainCodec = struct<StatusMessage>({
-  ...leadingCodecs,
-  pending: nullable(successorCodec),
   ...voteCodecs,
-  consent: consentCodec,
   sentAt: varint,
-});
+};
 
 /** The number of positive runs. Differences are taken modulo this, so every run has one code and every code one run. */
 const RUNS = Number.MAX_SAFE_INTEGER;
@@ -166,7 +158,7 @@ const sparseCodec = withOptionalMember<StatusMessage, 'consent'>(
   withOptionalMember(
     'pending',
     successorCodec,
-    withOptionalMember('losses', lossesCodec, struct({ ...leadingCodecs, ...voteCodecs, sentAt: varint })),
+    withOptionalMember('losses', lossesCodec, struct(requiredCodecs)),
     Uint8Array.of(0x81, 0),
   ),
   Uint8Array.of(0x82, 0),
@@ -174,31 +166,25 @@ const sparseCodec = withOptionalMember<StatusMessage, 'consent'>(
 
 const UNSET = { pending: null, consent: null };
 
-const compactCodec: Codec<StatusMessage> = mapped(
+/** The codec of a status, which gives its runs as differences. */
+export const statusCodec: Codec<StatusMessage> = mapped(
   sparseCodec,
   (status) => convertRuns(status, toCode, status.wish),
   (coded) => convertRuns({ ...UNSET, ...coded }, fromCode, fromCode(coded.wish, coded.sentAt)),
 );
 
-/** Returns the codec of a status under a protocol version. */
-export const statusCodec = (protocol: number): Codec<StatusMessage> =>
-  protocolRules(protocol).hasCompactStatus ? compactCodec : plainCodec;
-
 /** Encodes a status as a message for the channel `start-barrier`. */
-export function encodeBarrierStatus(protocol: number, status: BarrierStatus, wall: number): Uint8Array {
+export function encodeBarrierStatus(status: BarrierStatus, wall: number): Uint8Array {
   const losses = Object.values(status.losses ?? {}).includes(true) ? status.losses : undefined;
-  return encode(statusCodec(protocol), { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
+  return encode(statusCodec, { ...status, losses, sentAt: Math.max(0, Math.floor(wall)) });
 }
 
-/** The statuses by protocol and bytes. All simulated receivers get the same array, so they share one decoded status. */
-const decoded: WeakMap<Uint8Array, StatusMessage | null>[] = [];
+/** The statuses by their bytes. All simulated receivers get the same array, so they share one decoded status. */
+const decoded = new WeakMap<Uint8Array, StatusMessage | null>();
 
 /** Decodes a status from bytes that do not change afterwards. Returns null if it is malformed. */
-export function decodeBarrierStatus(protocol: number, bytes: Uint8Array): StatusMessage | null {
-  decoded[protocol] ??= new WeakMap();
-  return getOrInsert(decoded[protocol], bytes, () =>
-    unlessRefused(() => decode(statusCodec(protocol), bytes)),
-  );
+export function decodeBarrierStatus(bytes: Uint8Array): StatusMessage | null {
+  return getOrInsert(decoded, bytes, () => unlessRefused(() => decode(statusCodec, bytes)));
 }
 
 /** The sizes from which the thresholds follow. A manifest has them. */

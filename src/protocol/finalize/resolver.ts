@@ -116,12 +116,12 @@ export class Resolver {
 
   /** Takes the sealed outcome, and asks the host to call the function if that is still due. */
   onComputed(computed: Computed): void {
-    const { chain, manifest, wal, outbox } = this.context;
+    const { chain, wal, outbox } = this.context;
     this.#computed = computed;
     if (this.#call !== 'due') return;
     this.#call = this.context.isOvertaken() ? 'over' : 'running';
     if (this.#call === 'over') return;
-    const call = { ...callOf(chain.epoch, computed), requiresNfc: manifest.requiresNfc };
+    const call = callOf(chain.epoch, computed);
     if (call.keys.length === 0) {
       this.onAnswer(resultOf(computed.request.schema, call, []).answer);
       return;

@@ -9,7 +9,6 @@
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import { invariant } from '../../consortium/signing/invariant.js';
 import { runOf } from '../../consortium/signing/run.js';
@@ -349,7 +348,7 @@ export class EpochMachine {
   }
 
   #decide(): void {
-    const { barrier, bank, oprf, manifest } = this.parts;
+    const { barrier, bank, oprf } = this.parts;
     const state = this.#state;
     const facts = barrier?.facts(state.epoch);
     this.#isDecisionDue = false;
@@ -367,7 +366,7 @@ export class EpochMachine {
       type: 'tick',
       mayEnter: facts.mayEnter && state.base.name === 'held',
       isStartHeld: this.#isStartHeld,
-      losses: protocolRules(manifest.protocol).announcesLosses ? losses : undefined,
+      losses,
       isExportChanged: records !== null && !records.snapshot.isCurrent(),
       evaluation: records?.name === 'evaluating' ? waitingFor : 'ready',
       allowedWaitMs: oprf?.allowedWaitMs(evaluating.filter((each) => facts.linked.includes(each))) ?? 0,

@@ -1,5 +1,4 @@
 import { bucketCapacity, MAX_ALLOWANCE, type OprfTerms } from '../../consortium/manifest/oprf-terms.js';
-import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { copyBytes, equalBytes, eraseBytes } from '../../crypto/encoding/bytes.js';
 import type { Evaluation } from '../../crypto/oprf/dleq.js';
 import { publicShare } from '../../crypto/oprf/interpolation.js';
@@ -190,13 +189,12 @@ export class OprfServer {
       return [...writes, this.#send(client, { type: 'acknowledgement', ...this.#reply(client, batch) })];
     const id = this.#nextJob++;
     this.#jobs.set(id, { client, charged });
-    // A single element comes without a check element, and a receipt may have to prove its evaluation to others.
-    const needsProof = count === 1 || protocolRules(this.#party.manifest.protocol).provesOprfBatches;
     const job = {
       type: 'evaluate',
       share: this.#share,
       blinded: copyBytes(body.blinded),
-      needsProof,
+      // A single element comes without a check element, and a receipt may have to prove its evaluation to others.
+      needsProof: count === 1,
     } as const;
     return [...writes, { type: 'job', id, job }];
   }

@@ -2,7 +2,7 @@
  * Inclusion: how an honest bank becomes an input even if the leader tries to censor it.
  *
  * Every input of a partial draft notifies the banks that it leaves out, and forwards the draft to those that ask
- * for it. (Under protocol 8, every bank forwards it unasked.) An omitted bank answers the draft with an inclusion
+ * for it. An omitted bank answers the draft with an inclusion
  * request: its commitment and a signed sketch of all its records. A bank that holds a well-formed request
  * refuses the draft. The leader then drafts again with the requesting bank and attaches the request. The other
  * inputs check that bank's column against it, so its own attestation is not needed.
@@ -13,7 +13,6 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { compareSlots } from '../../consortium/signing/slot.js';
 import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
@@ -89,12 +88,11 @@ export class InclusionTracker {
   forward(decoded: DecodedDraft, forward: ForwardedDraft): void {
     const { manifest, self, sender } = this.context;
     const { epoch, slot, inputs, includedByRequest: included } = decoded.draft.header;
-    const { notifiesOmitted } = protocolRules(manifest.protocol);
     const omitted = isPartial(manifest, inputs) ? this.#outside(inputs) : [];
-    for (const bank of notifiesOmitted ? included : [...included, ...omitted])
+    for (const bank of included)
       if (bank !== self)
         sender.send(bank, { type: 'forward', ...forward, wantsAcknowledgement: inputs.includes(bank) });
-    if (notifiesOmitted && inputs.includes(self))
+    if (inputs.includes(self))
       for (const bank of omitted) sender.send(bank, { type: 'omitted', epoch, slot, draft: decoded.digest });
   }
 

@@ -217,8 +217,8 @@ export class Proposer {
     if (drafted.waiting === 'objections') {
       drafted.waiting = 'attestations';
       if (this.#draftAgain(drafted)) return;
-      const { outbox, manifest } = this.context;
-      outbox.timer(ATTEST_TIMER, attestationTimeout(this.#delta) - manifest.objectionDelays * this.#delta);
+      // Attestations are due at the same moment, and those that arrive in it still count.
+      this.context.outbox.timer(ATTEST_TIMER, 0);
     } else drafted.waiting = 'proofs';
     this.#proceed(drafted);
   }
@@ -349,7 +349,7 @@ export class Proposer {
     this.consensus.propose(this.#slot, tally);
     const signature = wal.sign(proposalStatement(chain.epoch, this.#slot, draftDigest(header)));
     sendDraft(this.context, { type: 'draft', draft, inclusionRequests, signature }, rows, this.#newView);
-    outbox.timer(ATTEST_TIMER, manifest.objectionDelays * this.#delta);
+    outbox.timer(ATTEST_TIMER, attestationTimeout(this.#delta));
   }
 }
 

@@ -17,9 +17,8 @@ export class MessageSender {
     private readonly banks: number,
     private readonly self: number,
     private readonly outbox: Outbox<unknown>,
-    protocol?: number,
   ) {
-    this.#codec = messageCodec(banks, protocol);
+    this.#codec = messageCodec(banks);
   }
 
   /** Sends a message to one bank, which may be this one. */

@@ -24,8 +24,6 @@ export interface CheckerFacts {
   readonly schema: Schema;
   /** The disclosure rate limit: the most records that one bank can be made to disclose in an epoch. */
   readonly rateLimit: number;
-  /** Whether an honest majority must also get a decision under the median and the trimmed mean. */
-  readonly hasMajorityFallback: boolean;
   /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;
   /** The maximum number of rows that a bank proves, if proofs are required. */
@@ -50,8 +48,6 @@ export interface CheckerFacts {
   readonly clock?: {
     /** Δ in milliseconds. */
     readonly deltaMs: number;
-    /** Whether views last 28Δ and double, as under protocol 8. By default they last 30Δ and grow linearly. */
-    readonly hasOlderTimeouts?: boolean;
     /** The manifest's `provingTime`. A view with a draft may take this much longer, once. */
     readonly provingMs?: number;
     /** Returns the milliseconds since the run began. */

@@ -136,7 +136,7 @@ function isSupported(
  * follow them. Under a tolerance, a median or a mean, the field only has to be decided.
  */
 function overlookedMajorities(
-  { schema, faults, honest, hasMajorityFallback }: CheckerFacts,
+  { schema, faults, honest }: CheckerFacts,
   key: string,
   truth: TrueKey,
   inputs: readonly number[],
@@ -148,7 +148,7 @@ function overlookedMajorities(
   if (!values && hasOprfOutputs && sure.length <= faults) return [];
   if (!values) return [`left ${nameKey(key)} undecided although its versions were opened`];
   return schema.fields.flatMap((field, f) => {
-    const fallsBack = hasMajorityFallback && (field.resolve === 'median' || field.resolve === 'trimmed-mean');
+    const fallsBack = field.resolve === 'median' || field.resolve === 'trimmed-mean';
     if (field.resolve !== 'majority' && !fallsBack) return [];
     if (schema.keyIndexes.includes(f) || isDate(schema.fields, field)) return [];
     const claims = claimsOf(honest, truth, inputs, f).filter((claim) => !abstains(field, claim));

@@ -10,7 +10,7 @@ import type { Alarm, CheckerFacts } from './facts.js';
  * (11Δ), the common records (12Δ for each of f + 1 inputs), settled records (3Δ for each of f + 1 holders)
  * and the seal (4Δ for each of f + 1 collectors), with a margin of 20Δ. If proofs are required, a view in
  * which a draft was sent may take `provingTime` longer, once. A reconcile function adds its time limit, 24Δ for its
- * certificate and 24Δ for its output. Under protocol 8, each view is 2Δ shorter.
+ * certificate and 24Δ for its output.
  */
 export class TimingChecker {
   readonly #began: number;
@@ -78,15 +78,14 @@ export class TimingChecker {
 
   /** Returns the greatest factor by which a view's timeouts may exceed those of views 0 to f. */
   #growth(view: number): number {
-    const steps = Math.max(0, view - this.facts.faults);
-    return this.facts.clock?.hasOlderTimeouts ? 2 ** steps : 1 + steps;
+    return 1 + Math.max(0, view - this.facts.faults);
   }
 
   /** Returns the time that a view may last before any growth, with its proofs, in Δ. */
   #viewLimit(view: number): number {
     const { clock } = this.facts;
     const proving = clock?.provingMs && this.#drafted.has(view) ? clock.provingMs / clock.deltaMs : 0;
-    return (clock?.hasOlderTimeouts ? 28 : 30) + proving;
+    return 30 + proving;
   }
 
   /** Returns the bound on the time from agreement to the seal, in Δ. */

@@ -269,8 +269,7 @@ export class BankEnvironment {
         if (!process.isAlive) return;
         const { channel, message } = decodeFrame(bytes);
         const send = () => links.send(to, bytes);
-        if (channel === 'start-barrier')
-          observer.onStatus(manifest, decodeBarrierStatus(manifest.protocol, message)!);
+        if (channel === 'start-barrier') observer.onStatus(manifest, decodeBarrierStatus(message)!);
         if (channel === 'start-barrier' || channel === 'succession') this.#sendUnreliably(send);
         else if (channel === 'epochs') this.#held.push(send);
         else send();

@@ -93,10 +93,7 @@ export class ByzantineBank {
     const isGarbage = strategy === 'forge' && random.chance(0.2);
     const frame = isGarbage
       ? encodeFrame(random.pick(['start-barrier', 'succession']), Uint8Array.of(0xff, random.int(256)))
-      : encodeFrame(
-          'start-barrier',
-          encodeBarrierStatus(manifest.protocol, this.#statusFor(theirs, manifest), FAR),
-        );
+      : encodeFrame('start-barrier', encodeBarrierStatus(this.#statusFor(theirs, manifest), FAR));
     links.send(to, frame);
   }
 

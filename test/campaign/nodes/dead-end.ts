@@ -47,8 +47,7 @@ export function withDeadEnd(scenario: NodeScenario): NodeScenario {
   const honest = random.shuffle(members.filter((bank) => bank !== faulty));
   const isGone = random.chance(0.25);
   const losses = ['lost-disk', 'restored-backup'] as const;
-  // Under protocol 8 a bank cannot tell the others that it has lost its share, so no node gives that cause.
-  const privateLoss = profile === 'private' && scenario.protocol !== 8 ? 'lost-share' : 'restored-backup';
+  const privateLoss = profile === 'private' ? 'lost-share' : 'restored-backup';
   const damage = random.pick(
     isGone ? losses : ([...losses, 'lost-base', 'false-result', privateLoss] as const),
   );

@@ -148,7 +148,7 @@ export function drawNodeScenario(seed: number, size?: number): NodeScenario {
 }
 
 /**
- * Makes half of the scenarios `private`, which is the default profile, and runs some under protocol 8. The regression tests pin
+ * Makes half of the scenarios `private`, which is the default profile, and runs some under protocol 9. The regression tests pin
  * seeds as they are before this step.
  */
 export function withTerms(scenario: NodeScenario): NodeScenario {
@@ -159,7 +159,7 @@ export function withTerms(scenario: NodeScenario): NodeScenario {
   return {
     ...scenario,
     profile,
-    protocol: random.chance(0.15) ? 8 : undefined,
+    protocol: random.chance(0.15) ? 9 : undefined,
     byzantine: attacksOprf ? { ...byzantine, strategy: random.pick(OPRF_STRATEGIES) } : byzantine,
   };
 }

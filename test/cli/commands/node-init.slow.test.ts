@@ -52,7 +52,6 @@ it.each([
   ['short records', 'k,x', {}, 7225],
   ['the longest record of any bank', `k,${'x'.repeat(2000)}`, {}, 2840],
   ['the schema if a bank has no records', '', {}, 872],
-  ['the schema under protocol 8', 'k,x', { protocol: 8 }, 872],
   ['the agreed setting', 'k,x', { disclosureRateLimit: 5 }, 5],
 ])('node init takes the disclosure rate limit from %s', async (_, b, settings, limit) => {
   const { folder, said } = await initBanks({ a: 'k,x', b }, settings);

@@ -3,7 +3,7 @@ import { LIMIT_TIMER } from '../../../src/consortium/consensus/pacemaker.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import { consortium, DELTA, Net } from '../../protocol/fixtures/network.js';
-import { Driver, ended, TO_LEADER, timeoutOf } from './driver.js';
+import { Driver, ended, timeoutOf } from './driver.js';
 
 /** Delivers a bank's timeout for a view that had this level at that bank. */
 function hear({ consensus }: Driver, bank: number, view: number, level = view): void {
@@ -67,20 +67,10 @@ describe('the backoff level', () => {
     expect(driver.consensus.backoffLevel).toBe(2);
   });
 
-  it('is always the view if timeouts double, and is never stated', () => {
-    const manifest = Object.create(TO_LEADER, { viewBackoff: { value: 'exponential' } });
-    const driver = new Driver(3, manifest).start(4);
-    expect(failView(driver, [0, 0])).toBe(5);
-    expect(driver.timers[LIMIT_TIMER]).toBe(16 * 30 * DELTA);
-    for (const bank of [0, 1]) hear(driver, bank, 20);
-    expect(driver.timeouts.at(-1)).toEqual(timeoutOf(3, 20));
-  });
-
-  it('has an encoding only under protocol 9', () => {
+  it('survives the encoding of a timeout', () => {
     const message = { type: 'timeout', ...timeoutOf(0, 5), proposal: null, uncountedViews: 3 } as const;
-    const bytes = encode(messageCodec(4, 9), message);
-    expect(decode(messageCodec(4, 9), bytes)).toEqual(message);
-    expect(() => decode(messageCodec(4, 8), bytes)).toThrow();
+    const bytes = encode(messageCodec(4), message);
+    expect(decode(messageCodec(4), bytes)).toEqual(message);
   });
 
   it('rises until an epoch ends whose messages all take 20Δ', async () => {

@@ -13,7 +13,6 @@ import {
   TimeoutCollector,
   viewLimit,
 } from '../../../src/consortium/consensus/pacemaker.js';
-import { protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import type { Slot } from '../../../src/consortium/signing/slot.js';
 import type { TimeoutMessage } from '../../../src/protocol/wire/messages.js';
 import { consortium, DELTA, type Fixture, Net, others } from '../../protocol/fixtures/network.js';
@@ -104,33 +103,22 @@ describe('a collector of timeouts', () => {
 });
 
 describe('the time limits of a view', () => {
-  const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA, ...protocolRules(9) }));
+  const paces = [0, 1, 2, 3, 85].map((faults) => ({ faults, delta: DELTA }));
   const all = [deltaIn, firstProposalTimeout, slotTimeout, viewLimit];
 
   it('do not depend on the number of tolerated faults', () => {
     for (const pace of paces) expect(all.map((time) => time(pace, 0) / DELTA)).toEqual([1, 12, 10, 30]);
   });
 
-  it('stay as they were released under protocol 8', () => {
-    const pace = { faults: 2, delta: 1, ...protocolRules(8) };
-    expect([pace.objectionDelays, ...all.map((time) => time(pace, 0))]).toEqual([4, 1, 12, 10, 28]);
+  it('are the same in the first f + 1 views, and then grow up to a bound', () => {
+    for (const pace of paces)
+      for (const time of all) {
+        const growth = (view: number): number => time(pace, view) / time(pace, 0);
+        for (let view = 0; view <= pace.faults; view++) expect(growth(view)).toBe(1);
+        const factors = [1, 2, 3, 10, 11, 1023, 2 ** 31].map((later) => growth(pace.faults + later));
+        expect(factors).toEqual([2, 3, 4, 11, 12, 1024, 1024]);
+      }
   });
-
-  it.each([
-    [8, [2, 4, 8, 1024, 1024, 1024, 1024]],
-    [9, [2, 3, 4, 11, 12, 1024, 1024]],
-  ])(
-    'are the same in the first f + 1 views, and then grow up to a bound: protocol %i',
-    (protocol, factors) => {
-      for (const { faults, delta } of paces)
-        for (const time of all) {
-          const pace = { faults, delta, ...protocolRules(protocol) };
-          const growth = (view: number): number => time(pace, view) / time(pace, 0);
-          for (let view = 0; view <= faults; view++) expect(growth(view)).toBe(1);
-          expect([1, 2, 3, 10, 11, 1023, 2 ** 31].map((later) => growth(faults + later))).toEqual(factors);
-        }
-    },
-  );
 
   // The delays that a wait has to cover, in Δ, each as it is documented.
   const [message, collecting, partial, slices, acknowledged] = [1, 8, 4, 4, 4];
@@ -138,8 +126,8 @@ describe('the time limits of a view', () => {
   const votes = message + acknowledged + message;
 
   it('cover the waits of an honest leader, and of those who wait for it', () => {
-    const pace = { faults: 2, delta: 1, ...protocolRules(9) };
-    expect(pace.objectionDelays).toBe(message + partial + message);
+    const pace = { faults: 2, delta: 1 };
+    expect(attestationTimeout(1)).toBe(message + partial + message);
     expect(attestationTimeout(DELTA)).toBe(attested * DELTA);
     expect(firstProposalTimeout(pace, 0)).toBeGreaterThanOrEqual(message + collecting + message);
     for (const last of [attested + message, votes + 3 * message, attested + 3 * message])
@@ -147,8 +135,8 @@ describe('the time limits of a view', () => {
   });
 
   it('allow for every delay that Byzantine banks can cause an honest leader, until all have the prepare certificate', () => {
-    const needed = message + collecting + protocolRules(9).objectionDelays + attested + votes + 3 * message;
-    expect(viewLimit({ faults: 2, delta: 1, ...protocolRules(9) }, 0)).toBe(needed);
+    const needed = message + collecting + (message + partial + message) + attested + votes + 3 * message;
+    expect(viewLimit({ faults: 2, delta: 1 }, 0)).toBe(needed);
   });
 });
 

@@ -211,14 +211,6 @@ describe('the output of a reconcile function', () => {
     expect(valuesOf(await resolve(perKey(() => ({ owner: 'e\u0301' }))), 1n)[1]).toBe('e\u0301');
   });
 
-  it('refuses such a text under protocol 8, where perKey gives up only its key', async () => {
-    const strict = { ...sealed.call, requiresNfc: true };
-    expect(resultOf(schema, strict, given({ owner: 'e\u0301' })).answer).toBe('invalid');
-    const run = perKey(({ key }) => ({ owner: key.id === 1n ? 'e\u0301' : 'Eve' }));
-    const result = await callFunction({ name: 'f', version: 1, run }, strict, sealed.outcome.base, signal);
-    expect(result).toMatchObject({ answer: expect.any(Uint8Array), errors: [{ code: 'VALUE_INVALID' }] });
-  });
-
   it('is invalid above 16 MiB', () => {
     const fields = { id: { type: 'integer' }, text: { type: 'string', maxLength: 2 ** 14 } } as const;
     const wide = defineSchema({ name: 'wide', version: 1, absence: 'vote', key: ['id'], fields });

@@ -75,7 +75,6 @@ export function requestOf(
   return {
     schema,
     faults,
-    hasMajorityFallback: true,
     banks: tables.map((_, i) => `bank-${i}`),
     common: {
       base,

@@ -5,7 +5,6 @@ import { claim } from './resolve-fixture.js';
 describe('a field', () => {
   const environment = {
     faults: 1,
-    hasMajorityFallback: true,
     withheld: 0,
     bankIds: ['bank-0', 'bank-1', 'bank-2'],
     tolerance: null,

@@ -8,7 +8,6 @@ export const claim = (...values: Value[]): FieldClaim[] =>
 
 export const context = (faults: number, more: Partial<ResolveContext> = {}): ResolveContext => ({
   faults,
-  hasMajorityFallback: true,
   withheld: 0,
   tolerance: null,
   bankIds: Array.from({ length: 40 }, (_, i) => `bank-${i}`),

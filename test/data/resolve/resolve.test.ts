@@ -267,11 +267,10 @@ describe('trimmed mean', () => {
 });
 
 describe.each(Object.entries({ median, trimmedMean }))('%s with fewer than 2f + 1 numbers', (_, rule) => {
-  it('follows an exact majority, unless the protocol lacks that rule', () => {
+  it('follows an exact majority', () => {
     const claims = claim(100n, 100n, 100n, 99n);
     expect(rule(claims, context(2))).toMatchObject({ rule: 'majority', value: 100n, dissenters: [3] });
     expect(rule(claims, context(2, { tolerance: 1n }))).toMatchObject({ value: 100n, dissenters: [] });
-    expect(rule(claims, context(2, { hasMajorityFallback: false })).state).toBe('unresolved');
   });
 
   it('elects no number by tolerance', () => {

@@ -274,7 +274,7 @@ export class PairWorld {
         : {}),
     };
     const forwards = this.rules.forwards && (without || includes);
-    const what = without && this.rules.notifies ? 'notice' : 'draft';
+    const what = without ? 'notice' : 'draft';
     return forwards ? this.#send({ ...pair, h: accepted }, 'b', what, slot) : { ...pair, h: accepted };
   }
 

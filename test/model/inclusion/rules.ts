@@ -15,8 +15,6 @@ export interface Rules {
   readonly forwards: boolean;
   /** The time for which it then waits for inclusion requests. */
   readonly waitForRequest: number;
-  /** Set if an omitted bank first gets only a notice, and the draft on request. Protocol 8 has no notices. */
-  readonly notifies: boolean;
   /** Set if a bank asks for the draft of a notice even if it has not entered that view. */
   readonly asksBeforeView: boolean;
   /** The time by which a request for the draft extends the wait for inclusion requests. */
@@ -55,7 +53,6 @@ export const RULES: Rules = {
   beginWithin: 1,
   forwards: true,
   waitForRequest: 2,
-  notifies: true,
   asksBeforeView: true,
   extraWait: 2,
   refuses: true,
@@ -150,15 +147,15 @@ export const CHANGES: readonly Change[] = [
   },
   {
     name: 'keep-early',
-    rule: 'under protocol 8, a draft shown to a bank that has not begun is kept for it',
+    rule: 'a draft shown to a bank that has not begun is kept for it',
     beginning: 'by itself',
-    rules: { notifies: false, keepsEarly: 'none' },
+    rules: { keepsEarly: 'none' },
   },
   {
     name: 'keep-highest-early',
     rule: 'of several such drafts from one bank the highest is kept, not the last',
     beginning: 'by itself',
-    rules: { notifies: false, keepsEarly: 'the last' },
+    rules: { keepsEarly: 'the last' },
   },
   {
     name: 'ask-before-view',

@@ -187,27 +187,18 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     check(combine(group, [GENERATOR], batch, blinded, [forged]).culprits, [], 'named despite a known weight');
   },
 
-  'a server proves single elements, and batches only under protocol 8'({ network, check }) {
-    const proofs = [8, 9].map((protocol) => {
-      const net = network({ protocol });
-      return [1, 2, 3].map((count) => {
-        const blinded = net.elements(count);
-        net.serve(net.request(blinded));
-        const answer = net.read(net.lastSent()) as OprfAnswer;
-        if (answer.proof.length === 0) return 'none';
-        return verifyEvaluation(group, group.multiplyBase(net.shares[1]!), blinded, answer)
-          ? 'valid'
-          : 'invalid';
-      });
+  'a server proves single elements, but no batches'({ network, check }) {
+    const net = network();
+    const proofs = [1, 2, 3].map((count) => {
+      const blinded = net.elements(count);
+      net.serve(net.request(blinded));
+      const answer = net.read(net.lastSent()) as OprfAnswer;
+      if (answer.proof.length === 0) return 'none';
+      return verifyEvaluation(group, group.multiplyBase(net.shares[1]!), blinded, answer)
+        ? 'valid'
+        : 'invalid';
     });
-    check(
-      proofs,
-      [
-        ['valid', 'valid', 'valid'],
-        ['valid', 'none', 'none'],
-      ],
-      'proofs',
-    );
+    check(proofs, ['valid', 'none', 'none'], 'proofs');
   },
 
   'a missing proof is evidence only if it was signed under protocol 8'({ network, check, refusal }) {
@@ -411,7 +402,12 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
     const net = network({ ...SIXTEEN, protocol: 8 });
     const blinded = net.elements(16);
     net.serve(net.request(blinded));
-    const answer = net.lastSent();
+    // Servers of protocol 8 proved every batch.
+    const answer = signOprfMessage(net.party(1), {
+      type: 'answer',
+      ...(net.read(net.lastSent()) as OprfAnswer),
+      ...blindEvaluate(group, net.shares[1]!, blinded),
+    });
     net.evaluate(1);
     const frames = {
       'a right answer': { blinded, answer },

@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { protocolRules } from '../../../src/consortium/manifest/protocol-version.js';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
 import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
@@ -286,17 +285,6 @@ describe('without a known cause', () => {
     await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect', banks: [] });
     fault.mockRestore();
     await expectSealedAndReady(cluster);
-  });
-
-  it('lost logs halt an epoch under the rules of protocol 8, which announces no losses', async () => {
-    const { announcesLosses } = protocolRules(8);
-    vi.spyOn(protocolRules(9), 'announcesLosses', 'get').mockReturnValue(announcesLosses);
-    const cluster = await afterFirstEpoch();
-    await restore(cluster, 'cd');
-    await cluster.request(1);
-    await cluster.scheduler.advance(MINUTE);
-    await expectHalt(cluster, BANKS, { cause: 'unknown', remedy: 'inspect' });
-    expect(cluster.problems('c')).toMatch(/^it has lost its log.*concordat node recover/);
   });
 
   it('OPRF evaluations are no halt for as long as they advance', async () => {

@@ -77,7 +77,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: faulty, severity: critical }
             exp_annotations:
-              summary: The node has evidence against a bank. First rule out a second copy, a restored backup and, under protocol 8, different versions of Node.js.
+              summary: The node has evidence against a bank. First rule out a second copy and a restored backup.
 
   - interval: 1m
     input_series:

@@ -13,8 +13,8 @@ const IDLE = bank({ wish: 0 });
 const ABSENT = { isPresent: false, status: null, clockOffsetMs: null };
 
 /** Diagnoses an overdue epoch among four banks with these statuses. */
-function diagnose(banks: readonly object[], { protocol = 9, isStopped = false } = {}) {
-  const manifest = { protocol, size: 4, quorum: 3, faults: 1, parameters: {}, oprf: {} };
+function diagnose(banks: readonly object[], { isStopped = false } = {}) {
+  const manifest = { size: 4, quorum: 3, faults: 1, parameters: {}, oprf: {} };
   const parts = { manifest, bank: { index: 0 }, barrier: { core: { isStopped, status: {} } } };
   const machine = { parts, state: { base: { name: 'held' } } };
   const stall = { epoch: 1, waitedMs: 3_600_000, banks };
@@ -51,11 +51,5 @@ describe('the diagnosis of a halt', () => {
   it('names lost shares if the banks have stopped for a successor to which they can no longer consent', () => {
     const lost = bank({ losses: { share: true } });
     expect(diagnose([READY, READY, lost, lost], { isStopped: true }).cause).toBe('shares-lost');
-  });
-
-  it('says under protocol 8 that lost logs may be behind another cause', () => {
-    const { cause, reason } = diagnose([READY, READY, READY, READY], { protocol: 8, isStopped: true });
-    expect(cause).toBe('stopped');
-    expect(reason).toContain('are no quorum, run `concordat node recover`');
   });
 });

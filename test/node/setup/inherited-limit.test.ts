@@ -36,9 +36,8 @@ it.each([null, 0, 5])('a wider schema keeps the limit %s, which always fits', as
   expect(await inherited(limit)).toBe(limit);
 });
 
-it('the limit stays if records do not grow, if it is named, and under protocol 8', async () => {
+it('the limit stays if records do not grow, or if it is named', async () => {
   expect(await inherited(fitted, narrow)).toBe(fitted);
   expect(await inherited(fitted, withNote(10))).toBe(fitted);
   expect(await inherited(fitted, wide, { disclosureRateLimit: fitted })).toBe(fitted);
-  expect(await inherited(fitted, wide, { protocol: 8 })).toBe(fitted);
 });

@@ -49,14 +49,14 @@ describe('the terms after a change of members', () => {
   });
 
   it('keep the protocol version in force, whichever is the newest', () => {
-    const older = manifestWith({ protocol: 8, banks: banksNamed('abcde') });
+    const older = manifestWith({ protocol: 9, banks: banksNamed('abcde') });
     for (const change of [add('f'), changeOf({ remove: ['e'] })])
-      expect(successorTerms(older, change).agreed.protocol).toBe(8);
-    const inForce = manifestWith({ protocol: 7 });
+      expect(successorTerms(older, change).agreed.protocol).toBe(9);
+    const inForce = manifestWith({ protocol: 8 });
     // This release cannot make a manifest of that version, but it must not choose another unasked.
     const change = (settings: Settings) => successorTerms(inForce, changeOf({ settings }));
-    expect(() => change({ delta: 5 })).toThrow('not protocol 7');
-    expect(change({ protocol: 8 }).agreed.protocol).toBe(8);
+    expect(() => change({ delta: 5 })).toThrow('not protocol 8');
+    expect(change({ protocol: 9 }).agreed.protocol).toBe(9);
   });
 
   it('leave each role with the banks that had it, although their indices shift', () => {
@@ -146,15 +146,12 @@ describe('a change of terms', () => {
 describe('the terms of a recovery', () => {
   const recovery = (change: Partial<ManifestChange> = {}) => changeOf({ recoverFrom: 5, ...change });
 
-  it('start empty with a new key, and raise a protocol that has no recovery', () => {
-    const inForce = manifestWith({ protocol: 8 });
+  it('start empty with a new key, under the protocol in force', () => {
+    const inForce = manifestWith({ protocol: 9 });
     expect(successorTerms(inForce, recovery())).toMatchObject({
       newKey: true,
       agreed: { protocol: 9, emptyStart: true },
     });
-    expect(() => successorTerms(inForce, recovery({ settings: { protocol: 8 } }))).toThrow(
-      'protocol 9 or later',
-    );
   });
 
   it('keep a quorum of the old banks, however many join', () => {

@@ -134,7 +134,7 @@ export class Driver {
   hear(statuses: readonly (BarrierStatus | null)[], facts: Partial<BarrierTick> = {}): this {
     this.#linked = statuses.flatMap((status, i) => (status ? [i + 1] : []));
     for (const from of this.#linked)
-      this.step({ type: 'message', from, bytes: encodeBarrierStatus(9, statuses[from - 1]!, this.time) });
+      this.step({ type: 'message', from, bytes: encodeBarrierStatus(statuses[from - 1]!, this.time) });
     return this.tick(facts);
   }
 

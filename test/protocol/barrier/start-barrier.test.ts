@@ -60,8 +60,8 @@ describe('a stall', () => {
     const bank = new Driver().at(NOON);
     const unavailable = statusOf({ stage: 'unavailable' });
     const absurd = statusOf({ epoch: 0, wish: Number.MAX_SAFE_INTEGER });
-    bank.step({ type: 'message', from: 1, bytes: encodeBarrierStatus(9, unavailable, NOON + 11_000) });
-    bank.step({ type: 'message', from: 2, bytes: encodeBarrierStatus(9, absurd, NOON - 3000) });
+    bank.step({ type: 'message', from: 1, bytes: encodeBarrierStatus(unavailable, NOON + 11_000) });
+    bank.step({ type: 'message', from: 2, bytes: encodeBarrierStatus(absurd, NOON - 3000) });
     bank.tick({ linked: [1, 2] });
     const later = { elapsed: NOON + 60_000, wall: NOON + 60_000 };
     expect(describeStall(bank.barrier.stalls.current(later)!, (index) => 'abcd'[index]!)).toBe(
@@ -145,10 +145,10 @@ describe('a run number', () => {
 describe('a status', () => {
   it('is refused if it is truncated or has trailing bytes', () => {
     const status = statusOf({ run: NOON, stage: 'go' });
-    const bytes = encodeBarrierStatus(9, status, NOON);
-    expect(decodeBarrierStatus(9, bytes)).toEqual({ ...status, sentAt: NOON });
+    const bytes = encodeBarrierStatus(status, NOON);
+    expect(decodeBarrierStatus(bytes)).toEqual({ ...status, sentAt: NOON });
     for (let length = 0; length < bytes.length; length++)
-      expect(decodeBarrierStatus(9, bytes.subarray(0, length))).toBeNull();
+      expect(decodeBarrierStatus(bytes.subarray(0, length))).toBeNull();
     const longer = Uint8Array.of(...bytes, 0);
     expect(new Driver().step({ type: 'message', from: 1, bytes: longer }).emitted('refused')).toEqual([
       { type: 'refused', from: 1, code: 'START_BARRIER_MALFORMED' },

@@ -43,7 +43,7 @@ describe('a compact status', () => {
   it('carries any runs at any time', () => {
     for (const [wish, run, served, sentAt] of times) {
       const status = statusOf({ wish, run, served });
-      expect(decodeBarrierStatus(9, encodeBarrierStatus(9, status, sentAt))).toEqual({ ...status, sentAt });
+      expect(decodeBarrierStatus(encodeBarrierStatus(status, sentAt))).toEqual({ ...status, sentAt });
     }
   });
 
@@ -51,10 +51,10 @@ describe('a compact status', () => {
     for (const [wish, run, served, sentAt] of times) {
       const members = [EPOCH, wish, 0, run, served, 0, 0, sentAt];
       const bytes = Uint8Array.from(members.flatMap((each) => [...encode(varint, each)]));
-      const status = decodeBarrierStatus(9, bytes)!;
+      const status = decodeBarrierStatus(bytes)!;
       const runs = [status.wish, status.run, status.served];
       expect(runs.every((each) => Number.isSafeInteger(each) && each >= 0)).toBe(true);
-      expect(encodeBarrierStatus(9, status, sentAt)).toEqual(bytes);
+      expect(encodeBarrierStatus(status, sentAt)).toEqual(bytes);
     }
   });
 
@@ -63,7 +63,7 @@ describe('a compact status', () => {
       for (const consent of [null, { successor: successorId(2), signature: null, done: false }])
         for (const losses of [undefined, { log: false, result: true, share: false }]) {
           const status = statusOf({ pending, consent, losses });
-          expect(decodeBarrierStatus(9, encodeBarrierStatus(9, status, NOON))).toEqual({
+          expect(decodeBarrierStatus(encodeBarrierStatus(status, NOON))).toEqual({
             ...status,
             sentAt: NOON,
           });

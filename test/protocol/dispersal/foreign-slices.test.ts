@@ -26,22 +26,21 @@ beforeAll(async () => {
 const opened = (net: Net, bank: number): boolean => net.output(bank, 'reconcile').length > 0;
 
 describe('a released slice', () => {
-  it('counts only if its own holder sends it, even if it is valid', async () => {
-    // Under protocol 8 all slices are released unasked.
-    const pushing = await dealingConsortium(N, 1, { parameters: { statistics: 'none' }, protocol: 8 });
+  it('counts only if its own holder sends it, even if it is valid', () => {
     const byzantine = 0;
     const [silent, victim] = [1, 2] as const;
     let own: MessageOf<'release'> | null = null;
     const lost = ({ from, to, message }: Packet): boolean =>
       message.type === 'release' && to === victim && from !== victim && from !== byzantine;
-    const net = new Net(pushing, {
+    const net = new Net(fixture, {
       datasets,
       delay: (packet) => (lost(packet) ? null : 100),
       byzantine: {
         [byzantine]: (packet) => {
           const { message, to } = packet;
           if (message.type !== 'release' || to !== victim) return [packet];
-          return own ? [{ ...packet, message: { ...message, slices: own.slices } }] : [];
+          const { reveal: _reveal, ...release } = message;
+          return own ? [{ ...packet, message: { ...release, slices: own.slices } }] : [];
         },
         // What the silent bank would give back, the Byzantine bank knows and gives back as its own.
         [silent]: (packet) => {

@@ -57,6 +57,8 @@ it('a payload whose n copies exceed 64 MiB opens from unasked slices, beside rev
   expect(sliced.filter((dealer) => dealer !== WITHDRAWING_DEALER)).toEqual(
     Array((N - 1) * (K - 1)).fill(LONG_DEALER),
   );
+  for (const { to, message } of releases)
+    expect(message.slices.map(({ dealer }) => dealer)).not.toContain(to);
   const requested = net.packets('release-request').flatMap(({ message }) => message.dealers);
   expect(new Set(requested)).toEqual(new Set([WITHDRAWING_DEALER]));
   for (const bank of others(fixture, WITHDRAWING_DEALER)) {

@@ -1,8 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { decode } from '../../../src/crypto/encoding/encoding.js';
 import type { Reveal } from '../../../src/crypto/slices/format.js';
 import { isRevealed } from '../../../src/protocol/dispersal/avid-dealer.js';
-import { messageCodec } from '../../../src/protocol/wire/message-codec.js';
 import { flipBit, otherScalar } from '../../../src/sim/adversaries/toolkit/attack-steps.js';
 import {
   consortium,
@@ -116,8 +114,8 @@ describe('an honest dealer', () => {
   });
 
   it('reveals a payload only if n copies of it take at most 64 MiB', () => {
-    expect(isRevealed({ protocol: 9, size: 16 }, 4 << 20)).toBe(true);
-    expect(isRevealed({ protocol: 9, size: 16 }, (4 << 20) + 1)).toBe(false);
+    expect(isRevealed({ size: 16 }, 4 << 20)).toBe(true);
+    expect(isRevealed({ size: 16 }, (4 << 20) + 1)).toBe(false);
   });
 });
 
@@ -162,21 +160,5 @@ describe('a payload is rebuilt from its slices, and nobody is accused,', () => {
       others(fixture).map((bank) => (bank === victim ? [dealer] : [])),
     );
     expect(net.now).toBeLessThan(calm.now + 2 * DELTA);
-  });
-});
-
-describe('under protocol 8', () => {
-  it('slices are released unasked, but not to their own dealer', async () => {
-    const net = run({}, await consortium(N, 2, { protocol: 8 }));
-    expect(revealsIn(net)).toEqual([]);
-    expect(slicesIn(net)).toHaveLength(6 * (N - 1) * (K - 1));
-    for (const { to, message } of net.packets('release'))
-      expect(message.slices.map((each) => each.dealer)).not.toContain(to);
-    expect(net.packets('release-request')).toEqual([]);
-  });
-
-  it('a reveal cannot be decoded', () => {
-    const bytes = fixture.encode(revealsIn(calm)[0]!.message);
-    expect(() => decode(messageCodec(N, 8), bytes)).toThrow();
   });
 });

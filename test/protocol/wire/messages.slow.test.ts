@@ -174,11 +174,6 @@ describe('messages', () => {
     }
   });
 
-  it.each(['omitted', 'forward-request'])('of the type %s are refused under protocol 8', (type) => {
-    const encoded = bytesOf(samples.find((message) => message.type === type)!);
-    expect(() => decode(messageCodec(N, 8), encoded)).toThrow(/type/);
-  });
-
   it('of a consortium of another size are refused', () => {
     const larger = messageCodec(40);
     for (const message of each())

@@ -289,7 +289,6 @@ function disclosedIn({ manifest, datasets, inputs, requests, trusted }: Transcri
   const facts = {
     ids: manifest.banks.map(({ id }) => id),
     faults: manifest.faults,
-    hasMajorityFallback: true,
     schema: manifest.schema,
     rateLimit: manifest.disclosureRateLimit,
     honest: trusted,

@@ -85,7 +85,6 @@ describe('the invariant checker', () => {
   const facts = {
     ids,
     faults: 1,
-    hasMajorityFallback: true,
     schema,
     rateLimit: 100,
     honest: [0, 1, 2, 3, 4, 5],

@@ -23,7 +23,6 @@ function alarmsAt(messages: readonly Message[], baseRows = 0): string[] {
   const facts = {
     ids: ['a', 'b'],
     faults: 0,
-    hasMajorityFallback: true,
     schema,
     rateLimit: 16,
     honest: [0, 1],

@@ -36,7 +36,6 @@ export const LEDGER: Schema = defineSchema({
 export const FACTS: CheckerFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
-  hasMajorityFallback: true,
   schema: LEDGER,
   rateLimit: 100,
   honest: [0, 1, 2],
@@ -88,7 +87,6 @@ export function requestOf(facts: CheckerFacts, datasets: readonly Dataset[], ban
   return {
     schema,
     faults,
-    hasMajorityFallback: true,
     banks: ids,
     common: claimsOf(
       memoryBases({ schema, oprf: null }).empty,

@@ -70,17 +70,14 @@ describe('a disputed key', () => {
     expect(decided(field, value)).toEqual([]);
   });
 
-  it.each([false, true])(
-    'must have a median that an honest majority holds (fallback: %s)',
-    (hasMajorityFallback) => {
-      const datasets = DATASETS.map((own, bank) =>
-        bank < 3 ? dataset(COMMON, entry(bank, 2n).values.with(2, 104n) as unknown as Row) : own,
-      );
-      const rows = () => [UNANIMOUS, { ...DECIDED, values: DECIDED.values.with(2, undefined) }];
-      const violations = judge({ datasets, rows, facts: { hasMajorityFallback } });
-      expect(violations.some((each) => each.includes('left field amount'))).toBe(hasMajorityFallback);
-    },
-  );
+  it('must have a median that an honest majority holds', () => {
+    const datasets = DATASETS.map((own, bank) =>
+      bank < 3 ? dataset(COMMON, entry(bank, 2n).values.with(2, 104n) as unknown as Row) : own,
+    );
+    const rows = () => [UNANIMOUS, { ...DECIDED, values: DECIDED.values.with(2, undefined) }];
+    const violations = judge({ datasets, rows });
+    expect(violations.some((each) => each.includes('left field amount'))).toBe(true);
+  });
 
   it('may take a Byzantine bank’s value if the rule trusts that bank', () => {
     const datasets = [...DATASETS.slice(0, 1), dataset(COMMON), ...DATASETS.slice(2)];

@@ -32,7 +32,6 @@ export const DATASETS = [
 export const FACTS: CheckerFacts = {
   ids: ['north', 'east', 'south', 'west'],
   faults: 1,
-  hasMajorityFallback: true,
   schema,
   rateLimit: 100,
   honest: [0, 1, 2],

@@ -26,7 +26,6 @@ function checker(oprfElementBytes = 0) {
     {
       ids,
       faults: 2,
-      hasMajorityFallback: true,
       schema,
       rateLimit: 100,
       honest: [0, 1, 2, 3, 4],

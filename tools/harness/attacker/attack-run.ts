@@ -181,7 +181,7 @@ export class AttackRun {
     } as const;
     barrier.statuses.set(this.#manifest.indexOf(this.setup.config.bank), status);
     if (this.#announced !== `${epoch} ${run}`)
-      this.#broadcast('start-barrier', encodeBarrierStatus(this.#manifest.protocol, status, Date.now()));
+      this.#broadcast('start-barrier', encodeBarrierStatus(status, Date.now()));
     this.#announced = `${epoch} ${run}`;
     const going = barrier.support(epoch, (each) => each.stage === 'go' && each.run === run);
     if (!round || round.startedAt !== undefined || going <= 2 * this.#manifest.faults) return;
@@ -250,7 +250,7 @@ export class AttackRun {
 
   #receive(from: number, frame: Uint8Array): void {
     const { channel, message } = decodeFrame(frame);
-    const status = channel === 'start-barrier' && decodeBarrierStatus(this.#manifest.protocol, message);
+    const status = channel === 'start-barrier' && decodeBarrierStatus(message);
     if (status) this.#barrier.statuses.set(from, status);
     else if (channel === 'epochs') this.#onMessage(from, message);
     else if (!channel && !this.plan.accomplices.includes(from))

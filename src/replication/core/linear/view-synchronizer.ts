@@ -1,4 +1,4 @@
-import { deltaIn } from '../../../consortium/consensus/pacemaker.js';
+import { MAX_GROWTH } from '../../../consortium/consensus/pacemaker.js';
 import type { LinearContext } from './context.js';
 import type { LinearRecord } from './messages.js';
 
@@ -94,8 +94,10 @@ export class ViewSynchronizer {
     if (timed === null) this.#lastServedView = this.#view;
     if (timed === this.#timerView) return;
     this.#timerView = timed;
-    const pace = { faults: voters.faults, delta: settings.timeout, viewBackoff: 'exponential' } as const;
-    outbox.timer(LEADER_TIMER, timed === null ? null : deltaIn(pace, timed - this.#lastServedView));
+    // One of f + 1 views has an honest leader. After those, the timeout doubles with each view, as in PBFT.
+    const doublings = Math.max(this.#view - this.#lastServedView - voters.faults, 0);
+    const timeout = settings.timeout * Math.min(2 ** doublings, MAX_GROWTH);
+    outbox.timer(LEADER_TIMER, timed === null ? null : timeout);
   }
 
   /** Returns the highest view for which at least `count` replicas wish, counting wishes for later views. */
