@@ -38,6 +38,18 @@ describe('the commands of the guide', () => {
     expect((await follow('bank-statements')).stdout).toContain('unanimous 5');
   });
 
+  it('to comparing a ledger find exactly the breaks in its table', async () => {
+    const { folder, stdout } = await follow('compare-a-ledger');
+    expect(stdout).toContain('unanimous 3');
+    const breaks = folder.text('out/breaks.csv').trimEnd().split('\n').slice(1);
+    const rows = breaks.map((line) => {
+      const reference = /EUR \/ ([\w-]+),\w*,unresolved,/.exec(line)?.[1];
+      const amountOf = (side: string) => new RegExp(`(none|-?[\\d.]+)["}]*: ${side}`).exec(line)?.[1];
+      return `| \`${reference}\` | ${amountOf('ledger')} | ${amountOf('correspondent')} |`;
+    });
+    expect(rows).toEqual(textOf('docs/guides/compare-a-ledger.md').match(/^\| `.*/gm));
+  });
+
   it('to receipts write documents that its program verifies', async () => {
     const { folder } = await follow('receipts');
     const program = folder.write('verify.mjs', transpiled(codeOf('receipts', 'ts')));

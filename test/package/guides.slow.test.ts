@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { build, concordat, ROOT } from '../cli/built.js';
@@ -32,10 +31,6 @@ function words(line: string): string[] {
 /** Runs one line of a guide; gives the exit code, and what was said. */
 async function execute(line: string): Promise<{ code: number | null; said: string }> {
   const [npx, command, ...args] = words(line);
-  if (npx === 'node') {
-    const { stdout } = await run(process.execPath, [join(ROOT, command!), ...args], { cwd: folder.path });
-    return { code: 0, said: stdout };
-  }
   expect([npx, command], line).toEqual(['npx', 'concordat']);
   const { code, stdout, stderr } = await concordat(folder.path, ...args);
   return { code, said: stdout + stderr };
@@ -65,33 +60,6 @@ it('the first tutorial gives the files that it shows', async () => {
   expect(verified).toMatch(/dry run/i);
   expect(folder.text('out/breaks.csv')).toMatch(/^2,balance,.*7\.00.*9000\.00/m);
   expect(existsSync(folder.at('out/report.html'))).toBe(true);
-});
-
-it('the nostro tutorial finds the breaks that it lists, and the ledger’s true balance', async () => {
-  const outputs = await follow('docs/tutorials/match-a-nostro.md');
-  expect(outputs.at(-1)).toMatch(/proposal.*After period 3/s);
-  const [first, second] = outputs.filter((said) => said.includes('Matched'));
-  expect(first).toMatch(
-    /101 exact.*1 within tolerance.*1 grouped.*1 match with differences; 1 row unpaired/s,
-  );
-  expect(second).toMatch(/1 row unpaired.*1 earlier match.*1 amended, 1 cancelled/s);
-  const rowsOf = (name: string) =>
-    folder
-      .text(name)
-      .trimEnd()
-      .split('\n')
-      .slice(1)
-      .map((line) => line.split(','));
-  const breaks = rowsOf('out/ledger/breaks.csv');
-  expect(breaks.map(([, kind]) => kind)).toEqual(['with-differences', ...Array(8).fill('unpaired')]);
-  expect(breaks.slice(0, 2).map((cells) => cells[5])).toEqual(['-40.00', '-90000.00']);
-  expect(rowsOf('out/ledger/proposals.csv')).toHaveLength(2);
-  const cents = rowsOf('ledger.csv').reduce(
-    (sum, [, , , , debit, credit]) => sum + Math.round(100 * (Number(credit) - Number(debit))),
-    -250_000_000,
-  );
-  const balance = (cents / 100).toLocaleString('en', { minimumFractionDigits: 2 });
-  expect(folder.text('out/ledger/report.html')).toContain(`${balance} <span class="soft">expected`);
 });
 
 describe('the programs of the guides', () => {
