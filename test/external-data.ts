@@ -1,10 +1,3 @@
-/**
- * Gives tests access to real datasets from other repositories. They are not part of this
- * project. The variable `CONCORDAT_TEST_DATA` names the folder that holds them; test/vectors/README.md lists its contents.
- *
- * Without the variable these tests are skipped. With it they must run: a missing file fails them.
- */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, it } from 'vitest';
 
@@ -13,14 +6,11 @@ const FOLDER = process.env.CONCORDAT_TEST_DATA || undefined;
 /** Whether the external files are available. */
 export const HAS_EXTERNAL_DATA = FOLDER !== undefined;
 
-/** Returns the absolute path of an external file, such as `data/transfers/transfers.csv`. */
+/** Returns the absolute path of an external file. */
 export function externalPath(path: string): string {
   if (FOLDER === undefined) throw new Error('CONCORDAT_TEST_DATA is not set');
   return resolve(FOLDER, path);
 }
-
-/** Reads an external file as UTF-8. */
-export const readExternal = (path: string): string => readFileSync(externalPath(path), 'utf8');
 
 /**
  * Declares a suite that reads external files. Without them, one skipped test stands for the suite and `body` is not called,

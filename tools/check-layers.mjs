@@ -2,7 +2,7 @@
 //
 // - a layer imports only the layers that LAYERS lists for it;
 // - no files, and no folders of a layer, import each other in a cycle;
-// - only the places that JOB_USERS lists import matching or replication;
+// - only the places that JOB_USERS lists import replication;
 // - nothing that the browser-safe layers reach imports a module of Node.js;
 // - a node reaches files, clocks, timers and randomness only through the facilities of `system`;
 // - GPL packages are imported only by `zk`.
@@ -12,7 +12,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix, resolve, sep } from 'node:path';
 
 const SHARED = ['crypto', 'data', 'consortium'];
-const CORE = [...SHARED, 'protocol', 'replication', 'matching'];
+const CORE = [...SHARED, 'protocol', 'replication'];
 /** Each layer, with the layers that it may import. `root` stands for the files directly in `src`. */
 const LAYERS = {
   crypto: [],
@@ -20,7 +20,6 @@ const LAYERS = {
   consortium: ['crypto', 'data'],
   protocol: SHARED,
   replication: SHARED,
-  matching: [...SHARED, 'replication'],
   host: [...SHARED, 'system'],
   virtual: [...SHARED, 'protocol', 'host'],
   system: ['crypto'],
@@ -39,17 +38,14 @@ const REGISTRATIONS = [
   'node/bank/running-bank.ts',
   'node/bank/types.ts',
   'cli/program.ts',
-  'cli/commands/breaks.ts',
   'cli/commands/verify.ts',
-  'cli/commands/receipt.ts',
   'node/index.ts',
   'sim/index.ts',
   'testing/types.ts',
 ];
 /** The jobs other than reconciliation, each with the places that may import its folder. */
 const JOB_USERS = {
-  matching: [...REGISTRATIONS, 'matching/'],
-  replication: [...REGISTRATIONS, 'replication/', 'matching/'],
+  replication: [...REGISTRATIONS, 'replication/'],
 };
 const BROWSER_SAFE = new Set([...CORE, 'root', 'sim']);
 /** The only browser-safe file that may look for the hash functions of Node.js. It must work without them. */

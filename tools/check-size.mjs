@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import ts from 'typescript';
 
 /** The largest allowed size. To make room, delete code: the change that exceeds a ceiling must not raise it. */
-const CEILING = { 'code lines': 97_000, tokens: 955_719 };
+const CEILING = { 'code lines': 91_000, tokens: 896_602 };
 
 /** Yields the tokens of a syntax tree, without those of its docstrings. */
 function* tokensOf(node) {

@@ -21,7 +21,6 @@ jobs:
           - { campaign: consensus, seeds: 20000 }
           - { campaign: decisions, seeds: 5000 }
           - { campaign: budget, seeds: 5000 }
-          - { campaign: matching, seeds: 1000 }
           - { campaign: linear, seeds: 1000 }
           - { campaign: pbft, seeds: 1000 }
           - { campaign: raft, seeds: 1000 }

@@ -121,18 +121,3 @@ groups:
           severity: warning
         annotations:
           summary: The replica of the log is unhealthy. GET /log lists the factors.
-
-      - alert: ConcordatPeriodOverdue
-        expr: time() - concordat_last_period_timestamp_seconds > 25 * 3600
-        labels:
-          severity: critical
-        annotations:
-          summary: Matching has had no result for longer than the schedule allows.
-
-      - alert: ConcordatPairOverdue
-        expr: concordat_pair_overdue == 1
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: The latest reading has no result with {{ $labels.peer }}.

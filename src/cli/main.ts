@@ -6,17 +6,7 @@ import { systemReason } from '../system/errors.js';
  * The commands that can compute for a long time, and therefore run in a worker thread. Commands that may ask
  * for a password cannot: only the main thread reads the terminal.
  */
-const LONG_RUNNING = [
-  'reconcile',
-  'match',
-  'check',
-  'simulate',
-  'sweep',
-  'compare',
-  'verify',
-  'receipt',
-  'manifest',
-];
+const LONG_RUNNING = ['reconcile', 'check', 'simulate', 'sweep', 'compare', 'verify', 'receipt', 'manifest'];
 
 let hasStdoutFailed = false;
 // A reader that closes the pipe early, such as `head`, is not a failure. A full disk is.

@@ -3,7 +3,7 @@
 import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { applyEdits, modify } from 'jsonc-parser';
 import * as v from 'valibot';
 import { integerIn } from '../consortium/manifest/document-shapes.js';
@@ -105,8 +105,7 @@ you start the node, compare the id that it prints with every other bank.
 
 The default profile is private. Otherwise write "profile": "shared" in
 consortium.json. That file takes every setting of \`concordat manifest\`:
---max-differences is "maxDifferences", and so on. A schema with "matching" needs
-no profile.
+--max-differences is "maxDifferences", and so on.
 
 With "partitions", a fourth round makes the manifests of all partitions, and
 each gets a node's folder. In --data, {partition} stands for its index.
@@ -144,12 +143,6 @@ export function defineSetupCommands(node: Command): void {
         .option(
           '--data <source>',
           'the file or database from which the node reads records (not with openBank)',
-        )
-        .addOption(
-          new Option(
-            '--export <kind>',
-            'in matching: whether --data has all live rows, or only new and amended ones',
-          ).choices(['full', 'additions']),
         )
         .option('--out <folder>', 'the node’s folder (default: the bank’s name)')
         .option('--listen <host:port>', 'where to listen (default: the agreed address)')
@@ -224,7 +217,6 @@ export function defineSetupCommands(node: Command): void {
 interface InitFlags extends AllowanceFlags, JsonFlag {
   readonly bank: string;
   readonly data?: string;
-  readonly export?: string;
   readonly out?: string;
   readonly exchange: string;
   readonly listen?: string;
@@ -276,7 +268,6 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
   const { roles, ceremony } = terms;
   const settings = { ...terms, roles: roles && beside(roles), ceremony: ceremony && beside(ceremony) };
   const agreed = proposedTerms(settings, { schema, banks: ids.map((id) => ({ id })), spell: asMember });
-  kindOf(schema).expectNodeTerms?.(terms, file);
   const machine = terms.replication?.machine && beside(terms.replication.machine);
   for (const job of await sideJobs()) await job.expectNodeTerms({ replication: { machine } });
   if (flags.data && !terms.schema) usageError(`--data needs a "schema" in ${file}`);
@@ -310,7 +301,7 @@ async function initNode(file: string, flags: InitFlags): Promise<void> {
 
 /** Reads this bank's table, from which it proposes limits. Returns null if it has none yet. */
 async function ownRecords({ bank, data }: InitFlags, schema: Schema): Promise<Dataset | null> {
-  if (!data || schema.matching) return null;
+  if (!data) return null;
   const settings = { bank, data: { source: data.replaceAll('{partition}', '0'), skipBadRows: true } };
   try {
     return (await readRecords(settings, { schema, proofs: null }, 0)).dataset;
@@ -331,7 +322,7 @@ function ownAllowance({ rows, dailyChanges }: InitFlags, records: Dataset | null
 /** Returns the schema of partition 0 under the member `partitions` of consortium.json. */
 function firstPartition(whole: Schema, terms: v.InferOutput<typeof consortiumSchema>, file: string): Schema {
   const { partitions } = terms;
-  if (!kindOf(whole).takesPartitions) usageError(`${file}: "partitions" needs a schema without "matching"`);
+  if (!kindOf(whole).takesRecords) usageError(`${file}: "partitions" needs a "schema"`);
   if (terms.replication)
     usageError(
       `${file}: "partitions" excludes "replication", because each partition would have a log of its own: create a second consortium without a schema for it`,
@@ -446,7 +437,6 @@ class NewNodeFolder {
   ) {
     const { bank, data, out = bank, passwordFile, pinFile, kdfCost = 0 } = flags;
     if (data && isUrl(data)) databaseUrl(data);
-    if (flags.export && !data) usageError('--export needs --data');
     for (const flag of ['listen', 'http'] as const)
       if (flags[flag] !== undefined && !parseHostPort(flags[flag])) usageError(`--${flag} must be host:port`);
     for (const file of [passwordFile, pinFile]) if (file) expectPermissions(file, 'secret');
@@ -572,10 +562,7 @@ class NewNodeFolder {
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
     await store.close();
     const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
-    if (isFirstAttempt) {
-      await kindOf(manifest.schema).createState?.(join(path, 'state'));
-      for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
-    }
+    if (isFirstAttempt) for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
     for (const [i, { chain }] of later.entries())
       writeOnce(
         reconfigurationFile(join(path, 'successors'), chain.epoch),
@@ -593,7 +580,7 @@ class NewNodeFolder {
       },
       transport: agreed.transport,
       ...(agreed.transport === 'tls' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
-      data: data && { source: isUrl(data) ? data : resolve(data), export: this.flags.export },
+      data: data && { source: isUrl(data) ? data : resolve(data) },
       epochs: agreed.epochs,
       replication: agreed.replication,
       proofKeys: agreed.proofKeys,

@@ -1,6 +1,6 @@
 // The command line. This file has the table of commands and turns errors into exit codes. Each file in
 // `commands/` parses one command's options, calls the library and prints the result; the other files here are
-// shared by several commands. The commands of matching and replication are in those jobs' folders.
+// shared by several commands. The commands of replication are in that job's folder.
 
 import { Command, CommanderError } from 'commander';
 import { RUNNING_PROTOCOLS } from '../consortium/manifest/protocol-version.js';
@@ -26,12 +26,8 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     summary: 'Reconcile the banks’ copies of a table, one file each.',
     load: () => import('./commands/reconcile.js'),
   },
-  match: {
-    summary: 'Match the records between parties (experimental).',
-    load: () => import('../matching/cli/match.js'),
-  },
   check: {
-    summary: 'Show how reconcile or match would read each file.',
+    summary: 'Show how reconcile would read each file.',
     load: () => import('./commands/check.js'),
   },
   schema: {
@@ -65,7 +61,7 @@ export const COMMANDS: Readonly<Record<string, CommandEntry>> = {
     load: () => import('./commands/verify.js'),
   },
   receipt: {
-    summary: 'Write a proof of what a sealed result says about one key or match.',
+    summary: 'Write a proof of what a sealed result says about one key.',
     load: () => import('./commands/receipt.js'),
   },
   keygen: {

@@ -18,7 +18,7 @@ export interface CommandThreadData {
 const TICK_MS = 1000;
 
 /** The commands that run with the settings below. */
-const BATCH_COMMANDS = ['reconcile', 'match', 'simulate', 'sweep'];
+const BATCH_COMMANDS = ['reconcile', 'simulate', 'sweep'];
 
 /** V8's settings for those commands. They affect only the cost. Every supported V8 must know each, or it prints an error. */
 const BATCH_FLAGS = [
@@ -40,7 +40,7 @@ const SMALL_INPUT_FLAGS = [
   // Later versions of Node.js lack this setting.
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=400000'] : []),
 ];
-/** Those that pay only for `reconcile`. `match` has an object for each row, so more of its loops run for long. */
+/** Those that pay only for `reconcile`. */
 const SMALL_TABLE_FLAGS = ['--always-sparkplug', '--no-turbo-inline-array-builtins'];
 
 function tuneForBatch(args: readonly string[]): void {
@@ -64,8 +64,6 @@ export async function runInThread(args: readonly string[]): Promise<number> {
   };
   const { worker, exited } = new Thread(builtProgram('cli/worker.js'), {
     workerData,
-    // Most of what `match` allocates lives to its end, so a larger young generation only takes memory.
-    ...(args[0] === 'match' && { resourceLimits: { maxYoungGenerationSizeMb: 24 } }),
     stdout: true,
     stderr: true,
   });

@@ -53,10 +53,10 @@ export interface DocumentKind {
 /** The part of `concordat verify` for a job other than reconciliation. */
 export interface JobVerifier {
   readonly documents: readonly DocumentKind[];
-  addOptions?(command: Command): void;
+  addOptions(command: Command): void;
   /** @throws `USAGE_INVALID` */
-  expectConsistentFlags?(flags: VerifyFlags): void;
-  /** Verifies the document. Returns null if neither the options nor the manifest select this job. */
+  expectConsistentFlags(flags: VerifyFlags): void;
+  /** Verifies the document. Returns null if the options do not select this job. */
   verify(input: VerifyInput, trusted: Manifest): Promise<Verified> | Verified | null;
 }
 

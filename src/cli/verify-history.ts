@@ -11,7 +11,7 @@ import { DRY_RUN_FACT, type Fact, headlinePage } from '../report/text/facts.js';
 import { asVerification } from '../report/text/not-verified.js';
 import { counted } from '../report/text/numbers.js';
 import { type ManifestSuccession, successionFacts } from '../report/text/seal.js';
-import { inputError, usageError } from '../system/errors.js';
+import { inputError } from '../system/errors.js';
 import { readJson } from '../system/input.js';
 import { followSuccessors, type Verified, type VerifyInput } from './verifier.js';
 
@@ -32,7 +32,6 @@ export function successionOf(configuration: ConsortiumConfiguration): ManifestSu
  */
 export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
   const { file: results, suite } = input;
-  if (genesis.schema.matching) usageError('--history verifies epochs, and matching has none');
   const latest = followSuccessors(input, genesis) ?? genesisConfiguration(genesis);
   const epochs = sealedEpochs(results);
   if (epochs.length === 0) inputError(results, 'it is not a results folder with a sealed epoch');

@@ -33,13 +33,6 @@ export type {
   TcpTransport,
   TransportFactory,
 } from '../host/transport/types.js';
-export type {
-  PeriodBreak,
-  PeriodCalls,
-  PeriodMatch,
-  PeriodResult,
-  PeriodRows,
-} from '../matching/node/period-types.js';
 export type { HostedDecision, VoteOptions } from '../replication/node/decision-host.js';
 export { localTransport } from '../replication/node/local-transports.js';
 export type { MemberOptions } from '../replication/node/membership.js';
@@ -68,7 +61,6 @@ export type {
   RowChange,
 } from './bank/types.js';
 export type { TableChange } from './feeds/program-feed.js';
-export { openLedger } from './jobs/open-ledger.js';
 export type {
   BreakLedger,
   LedgerAction,
@@ -79,6 +71,7 @@ export type {
   LedgerSide,
   SignFunction,
 } from './ledger/contract.js';
+export { openLedger } from './ledger/open-ledger.js';
 export type { LogFields, Logger } from './service/logger.js';
 export type { RecordsRequest } from './service/records-function.js';
 export { saveOprfShare } from './setup/save-oprf-share.js';

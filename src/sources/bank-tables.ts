@@ -114,22 +114,17 @@ export interface RowSelection {
 
 /**
  * Returns the files with the selection's conditions appended to the `where` of each file's dialect.
- * @param kind `additions` are not cut off at `asOf`, because no later file would bring the rows after that day again
  * @throws `USAGE_INVALID`
  */
 export function applySelection(
   files: readonly TableFile[],
   schema: Schema,
   { asOf, where = [] }: RowSelection,
-  kind: 'full' | 'additions' = 'full',
 ): TableFile[] {
   const dateField = schema.fields.find((field) => field.asOf);
   if (asOf !== undefined && !dateField)
     usageError('to read as of a day, the schema must name a date field under "asOf"');
-  const common = [
-    ...(asOf === undefined || kind === 'additions' ? [] : [`${dateField!.name} <= ${asOf}`]),
-    ...where,
-  ];
+  const common = [...(asOf === undefined ? [] : [`${dateField!.name} <= ${asOf}`]), ...where];
   const day = (): string => asOf ?? usageError('a condition has {asOf}, and no such day is given');
   return files.map((each) => {
     const all = [...each.dialect.where, ...common].map((text) => text.replaceAll('{asOf}', day));

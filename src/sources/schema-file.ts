@@ -2,7 +2,7 @@ import { isConcordatError } from '../crypto/encoding/error.js';
 import { parseSchema } from '../data/definition/schema-json.js';
 import { isPlainObject } from '../data/schema/normalise-json.js';
 import type { Schema, SchemaError } from '../data/schema/schema.js';
-import { inputError } from '../system/errors.js';
+import { inputError, rethrowUnsupportedFormat } from '../system/errors.js';
 import { readJsonText } from '../system/input.js';
 import { findMember } from '../system/json-position.js';
 
@@ -29,6 +29,7 @@ export function readSchemaFile(file: string): SchemaFile {
     return { file, schema: parseSchema(isPlainObject(json) ? rest : json), dialects };
   } catch (error) {
     if (!isConcordatError(error)) throw error;
+    rethrowUnsupportedFormat(file, error);
     const position = isConcordatError(error, 'SCHEMA_INVALID')
       ? findMember(text, (error.detail as SchemaError).path)
       : {};

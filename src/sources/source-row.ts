@@ -1,5 +1,3 @@
-import type { BankStatementHead } from '../data/matching-rules/statements.js';
-
 /** The way a float is stored: in 32 bits, in 64 bits, or in 64 bits as every number of a sheet is. */
 export type FloatKind = 'single' | 'double' | 'spreadsheet';
 
@@ -17,10 +15,6 @@ export interface SourceRow {
   readonly line: number;
   /** @internal The member of an archive that `line` refers to. */
   readonly member?: string | undefined;
-  /** @internal For an entry of a bank statement, its index in the table's `statements`. */
-  readonly page?: number;
-  /** @internal For an entry of a bank statement, whether the bank marks it as a reversal. */
-  readonly isReversal?: boolean;
   /** The cells in header order. An empty text means null. */
   readonly cells: readonly string[];
   /** @internal Whether each cell of a CSV or JSON file was in quotes, if that matters to the dialect's `nulls`. */
@@ -69,8 +63,6 @@ export interface TableInfo {
   readonly notices: readonly string[];
   /** @internal The rows that the dialect's `footerRows` removed. The list is complete after the last row. */
   readonly footer?: readonly SourceRow[];
-  /** @internal The statement of each page, if the source has bank statements, or null for one without booked balances. */
-  readonly statements?: readonly (BankStatementHead | null)[];
   /** @internal Returns advice to include in the error if a field's column is missing. */
   readonly hint?: () => string | null;
 }

@@ -2,6 +2,7 @@
 // bounded reads, atomic writes, positions in JSON files, stop signals, and the typed errors in this file. It
 // depends only on `crypto`.
 import { ConcordatError, isConcordatError, isError } from '../crypto/encoding/error.js';
+import { isUnsupportedFormat } from '../crypto/encoding/versions.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
 export type InputOutputError =
@@ -46,19 +47,19 @@ export function outputError(path: string, reason: string, options?: ErrorOptions
   throw new ConcordatError(detail, `${path}: ${reason}`, options);
 }
 
-/** Rethrows `VERSION_UNSUPPORTED` with the member `file`, so that it is not reported as damage or forgery. Ignores other errors. */
-export function rethrowUnsupportedVersion(file: string, error: unknown): void {
-  if (!isConcordatError(error, 'VERSION_UNSUPPORTED')) return;
+/** Rethrows the error of an unsupported format with the member `file`, so that it is not reported as damage or forgery. Ignores other errors. */
+export function rethrowUnsupportedFormat(file: string, error: unknown): void {
+  if (!isUnsupportedFormat(error)) return;
   if ('file' in error.detail) throw error;
   throw new ConcordatError({ ...error.detail, file }, `${file}: ${error.message}`, { cause: error });
 }
 
-/** Runs `read`, and rethrows any `ConcordatError` but `VERSION_UNSUPPORTED` as `INPUT_UNREADABLE` for `file`. */
+/** Runs `read`, and rethrows any `ConcordatError` but that of an unsupported format as `INPUT_UNREADABLE` for `file`. */
 export function asInput<T>(file: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    rethrowUnsupportedVersion(file, error);
+    rethrowUnsupportedFormat(file, error);
     if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
     throw error;
   }

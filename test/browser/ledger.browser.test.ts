@@ -2,20 +2,16 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Manifest } from '../../src/consortium/manifest/manifest.js';
-import { periodsPanel } from '../../src/matching/node/periods-panel.js';
-import { genesisConfiguration } from '../../src/node/jobs/registry.js';
 import type { Ledger } from '../../src/node/ledger/ledger.js';
 import { Monitor } from '../../src/node/operator/monitor.js';
 import { serveOperator } from '../../src/node/operator/server.js';
 import { epochsPanel } from '../../src/node/reconciliation/epochs-panel.js';
 import { launchChromium } from '../../tools/chromium.mjs';
 import { ledgerAt, worked } from '../cli/commands/breaks-fixture.js';
-import { twoDesks } from '../matching/node/ledger-fixture.js';
 
 /** Opens the page of the bank `north` at its ledger. `at` returns the path of a file in its folder. */
 async function openPage(ledger: Ledger, at: (name: string) => string) {
-  const manifest = ledger.manifest as Manifest;
+  const { manifest } = ledger;
   const monitor = new Monitor('north', () => ({
     manifest,
     epoch: 5,
@@ -27,15 +23,7 @@ async function openPage(ledger: Ledger, at: (name: string) => string) {
     port: 0,
     token,
     monitor,
-    panels: [
-      ledger.effects
-        ? periodsPanel(monitor, () => ({
-            consortium: genesisConfiguration(manifest),
-            periods: null,
-            consenting: null,
-          }))
-        : epochsPanel(monitor, { details: {}, transcript: async (digest) => digest }),
-    ],
+    panels: [epochsPanel(monitor, { details: {}, transcript: async (digest) => digest })],
     ledger,
     results: at('results'),
     requestEpoch: () => ({ epoch: 5 }),
@@ -97,33 +85,4 @@ it('two people resolve a break in the page, and their keys stay in the browser',
   expect(posted.filter(Boolean).map((body) => Object.keys(JSON.parse(body)).join())).toEqual(
     Array(3).fill('text,signature'),
   );
-}, 240_000);
-
-it('a maker and a checker match one payment with two invoices in the page', async () => {
-  const { north, south, run } = await twoDesks(onTestFinished);
-  north.approve('write-off', 'FEE');
-  const { page, look, sign } = await openPage(north.ledger, (name) => north.folder.at(name));
-  await page.click(`#ledger button[value="${north.id('BATCH')}"]`);
-  await sign('maker', 'match', 'at least one row of each bank');
-  for (const invoice of ['INV-1', 'INV-2']) await page.click(`#work-partners label:has-text("${invoice}")`);
-  await sign('maker', 'write-off', 'only a match includes the ticked rows');
-  await look('#working', 'matching-dialog-wide');
-  await page.setViewportSize({ width: 390, height: 850 });
-  await look('#working', 'matching-dialog-narrow');
-  await sign('maker', 'match', 'Signed by maker');
-  await sign('maker', 'approve', 'cannot approve it');
-  await look('#working', 'matching-approval');
-  await sign('checker', 'approve', 'Signed by checker');
-  await page.click('#done');
-  await page.waitForSelector('[name=status]:text("approved 4")');
-  await page.click('a[href="#ledger"]');
-  await look('#ledger', 'matching-narrow');
-  await page.setViewportSize({ width: 1200, height: 900 });
-  await page.click('a[href="#ledger"]');
-  await look('#ledger', 'matching-wide');
-  south.approve('match', 'BATCH', 'INV-1', 'INV-2');
-  expect((await run()).manual).toHaveLength(1);
-  await page.click(`#ledger button[value="${north.propose('withdrawal', 'BATCH')}"]`);
-  await sign('checker', 'approve', 'Signed by checker');
-  expect((await run()).withdrawn).toHaveLength(1);
 }, 240_000);

@@ -17,12 +17,6 @@ import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js
 import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
-import { MatchingCampaign } from './matching/run.js';
-import {
-  drawMatchingScenario,
-  type MatchingScenario,
-  smallerMatchingScenarios,
-} from './matching/scenario.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
 import { drawFullScenario, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import { type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
@@ -47,7 +41,6 @@ export const CAMPAIGNS: Readonly<
   decisions,
   barrier,
   budget: budgetCampaign,
-  matching,
   ...Object.fromEntries(Object.entries(ENGINES).map(([name, engine]) => [name, () => replication(engine)])),
 };
 
@@ -164,25 +157,6 @@ async function barrier(): Promise<Campaign<BarrierScenario>> {
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,
     minCoverage: MIN_COVERAGE,
-  };
-}
-
-/** Days of bilateral matching with books that change, with simulated signatures. */
-async function matching(): Promise<Campaign<MatchingScenario>> {
-  const campaign = new MatchingCampaign(await loadBls());
-  return {
-    draw: (seed) => drawMatchingScenario(seed),
-    run: (scenario) => campaign.run(scenario),
-    smaller: smallerMatchingScenarios,
-    maxShrinkRuns: 20,
-    minCoverage: {
-      'two parties': 0.1,
-      'a crash and restart': 0.4,
-      'a result after a later reading': 0.3,
-      'a withdrawn match': 0.6,
-      'a reversed manual match': 0.3,
-      'compressed rows searched': 0.3,
-    },
   };
 }
 

@@ -161,30 +161,4 @@ export const BOUNDS: readonly Bound[] = [
     bound: 'At most 2k log₂(m/k) + 2k verifications, by bisection.',
     code: { 'src/crypto/bls/certificate.ts': ['SignatureCollector'] },
   },
-  {
-    resource: 'Attempts of a pair in matching',
-    bound: 'Three for each reading of the export, and one stored result that is not co-signed.',
-    code: { 'src/matching/core/pair/chain.ts': ['MAX_ATTEMPTS', 'PairChain.#dropPrepared'] },
-  },
-  {
-    resource: 'The search of a text for references',
-    bound: 'At most 35 look-ups for each character, and one mention for each row.',
-    code: {
-      'src/matching/core/matcher/mentions.ts': ['searchFor'],
-      'src/matching/core/pair/messages.ts': ['mentionsCodec'],
-    },
-  },
-  {
-    resource: 'Messages of a pair in matching',
-    bound: 'At most three wait for their turn, each bounded by the offers. One retransmission in each tick.',
-    code: { 'src/matching/core/pair/session.ts': ['PairSession.#enqueue', 'PairSession.#resend'] },
-  },
-  {
-    resource: 'A row exchange',
-    bound: 'Three messages, and decompression in blocks up to the committed sizes.',
-    code: {
-      'src/matching/core/exchange/row-exchange.ts': ['maxExchangeMessageBytes'],
-      'src/crypto/encoding/decompression.ts': ['decompress'],
-    },
-  },
 ];

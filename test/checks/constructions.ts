@@ -213,16 +213,6 @@ export const CONSTRUCTIONS: readonly Construction[] = [
     tests: ['test/cli/commands/oprf-key.slow.test.ts'],
   },
   {
-    name: 'A pair’s chain of co-signed results, with withdrawals, restarts and a salted tree of matches',
-    files: ['src/matching/core/pair/chain.ts', 'src/matching/core/pair/body.ts'],
-    testedAgainst: 'a model, scripted attacks and random histories',
-    tests: [
-      'test/model/pair-chain.slow.test.ts',
-      'test/matching/core/bank.slow.test.ts',
-      'test/campaign/matching/campaign.slow.test.ts',
-    ],
-  },
-  {
     name: 'GMAC over the pages of a dataset on disk',
     files: ['src/node/datasets/page-file.ts'],
     testedAgainst: 'damaged and swapped pages',

@@ -74,19 +74,4 @@ export const DERIVATIONS: readonly Derivation[] = [
   { value: 'Key of a share file', key: 'vault key', context: 'a random salt' },
   { value: 'Keys of a bank, including the vault key', key: 'mnemonic', context: 'derivation path' },
   { value: 'Key of a keystore', key: 'password', context: 'a random salt, cost' },
-  {
-    value: 'Seed of a bank for a pair',
-    key: 'vault key',
-    context: 'random bytes of this start, counterparty, announcement',
-  },
-  {
-    value: 'Salts and positions in a pair result',
-    key: 'seeds of both banks',
-    context: 'both commitments, manual matches',
-  },
-  {
-    value: 'Keys of the ids and the sketch in a row exchange',
-    key: 'seeds of both banks',
-    context: 'purpose',
-  },
 ];

@@ -131,39 +131,8 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       },
       mutations: [],
     },
-    {
-      rule: 'A match stands only while its rows do, and the agreed balance is that of the standing matches.',
-      attack: 'A cancelled or corrected row stays matched and signed.',
-      code: { 'src/matching/core/book/pair-book.ts': ['PairBook.remove', 'PairBook.apply'] },
-      tests: {},
-      mutations: ['matching-change-not-withdrawn'],
-    },
   ],
   Integrity: [
-    {
-      rule: 'In matching, a bank signs one result for each parent.',
-      attack: 'A counterparty withholds its signature, and obtains two results.',
-      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#announce'] },
-      tests: {},
-      mutations: ['matching-signs-again'],
-    },
-    {
-      rule: 'Two banks match only if they name the same last result, or both have approved a restart.',
-      attack: 'A row is matched twice.',
-      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#obstacleBetween'] },
-      tests: {},
-      mutations: ['matching-parents-uncompared', 'matching-restart-by-one'],
-    },
-    {
-      rule: 'A bank of a pair signs no day, age or parent that only its counterparty asserts.',
-      attack: 'A false day keeps a cancelled row in the signed balance.',
-      code: {
-        'src/matching/core/pair/chain.ts': ['PairChain.#isGenuine'],
-        'src/matching/core/book/pair-book.ts': ['PairBook.#weighWithdrawals'],
-      },
-      tests: {},
-      mutations: ['matching-parent-unproven', 'matching-age-by-counterparty'],
-    },
     {
       rule: 'A receipt for a key needs the signatures of a quorum.',
       attack: 'A removed bank and f Byzantine members sign a result of their own.',
@@ -174,23 +143,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
       },
       mutations: ['receipt-without-quorum'],
-    },
-    {
-      rule: 'A receipt for a match needs a result that both banks signed, and names retired keys.',
-      attack: 'One bank, or a thief with old keys, invents a match.',
-      code: {
-        'src/matching/core/receipt.ts': ['expectInBody'],
-        'src/matching/core/pair/document.ts': ['checkSigners'],
-      },
-      tests: { 'test/matching/core/receipt.slow.test.ts': ['a forged receipt', 'after a succession'] },
-      mutations: ['match-receipt-unsigned', 'match-receipt-outside-body'],
-    },
-    {
-      rule: 'On a node, a decision on matched or open rows counts only while a second person approves it.',
-      attack: 'One person writes off a row, or a revoked match takes effect.',
-      code: { 'src/matching/node/period-ledger.ts': ['PeriodLedger.approvals'] },
-      tests: { 'test/matching/node/period-breaks.slow.test.ts': ['a manual match'] },
-      mutations: ['decision-without-checker'],
     },
     {
       rule: 'Evidence needs two valid signatures on conflicting statements for one slot.',
@@ -262,13 +214,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
         ],
       },
       mutations: ['lost-log-ignored'],
-    },
-    {
-      rule: 'In matching, a bank accepts only rows that open the commitment.',
-      attack: 'A counterparty changes its rows after it has seen the seed.',
-      code: { 'src/matching/core/exchange/row-exchange.ts': ['RowExchange.#finish'] },
-      tests: {},
-      mutations: ['matching-rows-unchecked'],
     },
   ],
   'Validity of the result': [
@@ -864,13 +809,6 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
           'cannot suppress the inclusion request by sending the victim a different new-view proof',
         ],
       },
-      mutations: [],
-    },
-    {
-      rule: 'In matching, a bank signs only a result that the other has stored, and keeps one that the other may have signed.',
-      attack: 'A crash or a deadline stops an honest pair for good.',
-      code: { 'src/matching/core/pair/chain.ts': ['PairChain.#advance', 'PairChain.#begin'] },
-      tests: { 'test/matching/core/bank.slow.test.ts': [] },
       mutations: [],
     },
   ],

@@ -12,7 +12,6 @@ const SIMULATING = ['simulate', 'sweep', 'decide', 'compare'];
 
 /** The modules of the commands that lie with their jobs. */
 const JOB_COMMANDS: Readonly<Record<string, string>> = {
-  match: 'matching/cli/match.js',
   decide: 'replication/cli/decide.js',
   compare: 'replication/cli/compare.js',
 };
@@ -68,7 +67,7 @@ describe('the command line', () => {
   it('loads only the named command, and the simulator only if that command simulates', async () => {
     const { stdout } = await concordat(ROOT, '--help');
     const names = [...stdout.matchAll(/^ {2}(?!help)([a-z]+) /gm)].map(([, name]) => name!);
-    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'match', 'node']));
+    expect(names).toEqual(expect.arrayContaining([...SIMULATING, 'reconcile', 'node']));
     for (const name of names) {
       const loaded = loadedBy('help', name);
       expect(loaded.filter(isCommand)).toEqual([JOB_COMMANDS[name] ?? `cli/commands/${name}.js`]);

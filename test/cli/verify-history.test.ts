@@ -5,8 +5,8 @@ import { genesisChain, parentOf } from '../../src/consortium/manifest/chain.js';
 import { certificateCodec } from '../../src/crypto/bls/certificate.js';
 import { encode } from '../../src/crypto/encoding/encoding.js';
 import { NO_TABLE } from '../../src/data/schema/schema.js';
-import { EpochLedger } from '../../src/node/ledger/epoch-ledger.js';
 import { epochFolder } from '../../src/node/ledger/files.js';
+import { Ledger } from '../../src/node/ledger/ledger.js';
 import { writeReconfiguration } from '../../src/node/service/reconfiguration.js';
 import { manifestDocument, sealDocument } from '../../src/protocol/index.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
@@ -90,7 +90,7 @@ describe('concordat verify --history', () => {
 
 describe('the audit of a break ledger, after a recovery that skipped epochs 1 and 2', () => {
   async function audit() {
-    const ledger = new EpochLedger({
+    const ledger = new Ledger({
       bank: 'a',
       results: folder.at('results'),
       ledger: folder.at('ledger'),

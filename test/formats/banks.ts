@@ -11,8 +11,6 @@ export const PASSWORD = 'only for tests';
 
 /** The banks that reconcile a table under the `private` profile, and run a log and decisions. */
 export const TABLE_BANKS = ['north', 'south', 'east', 'west'];
-/** The banks that match rows. */
-export const MATCHING_BANKS = ['left', 'right'];
 
 /** Opens the banks whose folders are in `folder`, with links in memory. */
 export function openBanks(
@@ -37,12 +35,6 @@ export function openBanks(
 export async function runEpoch(banks: readonly BankHandle[], epoch: number) {
   await Promise.all(banks.map((bank) => bank.requestEpoch()));
   return Promise.all(banks.map(async (bank) => (await bank.results({ after: epoch - 1 }).next()).value!));
-}
-
-/** Runs a period of matching, and returns the first bank's result. */
-export async function runPeriod(banks: readonly BankHandle[]) {
-  const [period] = await Promise.all(banks.map((bank) => bank.periods.request()));
-  return (await banks[0]!.periods.results({ after: period! - 1 }).next()).value!;
 }
 
 /** Returns the files of some subfolders as a ZIP archive. It leaves out the pages, which are large and which no program reads. */

@@ -18,7 +18,6 @@ import { statisticsProofCodec } from '../../src/crypto/proofs/statistics-proof.j
 import { stagedCodec, stateCodec } from '../../src/data/base/base-store.js';
 import { conflictTableCodec } from '../../src/data/conflict/conflict.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
-import { matchingRules } from '../../src/data/matching-rules/compile.js';
 import { answerCodec } from '../../src/data/outcome/function-call.js';
 import { resultListCodec } from '../../src/data/outcome/result.js';
 import { fieldCodec } from '../../src/data/schema/field-codec.js';
@@ -28,13 +27,6 @@ import type { Channel } from '../../src/host/transport/channels.js';
 import { helloCodec } from '../../src/host/transport/link.js';
 import { signedCodec as endorsementCodec } from '../../src/host/transport/link-endorsement.js';
 import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
-import { rowCommitmentCodec, sharedRowCodec } from '../../src/matching/core/exchange/row-codec.js';
-import { reconciledMatchCodec } from '../../src/matching/core/pair/body.js';
-import { openedCodec } from '../../src/matching/core/pair/document.js';
-import { mentionsCodec, pairMessageCodec, revealCodec } from '../../src/matching/core/pair/messages.js';
-import { coSignedResultCodec } from '../../src/matching/core/pair/result.js';
-import { matchReceiptCodec } from '../../src/matching/core/receipt.js';
-import { pairCodec } from '../../src/matching/report/proofs-file.js';
 import { elementRecordCodec } from '../../src/node/oprf/element-file.js';
 import { progressCodec } from '../../src/node/reconciliation/result-writer.js';
 import { rootSignatureCodec } from '../../src/node/reconciliation/root-signature-collector.js';
@@ -42,7 +34,7 @@ import { headerCodec as claimsCodec } from '../../src/node/storage/claims-segmen
 import { runCodec } from '../../src/node/storage/run-store.js';
 import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { barrierEntryCodec } from '../../src/protocol/barrier/effects.js';
-import { consentCodec as consentsCodec, statusCodec } from '../../src/protocol/barrier/status.js';
+import { statusCodec } from '../../src/protocol/barrier/status.js';
 import { newViewBodyCodec } from '../../src/protocol/draft/new-view.js';
 import { evidenceCodec } from '../../src/protocol/evidence/format.js';
 import { countsCodec } from '../../src/protocol/oprf/budget-counts.js';
@@ -101,10 +93,6 @@ const FIELDS = {
   isOpen: { type: 'boolean' },
 };
 const TABLE = parseSchema({ name: 'table', version: 1, absence: 'vote', key: ['id'], fields: FIELDS });
-const MATCHING = { amount: 'amount', passes: [{ key: ['id'] }] };
-export const RULES = matchingRules(
-  parseSchema({ name: 'rows', version: 1, fields: FIELDS, matching: MATCHING }),
-);
 
 type Codecs = Readonly<Record<string, Codec<unknown>>>;
 
@@ -117,7 +105,9 @@ const LINK: Codecs = {
  * Returns the codecs of a protocol version: the messages of every channel, the encodings that they carry as bytes, and those
  * of signed documents. One that a version adds is listed only from that version on.
  */
-const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknown>> => ({
+const protocolCodecs = (
+  protocol: number,
+): Codecs & Record<Exclude<Channel, 'matching' | 'consents'>, Codec<unknown>> => ({
   epochs: epochsCodec(BANKS),
   oprf: oprfMessageCodec,
   'start-barrier': statusCodec,
@@ -125,8 +115,6 @@ const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknow
   receipts: rootSignatureCodec,
   log: logMessageCodec,
   decisions: decisionsCodec,
-  matching: pairMessageCodec,
-  consents: consentsCodec,
   succession: reconfigurationCodec,
   'epochs.conflict-table': conflictTableCodec(BANKS, RULE, 64),
   'epochs.function-output': answerCodec(TABLE),
@@ -157,12 +145,6 @@ const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknow
   'log.anchor': anchorCodec,
   'log.anchors': anchorsCodec,
   'decisions.votes': decisionsVotesCodec,
-  'matching.commitment': rowCommitmentCodec,
-  'matching.reveal': revealCodec,
-  'matching.mentions': mentionsCodec(8, 8),
-  'matching.row': sharedRowCodec(RULES),
-  'matching.match': reconciledMatchCodec(RULES),
-  'matching.result': coSignedResultCodec,
   'dkg.offer': offerCodec,
   'dkg.dealing': dkgDealingCodec,
   'dkg.evidence': dkgEvidenceCodec,
@@ -178,9 +160,6 @@ const protocolCodecs = (protocol: number): Codecs & Record<Channel, Codec<unknow
   evidence: evidenceCodec,
   'result-list': resultListCodec(TABLE),
   decision: decisionCodec,
-  'pair-result': openedCodec,
-  'match-receipt': matchReceiptCodec,
-  'match-proofs': pairCodec,
 });
 
 const STATE: Codecs = {

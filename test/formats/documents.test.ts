@@ -4,7 +4,6 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { NEWEST_PROTOCOL, RUNNING_PROTOCOLS } from '../../src/consortium/manifest/protocol-version.js';
 import { DOCUMENT_VERSIONS } from '../../src/crypto/encoding/versions.js';
 import { LINK_VERSION } from '../../src/host/transport/tls-endpoint.js';
-import { verifyMatchReceipt, verifyPairResult } from '../../src/matching/index.js';
 import { STATE_VERSION } from '../../src/node/storage/state-version.js';
 import { loadManifest } from '../../src/protocol/tasks/load-manifest.js';
 import { verifyAuditLog, verifyDecision } from '../../src/replication/index.js';
@@ -21,7 +20,10 @@ it('the package’s version has its folder of formats', () => {
 });
 
 describe.each(RELEASES)('the documents of release $version', ({ folder }) => {
-  it.each(Object.entries<object>(readJson(folder, 'verified.json')))(
+  const verified = Object.entries<object>(readJson(folder, 'verified.json'));
+
+  // `matching-removed.test.ts` reads the documents of matching.
+  it.each(verified.filter(([line]) => !line.includes('matching/')))(
     'verify as they did: %s',
     async (line, printed) => {
       const { code, stdout, stderr } = await verify(folder, `${line} --json`);
@@ -58,7 +60,7 @@ describe('a document of an unknown version', () => {
 
   const documents = readdirSync(release, { recursive: true, encoding: 'utf8' })
     .map((name) => name.replaceAll('\\', '/'))
-    .filter((name) => /\/.*\.json$/.test(name));
+    .filter((name) => /\/.*\.json$/.test(name) && !name.startsWith('matching/'));
 
   it.each(documents)('cannot be checked by the command, whatever its members: %s', async (name) => {
     const { format } = readJson(release, name);
@@ -97,7 +99,7 @@ describe('a document of an unknown version', () => {
     expect([code, JSON.parse(stdout)]).toMatchObject([2, { valid: null, what: 'protocol', found: 99 }]);
   });
 
-  it.each(['shared/seal.json', 'private/decision.json', 'matching/pair-1.json', 'matching/receipt.json'])(
+  it.each(['shared/seal.json', 'private/decision.json'])(
     'is reported as belonging to another manifest if only that manifest gives its version: %s',
     async (name) => {
       const { code, stderr } = await verifyWith(name, {
@@ -118,7 +120,6 @@ describe('a document of an unknown version', () => {
     const read = (name: string) => readJson(release, `${name}.json`);
     const newer = (name: string) => ({ format: read(name).format, version: 99 });
     const trusted = read('private/manifest');
-    const pair = read('matching/manifest');
     const loaded = await loadManifest(trusted);
     const succession = newer('private/successors/1.succession');
     const seals = read('partitions/seals');
@@ -132,9 +133,6 @@ describe('a document of an unknown version', () => {
       () => verifyReceipt(trusted, newer('private/receipt')),
       () => verifyPartitions(read('partitions/manifest'), newer('partitions/seals')),
       () => verifyPartitions(read('partitions/manifest'), seals),
-      () => verifyPairResult(pair, newer('matching/pair-1')),
-      () => verifyPairResult(pair, read('matching/pair-1'), [succession]),
-      () => verifyMatchReceipt(pair, newer('matching/receipt')),
       () => verifyAuditLog(loaded, newer('private/audit')),
       async () => verifyDecision(loaded, newer('private/decision')),
     ];
@@ -171,6 +169,5 @@ describe('the page of formats', () => {
     ['The link', `${LINK_VERSION}`],
     ['The state folder', `${STATE_VERSION}`],
     ['SQLite layout', `${Number(/^const VERSION = 0x..(..);$/m.exec(sources)![1])}`],
-    ['A book of matching', /^const STORE_VERSION = (\d+);$/m.exec(sources)![1]],
   ])('gives %s the version %s', (text, version) => expect(versionOf(text)).toBe(version));
 });

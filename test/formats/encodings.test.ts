@@ -6,12 +6,17 @@ import { ROOT } from '../cli/built.js';
 import { encodingHashes } from './encodings.js';
 import { RELEASES } from './releases.js';
 
+/** Matches the recorded encodings of bilateral matching, which has been removed. */
+const WITHDRAWN = /\b(matching|consents|pair-result|match-receipt|match-proofs)\b/;
+
 describe('the bytes of every message and stored record', () => {
   const isUnreleased =
     /^## (.*)/m.exec(readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'))![1] === 'Unreleased';
   const hashes = encodingHashes();
   const recorded = RELEASES.map(({ folder }) =>
-    readFileSync(join(folder, 'encodings.txt'), 'utf8').split('\n'),
+    readFileSync(join(folder, 'encodings.txt'), 'utf8')
+      .split('\n')
+      .filter((line) => !WITHDRAWN.test(line)),
   );
 
   it.each([...hashes])('are those that each release recorded for %s', (version, lines) => {

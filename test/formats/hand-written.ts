@@ -1,10 +1,10 @@
 // The encodings on the wire that have no codec, each applied to fixed inputs. Released hashes depend on these inputs.
 
+import { sha256 } from '@noble/hashes/sha2.js';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { STATEMENT_TYPES, statementDigest } from '../../src/consortium/signing/statement.js';
-import { compareBytes, concatBytes } from '../../src/crypto/encoding/bytes.js';
-import { Writer } from '../../src/crypto/encoding/encoding.js';
-import { HASH_DOMAINS, hash } from '../../src/crypto/hashes/hash.js';
+import { compareBytes, concatBytes, utf8 } from '../../src/crypto/encoding/bytes.js';
+import { HASH_DOMAINS, type HashDomain, hash } from '../../src/crypto/hashes/hash.js';
 import { abridgeTable } from '../../src/data/conflict/abridged.js';
 import { buildConflictTable } from '../../src/data/conflict/conflict.js';
 import { Sketch } from '../../src/data/sketch/sketch.js';
@@ -13,9 +13,8 @@ import { SketchKey } from '../../src/data/sketch/sketch-key.js';
 import { CHANNELS, encodeFrame } from '../../src/host/transport/channels.js';
 import { frameHeader } from '../../src/host/transport/frames.js';
 import { endorseLink } from '../../src/host/transport/link-endorsement.js';
-import { writeColumns } from '../../src/matching/core/exchange/row-codec.js';
 import { frameEngineMessage, frameLogMessage } from '../../src/replication/core/log/messages.js';
-import { BANKS, RULE, RULES } from './codecs.js';
+import { BANKS, RULE } from './codecs.js';
 
 const digestOf = (number: number): Uint8Array => hash('value', Uint8Array.of(number));
 const SKETCH_KEY = new SketchKey(digestOf(0));
@@ -33,17 +32,30 @@ function abridgedTables(): Uint8Array[] {
   return Array.from({ length: BANKS }, (_, position) => partOf(position));
 }
 
-function matchingColumns(): Uint8Array {
-  const writer = new Writer();
-  const rows = [1n, -300n].map((amount) =>
-    RULES.fields.map(({ name }) => (name === 'id' ? `${amount}` : name === 'amount' ? amount : null)),
-  );
-  writeColumns(writer, RULES, rows);
-  return writer.finish();
-}
-
 /** The protocol version that added each hash domain that protocol 8 does not have. */
 const ADDED_DOMAINS: Readonly<Record<string, number>> = { recovery: 9 };
+
+/** The hash domains of bilateral matching, which the recorded hash of protocol 9 includes. */
+const REMOVED_DOMAINS = [
+  'pair-seed',
+  'pair-secret',
+  'pair-manual',
+  'pair-body',
+  'pair-result',
+  'pair-balance',
+  'pair-withdrawals',
+  'match-id',
+  'book-export',
+  'pair-rows',
+  'row-exchange',
+];
+
+/** Hashes one part of fewer than 256 bytes. `hash` refuses a removed domain, so its frame is built here. */
+function hashInDomain(domain: string, part: Uint8Array): Uint8Array {
+  if (!REMOVED_DOMAINS.includes(domain)) return hash(domain as HashDomain, part);
+  const tag = utf8(`concordat/1/${domain}`);
+  return sha256(Uint8Array.of(tag.length, ...tag, ...new Uint8Array(7), part.length, ...part));
+}
 
 /** The encoders, by the kind of version that governs them. Each takes that version's number. */
 export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (version: number) => unknown>>>> =
@@ -71,10 +83,10 @@ export const HAND_WRITTEN: Readonly<Record<string, Readonly<Record<string, (vers
         frameEngineMessage(Uint8Array.of(7)),
         frameLogMessage({ type: 'ping', asks: true }),
       ],
-      'matching.columns': matchingColumns,
       'hash-domains': (protocol) =>
-        HASH_DOMAINS.filter((domain) => (ADDED_DOMAINS[domain] ?? 8) <= protocol)
+        [...HASH_DOMAINS, ...(protocol <= 9 ? REMOVED_DOMAINS : [])]
+          .filter((domain) => (ADDED_DOMAINS[domain] ?? 8) <= protocol)
           .sort()
-          .map((domain) => hash(domain, digestOf(0))),
+          .map((domain) => hashInDomain(domain, digestOf(0))),
     },
   };

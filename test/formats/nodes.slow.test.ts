@@ -8,15 +8,7 @@ import { OWN_LABEL, readStateLabel } from '../../src/node/storage/state-version.
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { memoryTransports } from '../host/transport/memory-streams.js';
-import {
-  MATCHING_BANKS,
-  openBanks,
-  PASSWORD,
-  runEpoch,
-  runPeriod,
-  TABLE_BANKS,
-  unpackFolders,
-} from './banks.js';
+import { openBanks, PASSWORD, runEpoch, TABLE_BANKS, unpackFolders } from './banks.js';
 import { RELEASES } from './releases.js';
 
 beforeAll(() => build());
@@ -65,18 +57,6 @@ describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) =
     const { version, newestProtocol } = readStateLabel(nodesOf(release).folder.at('north/state'))!;
     expect(version === OWN_LABEL.version || newestProtocol < OWN_LABEL.newestProtocol).toBe(true);
   });
-
-  it('resume their books, and match the row that was open', async () => {
-    const { folder } = nodesOf(release);
-    const banks = await open(folder.path, MATCHING_BANKS, (bank) => [
-      { id: '1', ref: 'A', amount: bank === 'left' ? '-100' : '100' },
-      { id: '2', ref: 'B', amount: bank === 'left' ? '-70' : '70' },
-    ]);
-    expect(await runPeriod(banks)).toMatchObject({ matches: [{ ours: [{ ref: 'B' }] }], breaks: [] });
-    expect(await banks[0]!.periods.receipt({ period: 1, match: 1 })).toEqual(
-      JSON.parse(readFileSync(join(release, 'matching/receipt.json'), 'utf8')),
-    );
-  });
 });
 
 function raiseLayout(file: string): void {
@@ -94,27 +74,6 @@ describe('a node’s file of a newer version', () => {
     const file = name === 'shares' ? `shares/${readdirSync(folder.at('north/shares'))[0]}` : name;
     folder.alter(`north/${file}`, { version: 99 });
     await expect(openBanks(folder.path, ['north'], () => [])).rejects.toThrow(NEWER);
-  });
-
-  it('is refused by `receipt`, if it has the proofs of matches', async () => {
-    const { folder, run } = nodesOf(release);
-    folder.write('left/results/000001/proofs.jsonl', '{"format":"concordat-match-proofs","version":99}\n');
-    expect(
-      refusal(await run('receipt --manifest left/manifest.json left/results/000001 --match 1'), 2),
-    ).toMatch(NEWER);
-  });
-
-  it('is refused by `receipt`, if it is the manifest whose protocol encodes those proofs', async () => {
-    const { folder, run } = nodesOf(release);
-    const canonical = folder.json('left/manifest.json').canonical!;
-    folder.alter('left/manifest.json', { canonical: `${canonical.slice(0, 4)}0063${canonical.slice(8)}` });
-    folder.write(
-      'left/results/000001/proofs.jsonl',
-      '{"format":"concordat-match-proofs","version":1}\n"ff"\n',
-    );
-    expect(
-      refusal(await run('receipt --manifest left/manifest.json left/results/000001 --match 1'), 2),
-    ).toMatch(NEWER);
   });
 
   it('is refused by `log verify`, and not reported as damaged', async () => {

@@ -17,15 +17,7 @@ import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../src/sim/network/presets.js';
 import { readVectors } from '../conformance/vectors.js';
-import {
-  MATCHING_BANKS,
-  openBanks,
-  PASSWORD,
-  packFolders,
-  runEpoch,
-  runPeriod,
-  TABLE_BANKS,
-} from './banks.js';
+import { openBanks, PASSWORD, packFolders, runEpoch, TABLE_BANKS } from './banks.js';
 import { encodingHashes } from './encodings.js';
 import { alterShare, signDealing } from './forgeries.js';
 
@@ -35,13 +27,6 @@ const TABLE_SCHEMA = {
   absence: 'vote',
   key: ['account'],
   fields: { account: { type: 'integer' }, balance: { type: 'decimal', scale: 2 } },
-};
-
-const MATCHING_SCHEMA = {
-  name: 'payments',
-  version: 1,
-  fields: { id: { type: 'string' }, ref: { type: 'string' }, amount: { type: 'integer' } },
-  matching: { id: 'id', amount: 'amount', mirror: { amount: 'negate' }, passes: [{ key: ['ref'] }] },
 };
 
 const MACHINE = `export const machine = {
@@ -66,9 +51,6 @@ const VERIFICATIONS = [
   '--manifest private/manifest.json private/absence.json --successors private/successors --receipt',
   '--manifest private/manifest.json private/decision.json --decision',
   '--manifest private/manifest.json private/audit.json --successors private/successors --audit',
-  '--manifest matching/manifest.json matching/pair-1.json',
-  '--manifest matching/manifest.json matching/pair-2.json --successors matching/successors',
-  '--manifest matching/manifest.json matching/receipt.json --receipt',
   '--manifest resolved/manifest.json resolved/seal.json',
   '--manifest recovery/manifest.json recovery/seal.json --successors recovery/successors',
   '--manifest faults/west.pub.json faults/complaint.json --complaint',
@@ -245,22 +227,6 @@ async function assignBreak(): Promise<void> {
   await concordat(`breaks assign ${breaks[0].id} --to nora --key ../nils.pem`, 'west');
 }
 
-/** Two real nodes that match one payment and leave one open, then take a new manifest and run another period. */
-async function recordMatching(): Promise<void> {
-  const changeManifest = await createConsortium('pair', MATCHING_BANKS, MATCHING_SCHEMA, {});
-  const open = { id: '2', ref: 'B', amount: '-70' };
-  const banks = await openBanks(work, MATCHING_BANKS, (bank) =>
-    bank === 'left' ? [{ id: '1', ref: 'A', amount: '-100' }, open] : [{ id: '1', ref: 'A', amount: '100' }],
-  );
-  const { period, results } = await runPeriod(banks);
-  write('release/matching/pair-1.json', results[0]!);
-  write('release/matching/receipt.json', await banks[0]!.periods.receipt({ period, match: 1 }));
-  await changeManifest();
-  write('release/matching/pair-2.json', (await runPeriod(banks)).results[0]!);
-  await Promise.all(banks.map((bank) => bank.close()));
-  keep('left', ['manifest.json', 'successors/1.succession.json'], 'matching');
-}
-
 try {
   recordVectors();
   await recordShared();
@@ -268,13 +234,12 @@ try {
   await recordComplaint();
   await recordPartitions();
   await recordPrivate();
-  await recordMatching();
   const verified: Record<string, unknown> = {};
   for (const line of VERIFICATIONS)
     verified[line] = JSON.parse(await concordat(`verify ${line} --json`, 'release'));
   write('release/verified.json', verified);
   write('release/encodings.txt', `${[...encodingHashes().values()].flat().join('\n')}\n`);
-  const archive = packFolders(work, [...TABLE_BANKS, ...MATCHING_BANKS]);
+  const archive = packFolders(work, TABLE_BANKS);
   for (const [name, bytes] of Object.entries(unzipSync(archive)))
     if (Buffer.from(bytes).includes(work)) throw new Error(`${name} has a path of this machine`);
   write('release/nodes.zip', archive);

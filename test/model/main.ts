@@ -1,13 +1,14 @@
 // Explores the models within larger bounds than the tests do, and prints the counts. See docs/explanation/testing.md.
 //
 //   node tools/run.mjs test/model/main.ts            runs all parts
-//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, pair-chain, recovery, resolution
+//   node tools/run.mjs test/model/main.ts PART…      runs some: consensus, reduction, removals, inclusion, runs, base, barrier, oprf-key, holder-threshold, slices, recovery, resolution
 //   node tools/run.mjs test/model/main.ts golden     writes the counterexample for each removed rule to test/golden
 
 import { writeFileSync } from 'node:fs';
 import { BARRIER_WORLDS, searchBarrier } from './barrier/search.js';
 import { searchStopAgreement } from './barrier/stop-agreement.js';
 import { AVAILABILITY_WEAKENINGS, searchAvailability } from './base/availability.js';
+import type { Search } from './base/breadth-first.js';
 import { HISTORY_WEAKENINGS, searchHistories } from './base/histories.js';
 import { SUCCESSOR_WEAKENINGS, searchSuccessors } from './base/successors.js';
 import { BankMachine } from './consensus/bank-machine.js';
@@ -21,7 +22,6 @@ import { PairWorld } from './inclusion/pair.js';
 import { CHANGES, RULES } from './inclusion/rules.js';
 import { search } from './inclusion/search.js';
 import { searchShares, WEAKENINGS } from './oprf-key/shares.js';
-import { CHAIN_WEAKENINGS, type Search, searchChain } from './pair-chain/search.js';
 import { SUCCESSORS, searchRecovery } from './recovery/search.js';
 import { sealEpoch } from './resolution/executor.js';
 import { searchResolution } from './resolution/search.js';
@@ -147,7 +147,7 @@ const parts: Record<string, () => void | Promise<void>> = {
   },
 
   base() {
-    const expecting = (expected: string | null, { states, found }: Search) => ({
+    const expecting = (expected: string | null, { states, found }: Search<string>) => ({
       counts: `${states} states`,
       failure: found === expected ? null : (found ?? 'nothing found'),
     });
@@ -193,19 +193,6 @@ const parts: Record<string, () => void | Promise<void>> = {
           counts: [...run, found ?? 'nothing found'].join('; '),
           failure: found === expected ? null : 'not as expected',
         };
-      });
-  },
-
-  'pair-chain'() {
-    for (const counterparty of ['honest', 'byzantine'] as const)
-      report(`a pair's chain: 5 attempts, ${counterparty} counterparty`, () => {
-        const { states, found } = searchChain(5, counterparty);
-        return { counts: `${states} states`, failure: found };
-      });
-    for (const [name, counterparty, rules, expected] of CHAIN_WEAKENINGS)
-      report(`if ${name}`, () => {
-        const { states, found } = searchChain(3, counterparty, rules);
-        return { counts: `${states} states`, failure: found === expected ? null : 'not as expected' };
       });
   },
 

@@ -1,7 +1,6 @@
 // The type of a mutation. The files in `mutations/` are checked against it, so a misspelt or renamed setting is a type error.
 import type { DecisionScenario } from '../campaign/decisions/run.js';
 import type { Scenario } from '../campaign/epochs/scenario.js';
-import type { MatchingScenario } from '../campaign/matching/scenario.js';
 import type { ReplicationScenario } from '../campaign/replication/scenario.js';
 
 /** Changes to the consensus campaign's scenario of a seed. */
@@ -46,7 +45,6 @@ export interface ReplicationSettings extends Omit<Partial<ReplicationScenario>, 
 export type SimulatedCampaign =
   | { readonly campaign: 'consensus'; readonly settings: ConsensusSettings }
   | { readonly campaign: 'decisions'; readonly settings: Partial<DecisionScenario> }
-  | { readonly campaign: 'matching'; readonly settings: Partial<MatchingScenario> }
   | { readonly campaign: 'replication'; readonly settings: ReplicationSettings }
   | {
       readonly campaign: 'epochs';
@@ -58,7 +56,6 @@ export type SimulatedCampaign =
 /** Selects the scripted attack that must catch a mutation. */
 export interface ScriptedCampaign {
   readonly campaign:
-    | 'approvals'
     | 'barrier'
     | 'base'
     | 'decision-host'
@@ -67,12 +64,9 @@ export interface ScriptedCampaign {
     | 'feeds'
     | 'inheritance'
     | 'log'
-    | 'matching-nodes'
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'
-    | 'pairs'
-    | 'match-receipts'
     | 'rejoining'
     | 'resolution'
     | 'runs'

@@ -8,7 +8,6 @@ import { engines } from './mutations/engines.mjs';
 import { freshness } from './mutations/freshness.mjs';
 import { integrity } from './mutations/integrity.mjs';
 import { log } from './mutations/log.mjs';
-import { matching } from './mutations/matching.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
 import { resolution } from './mutations/resolution.mjs';
@@ -28,7 +27,6 @@ export const MUTATIONS_BY_SUBJECT = {
   Decisions: decisions,
   'Replication engines': engines,
   'The replicated log': log,
-  Matching: matching,
 };
 
 export const mutations = Object.values(MUTATIONS_BY_SUBJECT).flat();

@@ -22,8 +22,6 @@ const SCRIPTED = {
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
-  pairs: ['attacks/pairs.ts', 'pairAttacks'],
-  'match-receipts': ['attacks/match-receipts.ts', 'matchReceiptAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/finalize/resolver-attacks.ts', 'resolverAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],
@@ -32,10 +30,8 @@ const SCRIPTED = {
 
 /** The attacks on real nodes. Each module exports `attack(title)`, which rejects if a rule is broken. */
 const NODE_ATTACKS = {
-  approvals: 'attacks/approvals.ts',
   'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
-  'matching-nodes': '../matching/node/attacks.ts',
   nodes: '../campaign/nodes/regressions.ts',
   restart: '../node/restart-attacks.ts',
 };

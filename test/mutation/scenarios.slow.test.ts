@@ -7,7 +7,6 @@ import type { EpochSettings, ReplicationSettings, SimulatedCampaign } from './mu
 import { mutations } from './mutations.mjs';
 import { createRunner } from './scenarios.js';
 import {
-  CALM_MATCHING,
   FEW_HOLDERS,
   HISTORY,
   SECRET_SHARING,
@@ -224,8 +223,6 @@ const SCENARIOS: readonly SimulatedCampaign[] = [
   ...REPLICATION.map((settings) => ({ campaign: 'replication', settings }) as const),
   ...DECISIONS.map((settings) => ({ campaign: 'decisions', settings }) as const),
   { campaign: 'consensus', settings: { isolated: true } },
-  { campaign: 'matching', settings: { ...CALM_MATCHING, adversaries: ['flood'] } },
-  { campaign: 'matching', settings: { ...CALM_MATCHING, banks: 2, days: 30, crashes: 20 } },
 ];
 
 describe('the tailored scenarios', () => {

@@ -13,8 +13,6 @@ import { drawDecisionScenario, runDecision } from '../campaign/decisions/run.js'
 import { drawPartitions } from '../campaign/epochs/draw-scenario.js';
 import { EpochCampaign } from '../campaign/epochs/run.js';
 import type { Scenario } from '../campaign/epochs/scenario.js';
-import { MatchingCampaign } from '../campaign/matching/run.js';
-import { drawMatchingScenario } from '../campaign/matching/scenario.js';
 import { ENGINES } from '../campaign/replication/engines.js';
 import { runReconfiguration } from '../campaign/replication/reconfiguration/run.js';
 import { drawManifests } from '../campaign/replication/reconfiguration/scenario.js';
@@ -58,10 +56,6 @@ export async function createRunner(
   switch (mutation.campaign) {
     case 'decisions':
       return (seed) => runDecision(drawDecisionScenario(seed, mutation.settings)).violations;
-    case 'matching': {
-      const campaign = new MatchingCampaign(await loadBls());
-      return (seed) => campaign.run(drawMatchingScenario(seed, mutation.settings)).violations;
-    }
     case 'consensus': {
       const campaign = new ConsensusCampaign();
       return (seed) => campaign.run(consensusScenario(seed, mutation.settings)).violations;

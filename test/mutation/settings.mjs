@@ -35,6 +35,3 @@ export const WITH_PROOFS = {
 
 /** A consortium under the `private` profile, with small OPRF budgets. */
 export const SMALL_BUDGETS = { oprf: { allowances: Array(5).fill(4) } };
-
-/** Four days of matching among three honest banks without faults. */
-export const CALM_MATCHING = { banks: 3, days: 4, adversaries: [], crashes: 0, drop: 0, outages: false };

@@ -23,12 +23,6 @@ describe('the core', () => {
     expect(files.filter((file) => /\/(manifest|data)\//.test(file))).toEqual([]);
     expect(linesOf(files)).toBeLessThanOrEqual(5000);
   });
-
-  it('has a bank that imports nothing of matching', () => {
-    const files = withImports('src/protocol/bank.ts');
-    expect(files).toContain('src/data/schema/schema.ts');
-    expect(files.filter((file) => file.includes('matching'))).toEqual([]);
-  });
 });
 
 describe('docs/explanation/architecture.md', () => {

@@ -9,7 +9,6 @@ it('only the operator’s server and the review page load the HTTP packages, and
       'src/node/index.ts',
       'src/node/temporal/index.ts',
       'src/cli/commands/*.ts',
-      'src/matching/cli/*.ts',
       'src/replication/cli/*.ts',
     ],
     outdir: 'unwritten',
@@ -26,7 +25,6 @@ it('only the operator’s server and the review page load the HTTP packages, and
     for (const [file, { imports }] of Object.entries(metafile.inputs))
       if (imports.some(({ path, kind }) => path === loaded && kind === 'import-statement')) loading.add(file);
   expect([...loading].filter((name) => name.startsWith('src/')).sort()).toEqual([
-    'src/matching/cli/review.ts',
     'src/node/operator/metrics.ts',
     'src/node/operator/router.ts',
     'src/node/operator/server.ts',

@@ -39,8 +39,8 @@ it('refuses a cycle of files', () => {
 
 it.each([
   ['data/a', 'data/b'],
-  ['matching/core/a', 'matching/core/b'],
-  ['matching/node', 'node/jobs'],
+  ['replication/core/a', 'replication/core/b'],
+  ['replication/node', 'node/jobs'],
 ])('refuses a cycle between the folders %s and %s, although no files form one', (first, second) => {
   const importOf = (from: string, to: string) => `import '${posix.relative(from, to)}/used.js';`;
   const files = {
@@ -54,14 +54,14 @@ it.each([
 
 it('lets the registration import a job, but not the service', () => {
   const importedBy = (file: string) =>
-    problemsIn({ [file]: "import '../../matching/node/b.js';", 'matching/node/b.ts': '' });
+    problemsIn({ [file]: "import '../../replication/node/b.js';", 'replication/node/b.ts': '' });
   expect(importedBy('node/jobs/registry.ts')).toBe('');
-  expect(importedBy('node/service/a.ts')).toContain('must not know the job matching');
+  expect(importedBy('node/service/a.ts')).toContain('must not know the job replication');
 });
 
 it('refuses an import of a job’s node by its core', () => {
-  const files = { 'matching/core/a.ts': "import '../node/b.js';", 'matching/node/b.ts': '' };
-  expect(problemsIn(files)).toContain('matching must not depend on node');
+  const files = { 'replication/core/a.ts': "import '../node/b.js';", 'replication/node/b.ts': '' };
+  expect(problemsIn(files)).toContain('replication must not depend on node');
 });
 
 it('refuses a module of Node.js that the simulator reaches through another layer', () => {

@@ -8,7 +8,6 @@ import type {
   StatisticsMode,
 } from '../../src/consortium/manifest/parameters.js';
 import type { CLASSIFICATIONS, Classification } from '../../src/consortium/manifest/roles.js';
-import type { CALENDAR_NAMES, CalendarName } from '../../src/data/matching-rules/calendars.js';
 import type { NAMED_STEPS, NormaliseStep } from '../../src/data/schema/field.js';
 import type {
   DECISION_ADVERSARIES,
@@ -18,7 +17,6 @@ import type { ENCODINGS, Encoding } from '../../src/sources/encodings/encodings.
 
 it('every list of names has all members of its public union', () => {
   expectTypeOf<(typeof NAMED_STEPS)[number]>().toEqualTypeOf<Extract<NormaliseStep, string>>();
-  expectTypeOf<(typeof CALENDAR_NAMES)[number]>().toEqualTypeOf<CalendarName>();
   expectTypeOf<(typeof PROFILES)[number]>().toEqualTypeOf<Profile>();
   expectTypeOf<(typeof STATISTICS_MODES)[number]>().toEqualTypeOf<StatisticsMode>();
   expectTypeOf<(typeof CLASSIFICATIONS)[number]>().toEqualTypeOf<Classification>();

@@ -34,8 +34,7 @@ it('the root entry reaches no simulator', () => {
 });
 
 it('the root entry loads only schemas and datasets, and the protocol when a function is called', () => {
-  const needed =
-    /^src\/(data\/((definition|matching-rules|schema|records)\/|option-error)|crypto\/encoding\/)/;
+  const needed = /^src\/(data\/((definition|schema|records)\/|option-error)|crypto\/encoding\/)/;
   expect([...files].filter((file) => !needed.test(file)).sort()).toEqual([
     'src/crypto/hashes/hash.ts',
     'src/crypto/hashes/node-crypto.ts',

@@ -35,10 +35,6 @@ const ALLOWED: Record<string, readonly [uses: number, reason: string]> = {
   'data/definition/schema-json.ts': [2, BEFORE_SIGNING],
   'data/diagnostics/similar-keys.ts': [2, WORDING],
   'data/diagnostics/transformations.ts': [1, WORDING],
-  'data/matching-rules/compile.ts': [
-    6,
-    'Five check rules before signing, and so restrict what `valueIn` reads.',
-  ],
   'data/oprf/wire-record.ts': [1, PROTOCOL_8],
   'data/records/common-rows.ts': [1, OWN_INPUT],
   'data/records/key-order.ts': [1, CAPACITY],
@@ -56,8 +52,6 @@ const ALLOWED: Record<string, readonly [uses: number, reason: string]> = {
   'data/sketch/sketch-items.ts': [1, CAPACITY],
   'data/sketch/sketch-key.ts': [1, WORDING],
   'host/transport/frames.ts': [1, POWER_OF_TWO],
-  'matching/core/matcher/mentions.ts': [1, ASCII],
-  'matching/core/pair/session.ts': [1, PROTOCOL_8],
   'protocol/seal/receipts/receipt.ts': [
     2,
     'One parses no strings, and the other says "cannot check this spelling".',

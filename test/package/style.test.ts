@@ -31,7 +31,7 @@ describe('the sources', () => {
       '(?<!Dry)Runs?(?!Epoch|Worker)',
       /^(consortium.signing|protocol.(runs|barrier|machine)|node.(epochs|reconciliation|storage)|sim.hosts)/,
     ],
-    ['(?<!Bank)Statements?', /^(consortium|protocol|matching.core|replication.core|node.ledger)/],
+    ['(?<!Bank)Statements?', /^(consortium|protocol|replication.core|node.ledger)/],
     ['Claims', /^(data.(base|sketch)|protocol|node|sim)/],
     ['Ballots?', /^(consortium.consensus|sim.adversaries)/],
   ])('give %s one meaning in the names of types and classes', (word, places) => {

@@ -1,4 +1,4 @@
-// Builds a copy of the project that has neither matching nor replication, and reconciles with it.
+// Builds a copy of the project that has no replication, and reconciles with it.
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -34,12 +34,7 @@ const COPIED = [
 ];
 
 /** The playground goes too, because it compares reconciliation with the replication engines. */
-const REMOVED = [
-  'src/matching/',
-  'src/replication/',
-  'src/cli/commands/playground.ts',
-  'tools/playground/',
-].map(at);
+const REMOVED = ['src/replication/', 'src/cli/commands/playground.ts', 'tools/playground/'].map(at);
 
 const isRemoved = (file: string): boolean => REMOVED.some((path) => file.startsWith(path));
 const targetOf = (file: string, specifier: string): string =>

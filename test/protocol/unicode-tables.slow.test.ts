@@ -6,12 +6,11 @@ import { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { KeyRotation, rotationRequest } from '../../src/consortium/reconfiguration/key-rotation.js';
 import { proposeManifest } from '../../src/consortium/setup/setup.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
-import { matchingRules } from '../../src/data/matching-rules/compile.js';
 import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
 import { Dataset } from '../../src/data/records/dataset.js';
 import { allPartitions, partition } from '../../src/data/schema/partition.js';
-import { buildSchema, type Schema } from '../../src/data/schema/schema.js';
+import type { Schema } from '../../src/data/schema/schema.js';
 import { Bank } from '../../src/protocol/bank.js';
 import { checkEvidence } from '../../src/protocol/evidence/evidence.js';
 import { type ConsortiumOptions, createConsortium, drawKeys } from '../../src/protocol/local/consortium.js';
@@ -23,7 +22,6 @@ import type { Output } from '../../src/protocol/wire/effects.js';
 import type { SimulatedConsortiumOptions } from '../../src/sim/hosts/consortium-options.js';
 import { SimulatedConsortium } from '../../src/sim/hosts/simulated-consortium.js';
 import { defineAdversary, networkPreset } from '../../src/sim/index.js';
-import { TwoBanks } from '../matching/core/two-banks.js';
 
 /** Older tables find this text normalised. Unicode 17 assigns its first mark, and orders it after the second. */
 const NAME = 'Zo\u1acf\u0316';
@@ -157,21 +155,6 @@ it('a reconcile function’s output and look-ups are not normalised', () => {
   expect(seen).toEqual(ids.map(() => [expect.any(Uint8Array), undefined]));
 });
 
-it.each([
-  [8, '0 PAIR_MALFORMED'],
-  [9, '1'],
-])(
-  'under protocol %i, a counterparty’s row that is not in form C gives the status %s',
-  (protocol, status) => {
-    const banks = new TwoBanks();
-    const parties = [banks.north, banks.south];
-    const secrets = parties.map(({ options }) => options.secrets);
-    const manifest = Manifest.ofDryRun({ ...banks.north.options.manifest.body, protocol }, secrets, suite);
-    for (const party of parties) party.restart({ manifest });
-    expect(banks.day('n1,-5,A | s1,5,e\u0301').north.status).toBe(status);
-  },
-);
-
 it('a bank’s own input is normalised, or else checked', () => {
   const rows = [{ id: 'e\u0301', name: 'Ada' }];
   expect(Dataset.fromObjects(schema, rows).toObjects()[0]!.id).toBe('é');
@@ -218,22 +201,5 @@ describe('a manifest', () => {
     const request = rotationRequest(read, 'a', drawKeys(suite.bls, new Random(2)).secrets, null, suite);
     expect(() => new KeyRotation(read, request, suite)).not.toThrow();
     expect(() => propose(read)).toThrow('form C');
-  });
-
-  // U+FDD0 is never assigned, so it stands for a letter that only the signers' tables had.
-  it.each([
-    ['passes[0].name', { passes: [{ name: '\ufdd0', key: ['side'] }] }],
-    ['statuses.unpaired', { statuses: { reconciled: 'a', withDifferences: 'b', unpaired: '\ufdd0' } }],
-    ['mirror.side', { mirror: { side: { map: { '\ufdd0': 'B', B: '\ufdd0' } } } }],
-    ['mirror.side', { mirror: { side: { map: { é: 'B', B: 'é' } } } }],
-  ])('has usable matching rules, but is not proposed, with a doubtful text at %s', (path, changes) => {
-    const matching = { amount: 'amount', passes: [] };
-    const fields = { amount: { type: 'integer' }, side: { type: 'string', normalise: ['upper'] } };
-    const plain = parseSchema({ name: 'trades', version: 1, fields, matching });
-    const { manifest } = create({
-      schema: buildSchema({ ...plain, matching: JSON.stringify({ ...matching, ...changes }) }),
-    });
-    expect(() => matchingRules(Manifest.decode(manifest.encode(), suite).schema)).not.toThrow();
-    expect(() => propose(manifest)).toThrow(`matching.${path}`);
   });
 });

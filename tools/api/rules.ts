@@ -7,7 +7,7 @@ const MAX_ROOT_NAMES = 55;
 /** The most names in all. */
 const MAX_NAMES = 350;
 
-/** The largest share of all names that may be experimental. Matching is experimental as a whole, and does not count. */
+/** The largest share of all names that may be experimental. */
 const MAX_EXPERIMENTAL_SHARE = 0.25;
 
 /**
@@ -25,7 +25,6 @@ const MAIN_NAMES: Readonly<Record<string, readonly string[]>> = {
   'concordat/crypto': ['hash'],
   'concordat/protocol': ['Bank'],
   'concordat/replication': ['failOperation'],
-  'concordat/matching': ['match'],
   'concordat/node': ['openBank', 'secureTransport'],
   'concordat/sources': ['readSource'],
   'concordat/sources/xlsx': ['openXlsx'],
@@ -62,8 +61,7 @@ export function budgetProblems(surfaces: readonly Surface[]): string[] {
   const unexported = unexportedBehind(all).length;
   if (inRoot > MAX_ROOT_NAMES) problems.push(`the root has ${inRoot} names, more than ${MAX_ROOT_NAMES}`);
   if (all.size > MAX_NAMES) problems.push(`the package has ${all.size} names, more than ${MAX_NAMES}`);
-  const counted = publicDeclarations(surfaces.filter(({ name }) => name !== 'concordat/matching'));
-  const experimental = [...counted].filter(isExperimental).length;
+  const experimental = [...all].filter(isExperimental).length;
   if (experimental > all.size * MAX_EXPERIMENTAL_SHARE)
     problems.push(`${experimental} of ${all.size} names are experimental, more than a quarter`);
   if (unexported > MAX_UNEXPORTED)
@@ -143,7 +141,7 @@ export const importProblems = (code: string, surfaces: readonly Surface[]): stri
 
 /**
  * Returns a message for each experimental name that a tutorial's code imports, and for each experimental member that it
- * accesses. Members are recognized by their names alone, as in `.periods`.
+ * accesses. Members are recognized by their names alone, as in `.decisions`.
  */
 export function tutorialProblems(code: string, surfaces: readonly Surface[]): string[] {
   const problems: string[] = [];

@@ -4,18 +4,12 @@
 //   npm run bench -- --against COMMIT   simulated epochs, compared with another build; see --help
 //   npm run bench -- operations [PART…] the replication engines: traffic, etcd (set ETCD to its program), heap
 //   npm run bench -- nodes --against COMMIT  whole epochs of real nodes, and `reconcile`; see nodes --help
-//   npm run bench -- matcher            the matcher against DuckDB's join, and its accuracy
 //
 // `npm run bench -- truth` prints the figures of docs/explanation/accuracy.md.
 // `npm run bench -- sweep [COMMIT]` compares the processor time of a sweep with that of separate simulations.
-// `npm run bench -- pairs [PART…]` prints the bytes of bilateral matching: usual, late, interchange.
-// `npm run bench -- next-day` compares the second day of `concordat match --state` with the first.
 const hasOptions = process.argv.slice(2).some((word) => word.startsWith('-'));
 if (process.argv[2] === 'operations') await import('./operations/main.js');
 else if (process.argv[2] === 'truth') await import('./truth/main.js');
-else if (process.argv[2] === 'pairs') await import('./matching/bytes.js');
-else if (process.argv[2] === 'next-day') await import('./matching/next-day.js');
-else if (process.argv[2] === 'matcher') await import('./matching/matcher.js');
 else if (process.argv[2] === 'sweep') await import('./sweep/main.js');
 else if (process.argv[2] === 'nodes') await import('./nodes/main.js');
 else await (hasOptions ? import('./epochs/main.js') : import('./cryptography.js'));

@@ -33,8 +33,6 @@ const WRONG_PROOF =
   'Reject the proof. If you made it, use the same tree, size and indices to prove and to verify.';
 const BAD_HEADER = 'Reject the header, unless your own terms differ from those that the dealer was given.';
 const BAD_SHARING = 'Reject the sharing, and have the dealer deal again with the agreed threshold.';
-const SUSPECT_COUNTERPARTY =
-  'Check that both banks run the same version. If they do, the counterparty is faulty: contact its operator.';
 const SAME_VERSION =
   'If it repeats, check that the peer runs the same version. If it does, the peer is faulty.';
 const FLOODING =
@@ -50,6 +48,8 @@ const COMMANDS: Area = {
     INPUT_UNREADABLE:
       'Correct the file at the position in the message, or its path or permissions. For a table, `concordat check` shows how it is read.',
     OUTPUT_FAILED: 'Free disk space, correct the permissions, or choose another path, as `reason` says.',
+    MATCHING_REMOVED:
+      'Read it with Concordat 1.0.0-rc.2, the last release with matching. To compare files that share a key, use `concordat reconcile` with a schema that has a `key`.',
     VERSION_UNSUPPORTED:
       'Treat the document as unverified. If `needsUpgrade` is true, use a newer release. Otherwise no release reads it: see [Formats](../reference/formats.md).',
     NOT_VERIFIED: 'Look up the underlying code, which `concordat verify --json` prints.',
@@ -365,15 +365,6 @@ const VERIFYING: Area = {
       'Check the spelling of `--key`. To [prove the absence](../guides/receipts.md#prove-that-a-key-is-absent), add `--absent`, or `absence` in a program.',
     RECEIPT_NEEDS_TRANSCRIPT:
       'Pass `--node node.json` to ask your running node, or `--oprf-from` with an earlier receipt for the key.',
-    RESULT_WRONG_CONSORTIUM:
-      'Pass the first manifest with `--successors`, or the manifest that the result names.',
-    RESULT_UNSIGNED: DISTRUST,
-    RESULT_BALANCE_INVALID: DISTRUST,
-    RECEIPT_MATCH_NOT_IN_RESULT: DISTRUST,
-    PROOFS_FILE_INVALID: {
-      cause: "A period's `proofs.jsonl` is damaged, or is not such a file.",
-      remedy: 'Restore the file from a backup, or ask the counterparty for the receipt.',
-    },
   },
 };
 
@@ -443,47 +434,6 @@ const PROOFS: Area = {
     PROOF_NOT_IN_FIELD: 'Reduce the number modulo the order of the field first.',
     PROOF_WITNESS_FALSE:
       'Pass the prover the witnesses that the bank gave you, unchanged. If you did, report a bug.',
-  },
-};
-
-const MATCHING: Area = {
-  title: 'Matching',
-  codes: {
-    BOOK_INVALID: 'Correct the export as the message says, or use the state folder of this bank.',
-    EXPORT_UNCONFIRMED:
-      'Check that the export is complete and right. Then give its digest to `concordat node confirm`, or to `concordat match --confirm`.',
-  },
-};
-
-const RESTART_PAIR = 'Approve `concordat breaks restart` at both banks, and read complete exports.';
-
-const PAIRS: Area = {
-  title: 'Pairs that were not confirmed',
-  note: "These codes say why a pair of banks has no result in a period. The pair's rows stay open, and are offered again in the next period.",
-  isNeverThrown: true,
-  codes: {
-    PAIR_OWN_ROWS_TOO_LARGE:
-      'Each bank may offer 2^20 open rows of 128 MiB in all. Cancel some with a smaller full export, and add them again over several periods.',
-    PAIR_OFFER_TOO_LARGE:
-      'Give both banks the same `limits` in a host of your own. Nodes have the same limits, so there the counterparty is faulty.',
-    PAIR_SURPLUS_TOO_LARGE:
-      'Check that your own export is complete. If the counterparty really has so many more rows, raise `maxSurplusRows`.',
-    PAIR_MALFORMED: SUSPECT_COUNTERPARTY,
-    PAIR_ROWS_CHANGED: SUSPECT_COUNTERPARTY,
-    PAIR_RESULT_DIFFERS: SUSPECT_COUNTERPARTY,
-    PAIR_NO_ANSWER: 'Ask its operator to check the node and its export. One period catches up.',
-    PAIR_STALLED: 'Check the link. For very large books, raise `delta`.',
-    PAIR_SIGNATURE_AWAITED:
-      'Wait until the counterparty is back. If it has lost its state, restart the pair.',
-    PAIR_MANIFEST_DIFFERS: 'Wait until both banks have moved to the successor.',
-    PAIR_COUNTERPARTY_BEHIND: RESTART_PAIR,
-    PAIR_BEHIND_COUNTERPARTY: RESTART_PAIR,
-    PAIR_RESTART_NEEDED: RESTART_PAIR,
-    PAIR_RESULT_UNPROVEN:
-      'If this node began with a later manifest than the pair’s last result, give it that manifest and all successions since. Otherwise the counterparty is faulty.',
-    PAIR_DAYS_APART: 'Check the clocks of both banks. The bank with the older reading must read again.',
-    PAIR_WITHDRAWAL_DISPUTED:
-      'Let both banks read again. Once the match is old by the days of both, its withdrawal waits for consent.',
   },
 };
 
@@ -625,10 +575,6 @@ const LOGGED: Area = {
     },
     START_BARRIER_MALFORMED: {
       cause: 'A peer sent a malformed status about the start of an epoch.',
-      remedy: SAME_VERSION,
-    },
-    CONSENT_MALFORMED: {
-      cause: 'A peer sent a malformed consent to a manifest for matching.',
       remedy: SAME_VERSION,
     },
     RECONFIGURATION_TOO_LONG: {
@@ -897,8 +843,6 @@ export const AREAS: readonly Area[] = [
   PRIVATE_PROFILE,
   PARTITIONS,
   PROOFS,
-  MATCHING,
-  PAIRS,
   REPLICATION,
   DECISIONS,
   HTTP,

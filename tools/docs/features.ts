@@ -16,16 +16,12 @@ interface TestReport {
   }[];
 }
 
-type Row = readonly [reconciliation: Cell, log: Cell, decisions: Cell, matching: Cell];
+type Row = readonly [reconciliation: Cell, log: Cell, decisions: Cell];
 
-const matchingStep = (title: string): Cell => [
-  { file: 'test/matching/node/features.isolated.slow.test.ts', title },
-];
-
-/** Returns the cells of a step that two stories have: that of the first three jobs, and that of matching. */
+/** Returns the cells of a step of the story that runs all three jobs. */
 function step(title: string): Row {
   const tests = [{ file: 'test/node/features.isolated.slow.test.ts', title }];
-  return [tests, tests, tests, matchingStep(title)];
+  return [tests, tests, tests];
 }
 
 const FEATURES: Readonly<Record<string, Row>> = {
@@ -53,7 +49,6 @@ const FEATURES: Readonly<Record<string, Row>> = {
           'without a table refuses data, serves its page, and changes its manifest although it has only decisions',
       },
     ],
-    matchingStep('work with a changed tolerance'),
   ],
 };
 
@@ -89,8 +84,8 @@ export function featuresPage(): string {
     'Each cell names a test on real nodes. `.ci/run` fails if one of them is missing, skipped or failing.',
     "Every step of `features.isolated.slow.test.ts` runs over TLS, under the `shared` profile, and checks the jobs and each bank's page.",
     '',
-    '| Feature | Reconciliation | Replicated log | Decisions | Matching |',
-    '|---|---|---|---|---|',
+    '| Feature | Reconciliation | Replicated log | Decisions |',
+    '|---|---|---|---|',
     ...Object.entries(FEATURES).map(
       ([feature, cells]) => `| ${[feature, ...cells.map(cellText)].join(' | ')} |`,
     ),

@@ -1,22 +1,15 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { ownIndex } from '../../node/epochs/own-keys.js';
-import { createLedger } from '../../node/jobs/open-ledger.js';
 import { readNode } from '../../node/jobs/read-node.js';
 import type { SignFunction } from '../../node/ledger/contract.js';
 import { EXPORT_FORMATS, exportBreaks, sideTexts } from '../../node/ledger/export.js';
 import { readJsonAs } from '../../node/ledger/files.js';
 import { actionText } from '../../node/ledger/journal.js';
-import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../../node/ledger/ledger.js';
+import { type BreakRow, isCurrent, Ledger, STATUSES } from '../../node/ledger/ledger.js';
 import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
-import {
-  type Effect,
-  type JournalAction,
-  ledgerError,
-  peopleShape,
-  unsigned,
-} from '../../node/ledger/statements.js';
+import { type JournalAction, ledgerError, peopleShape } from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile } from '../../node/service/config.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -32,8 +25,8 @@ import { type JsonFlag, printLines, stdoutPaint, withJsonFailure } from '../outp
 interface BreaksFlags
   extends UnlockOptions,
     JsonFlag,
-    Readonly<Record<'config' | 'to', string>>,
-    Readonly<Partial<Record<'key' | 'by' | 'status' | 'owner' | 'comment' | 'reason' | 'state', string>>> {
+    Readonly<Record<'config' | 'to' | 'key', string>>,
+    Readonly<Partial<Record<'status' | 'owner' | 'comment' | 'reason', string>>> {
   readonly approve?: boolean;
   readonly minAge?: number;
 }
@@ -42,8 +35,6 @@ type Action = (flags: BreaksFlags, args: readonly string[]) => Promise<void>;
 type Usage = readonly [name: string, argument?: string, meaning?: string];
 
 const BREAK_IDS = ['<id...>', 'ids of breaks, from `concordat breaks list`'] as const;
-/** The most matches that one search lists. */
-const MAX_FOUND = 100;
 
 /** `concordat breaks`: works on the break ledger, which follows the breaks of all epochs in a node's results. The node may keep running. */
 export function define(command: Command): void {
@@ -60,27 +51,15 @@ export function define(command: Command): void {
     });
   };
   const onLedger: typeof plain = (...args) =>
-    plain(...args)
-      .option('--config <file>', 'the node’s configuration', 'node.json')
-      .addOption(
-        new Option(
-          '--state <folder>',
-          'instead: the folder of `match --state`, or a party’s folder in it',
-        ).conflicts('config'),
-      );
+    plain(...args).option('--config <file>', 'the node’s configuration', 'node.json');
   const filtered: typeof plain = (...args) =>
     onLedger(...args)
       .addOption(choice('--status <status>', 'only breaks with this status', STATUSES))
       .option('--owner <name>', 'only breaks assigned to this person')
-      .option(
-        '--min-age <age>',
-        'only breaks at least this old, in epochs or, for matching, days',
-        wholeNumber(1),
-      );
+      .option('--min-age <age>', 'only breaks at least this old, in epochs', wholeNumber(1));
   const asPerson: typeof plain = (...args) =>
     onLedger(...args)
-      .option('--key <file>', 'your private key, from `concordat breaks person`')
-      .addOption(new Option('--by <name>', 'instead, with --state and no policy: your name').conflicts('key'))
+      .requiredOption('--key <file>', 'your private key, from `concordat breaks person`')
       .option('--comment <text>', 'stored with your signature; never redacted');
 
   filtered(['list'], list, 'List the breaks that are not cleared.');
@@ -98,43 +77,6 @@ export function define(command: Command): void {
     .option('--reason <code>', 'propose a resolution, with a reason code of the schema')
     .option('--approve', 'approve the proposed resolution, as the second person');
   asPerson(['reopen', ...BREAK_IDS], reopen, 'Reject a proposal, or undo a resolution.');
-  const withEffect: typeof plain = (...args) =>
-    asPerson(...args).requiredOption('--reason <code>', 'a reason code of the schema');
-  withEffect(
-    ['match', ...BREAK_IDS],
-    match,
-    'Matching (experimental): propose one manual match of these breaks.',
-  );
-  withEffect(
-    ['confirm', ...BREAK_IDS],
-    proposing('match'),
-    'Matching (experimental): propose to confirm proposed matches.',
-  );
-  withEffect(
-    ['reject', ...BREAK_IDS],
-    proposing('rejection'),
-    'Matching (experimental): propose to reject proposed matches.',
-  );
-  withEffect(
-    ['write-off', ...BREAK_IDS],
-    proposing('write-off'),
-    'Matching (experimental): propose to write off this bank’s rows.',
-  );
-  onLedger(
-    ['matches', '[text]', 'a part of a reference, an amount or any other value that is not sensitive'],
-    matches,
-    'Matching (experimental): find matches, offsets and write-offs.',
-  );
-  withEffect(
-    ['unmatch', '<id...>', 'ids from `concordat breaks matches`, or of requested withdrawals'],
-    proposing('withdrawal'),
-    'Matching (experimental): propose to undo any of those.',
-  );
-  withEffect(
-    ['restart', '<bank...>', 'the names of counterparties'],
-    restart,
-    'Matching (experimental): propose to dissolve all matches with a bank.',
-  );
   filtered(
     ['export', '<file>', 'the file to write; its extension selects the format'],
     exportFile,
@@ -155,23 +97,14 @@ export function define(command: Command): void {
   );
 }
 
-/** Opens the ledger of a state folder, for each job that has one outside a node. */
-const STATE_FOLDERS: Partial<Record<string, (folder: string) => Promise<Ledger>>> = {
-  matching: async (folder) => (await import('../../matching/cli/state-folder.js')).openPartyLedger(folder),
-};
-
 /** Opens the ledger. `asBank` unlocks the keystore and lends a function that signs with the bank's identity key. */
 async function open(
   flags: BreaksFlags,
 ): Promise<{ ledger: Ledger; asBank<T>(use: (sign: SignFunction) => T): Promise<T> }> {
   // The ledger's files contain the bank's records.
   process.umask(process.umask(0o027) | 0o027);
-  if (flags.state !== undefined) {
-    const openFolder = STATE_FOLDERS.matching ?? usageError('--state: this build has no matching');
-    return { ledger: await openFolder(flags.state), asBank: async (use) => use(unsigned) };
-  }
   const { config, suite, consortium: current } = await readNode(flags.config);
-  const ledger = await createLedger(ledgerOptionsOf(config, current, suite));
+  const ledger = new Ledger(ledgerOptionsOf(config, current, suite));
   await ledger.refresh();
   const unlock = { ...config.keys, ...flags };
   const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
@@ -196,10 +129,9 @@ const selectBreaks = (ledger: Ledger, { status, owner, minAge = 0 }: BreaksFlags
 
 const list: Action = async (flags) => {
   const { ledger } = await open(flags);
-  const { epoch, unnamed, unit, wording } = ledger;
+  const { epoch, unnamed } = ledger;
   const breaks = selectBreaks(ledger, flags).filter((line) => flags.status || isCurrent(line));
   const names: (keyof BreakRow)[] = ['id', 'status', 'key', 'field', 'class', 'age', 'owner'];
-  if (ledger.effects) names.push('effect');
   if (!flags.json && breaks.length > 0) {
     const columns = names.map((title) => ({
       title,
@@ -212,24 +144,20 @@ const list: Action = async (flags) => {
   }
   printLines(flags, { version: 1, epoch, unnamed, breaks }, [
     epoch < 0
-      ? `No ${unit} is sealed yet.`
-      : `After ${unit} ${epoch}: ${breaks.length} listed${wording.unlisted(unnamed)}.`,
+      ? `No epoch is sealed yet.`
+      : `After epoch ${epoch}: ${breaks.length} listed, and ${unnamed} more on keys that this bank may not know.`,
   ]);
 };
 
 const show: Action = async (flags, [id]) => {
   const { ledger } = await open(flags);
   const line = ledger.row(id!);
-  const totals = ledger.effects?.totalsOf(line);
   const acts = ledger.journal.work.get(line.id)?.actions ?? [];
-  const others = line.together.filter((other) => other !== line.id).map((other) => ledger.row(other));
   printLines(flags, { ...line, acts }, [
     `${line.key}, ${line.field}: ${line.class}, ${line.status}`,
-    `Seen     ${ledger.unit}s ${line.first} to ${line.last}, age ${line.age}`,
+    `Seen     epochs ${line.first} to ${line.last}, age ${line.age}`,
     ...sideTexts(line).map((text) => `Side     ${text}`),
-    ...others.flatMap((other) => sideTexts(other).map((text) => `With     ${text} (${other.id})`)),
-    ...(totals ? [`Amounts  ${totals}`] : []),
-    ...acts.map((act) => `Action   ${actionText(act, ledger.unit)}`),
+    ...acts.map((act) => `Action   ${actionText(act)}`),
   ]);
 };
 
@@ -244,9 +172,7 @@ async function signAsPerson(
   more = {},
 ): Promise<void> {
   const { ledger } = await open(flags);
-  const { by, sign } = flags.key
-    ? loadPersonKey(ledger, flags.key)
-    : { by: flags.by?.trim() || usageError('give --key or, with --state, a name in --by'), sign: unsigned };
+  const { by, sign } = loadPersonKey(ledger, flags.key);
   for (const id of ids) ledger.row(id);
   for (const [i, id] of ids.entries())
     try {
@@ -259,10 +185,7 @@ async function signAsPerson(
   printLines(
     flags,
     { breaks },
-    breaks.map(
-      ({ id, status, effect }) =>
-        `${id} is ${status}${effect ? ` as a ${effect}` : ''}; ${flags.key ? 'signed' : 'recorded'} by ${by}`,
-    ),
+    breaks.map(({ id, status }) => `${id} is ${status}; signed by ${by}`),
   );
 }
 
@@ -273,31 +196,6 @@ const comment: Action = (flags, ids) =>
 const resolve: Action = (flags, ids) => {
   if (!flags.approve === !flags.reason) usageError('give either --reason, to propose, or --approve');
   return signAsPerson(flags, ids, flags.approve ? 'approve' : 'propose', { reason: flags.reason });
-};
-
-const match: Action = (flags, [id, ...others]) =>
-  signAsPerson(flags, [id!], 'propose', { reason: flags.reason, effect: 'match', with: others });
-const proposing =
-  (effect: Effect): Action =>
-  (flags, ids) =>
-    signAsPerson(flags, ids, 'propose', { reason: flags.reason, effect });
-const restart: Action = (flags, banks) =>
-  proposing('restart')(
-    flags,
-    banks.map((bank) => `${bank}/pair`),
-  );
-
-const matches: Action = async (flags, [text = '']) => {
-  const { ledger } = await open(flags);
-  const { found, total } =
-    ledger.effects?.search(text, MAX_FOUND) ?? usageError('only bilateral matching has matches');
-  printLines(flags, { version: 1, total, matches: found }, [
-    ...found.flatMap((line) => [
-      `${line.id}  ${line.class}, ${line.status}`,
-      ...sideTexts(line).map((side) => `  ${side}`),
-    ]),
-    total > found.length ? `These are the newest ${found.length} of ${total}.` : `${total} found.`,
-  ]);
 };
 
 const exportFile: Action = async (flags, [file]) => {
@@ -311,10 +209,10 @@ const exportFile: Action = async (flags, [file]) => {
 
 const verify: Action = async (flags) => {
   const { ledger } = await open(flags);
-  if (ledger.epoch < 0) usageError(`${ledger.options.results} has no ${ledger.unit}`);
+  if (ledger.epoch < 0) usageError(`${ledger.options.results} has no epoch`);
   const found = ledger.verify();
   printLines(flags, { valid: true, ...found }, [
-    `${found.seals} seals and ${found.statements} statements verify; ${found.missing} ${ledger.unit}s are missing.`,
+    `${found.seals} seals and ${found.statements} statements verify; ${found.missing} epochs are missing.`,
     ...(found.dryRun ? ['This is a dry run, so it proves nothing to others.'] : []),
     `Head of the journal: ${found.head ?? 'none'}`,
   ]);

@@ -2,8 +2,7 @@ import type { Command } from 'commander';
 import { partlyHeldKeys } from '../../data/diagnostics/partly-held.js';
 import { findSimilarKeys, type SimilarKeys } from '../../data/diagnostics/similar-keys.js';
 import { getOrInsert } from '../../data/maps.js';
-import type { TableReadResult } from '../../node/datasets/tables.js';
-import { kindOf } from '../../node/jobs/registry.js';
+import { readTableFiles, type TableReadResult } from '../../node/datasets/tables.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable, wrapped } from '../../report/text/layout.js';
 import { counted, grouped } from '../../report/text/numbers.js';
@@ -11,11 +10,9 @@ import type { Paint } from '../../report/text/paint.js';
 import { clipped, printable } from '../../report/text/printable.js';
 import { similarKeysInWords } from '../../report/text/similar-keys.js';
 import { applySelection, bankNames, type RowSelection, tableFiles } from '../../sources/bank-tables.js';
-import type { ExportedBook } from '../../sources/book.js';
 import { type Dialect, PLAIN_DIALECT } from '../../sources/dialects/dialect.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
 import type { ColumnSummary } from '../../sources/table/column-summary.js';
-import type { ReadTable } from '../../sources/table/table-loader.js';
 import type { BadRow } from '../../sources/table-error.js';
 import { formatPosition } from '../../system/errors.js';
 import { asOfOption, whereOption } from '../options.js';
@@ -79,8 +76,6 @@ interface CheckFlags extends RowSelection, JsonFlag {
   readonly schema: string;
 }
 
-type Reading = TableReadResult<ReadTable | ExportedBook>;
-
 const WIDTH = 80;
 /** The most errors that are listed for one column, or for whole rows. The JSON has all of them. */
 const MAX_LISTED = 5;
@@ -88,7 +83,7 @@ const MAX_LISTED = 5;
 const MAX_SAMPLE = 24;
 
 /**
- * `concordat check`: reads banks' files as `reconcile` or `match` would, shows how each column was read, and writes
+ * `concordat check`: reads banks' files as `reconcile` would, shows how each column was read, and writes
  * nothing.
  */
 export function define(command: Command): void {
@@ -97,7 +92,7 @@ export function define(command: Command): void {
       '<bank.csv...>',
       'one source for each bank: CSV, .xlsx, .parquet, .duckdb, postgres://…#table or .source.json',
     )
-    .requiredOption('--schema <schema.json>', 'the fields, with a key or with matching rules')
+    .requiredOption('--schema <schema.json>', 'the fields and the key')
     .addOption(asOfOption())
     .addOption(whereOption())
     .option('--json', 'print the findings as JSON')
@@ -111,10 +106,9 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   const progress = progressOn(process.stderr);
   const { schema } = source;
   const selected = applySelection(tableFiles(files, banks, source), schema, flags);
-  const read = await kindOf(schema).fileReader();
-  const readings: readonly Reading[] = await read(schema, selected, progress.show);
+  const readings = await readTableFiles(schema, selected, progress.show);
   const datasets = readings.flatMap(({ bank, table }) =>
-    table && 'dataset' in table ? [{ id: bank, dataset: table.dataset }] : [],
+    table ? [{ id: bank, dataset: table.dataset }] : [],
   );
   const similarKeys = findSimilarKeys(schema, partlyHeldKeys(datasets));
   progress.clear();
@@ -123,10 +117,7 @@ async function run(files: readonly string[], flags: CheckFlags): Promise<void> {
   if (readings.some(({ table }) => table === null || table.badRows.length > 0)) process.exitCode = 2;
 }
 
-const sizeOf = (table: ReadTable | ExportedBook): number =>
-  'dataset' in table ? table.dataset.size : table.rows.length;
-
-function document(readings: readonly Reading[]): object {
+function document(readings: readonly TableReadResult[]): object {
   return {
     version: 1,
     files: readings.map(({ bank, file, dialect, declaredIn, table, failure }) => ({
@@ -135,7 +126,7 @@ function document(readings: readonly Reading[]): object {
       dialect: asDeclared(dialect),
       declaredIn,
       error: table === null ? failureLine(failure) : null,
-      records: table && sizeOf(table),
+      records: table?.dataset.size ?? null,
       columns: table?.columns ?? [],
       notices: table?.notices ?? [],
       badRows: table?.badRows ?? [],
@@ -143,7 +134,11 @@ function document(readings: readonly Reading[]): object {
   };
 }
 
-function page(readings: readonly Reading[], similarKeys: readonly SimilarKeys[], paint: Paint): string {
+function page(
+  readings: readonly TableReadResult[],
+  similarKeys: readonly SimilarKeys[],
+  paint: Paint,
+): string {
   const lines = readings.flatMap((reading) => [...fileLines(reading, paint), '']);
   const failed = readings.filter(({ table }) => table === null).length;
   const bad = readings.reduce((sum, { table }) => sum + (table?.badRows.length ?? 0), 0);
@@ -155,14 +150,14 @@ function page(readings: readonly Reading[], similarKeys: readonly SimilarKeys[],
   return `${[...lines, verdict, ...warnings].join('\n')}\n`;
 }
 
-function fileLines({ file, dialect, declaredIn, table, failure }: Reading, paint: Paint): string[] {
+function fileLines({ file, dialect, declaredIn, table, failure }: TableReadResult, paint: Paint): string[] {
   const title = paint.bold(printable(file));
   if (table === null) return [title, `  ${failureLine(failure)}`];
   const { badRows, columns, notices } = table;
   // Each notice starts with the file's name, which the title already shows.
   const notes = notices.map((notice) => printable(notice.slice(file.length + 2)));
   return [
-    `${title}: ${counted(sizeOf(table), 'record')}${badRows.length > 0 ? `, ${counted(badRows.length, 'bad row')}` : ''}`,
+    `${title}: ${counted(table.dataset.size, 'record')}${badRows.length > 0 ? `, ${counted(badRows.length, 'bad row')}` : ''}`,
     `  ${declaredIn === null && !/\.csv$/i.test(file) ? 'nothing declared' : dialectLine(dialect, declaredIn)}`,
     ...drawTable(
       [

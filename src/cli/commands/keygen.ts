@@ -62,7 +62,7 @@ banks need new public-key files: write one with --keystore.
 
 The default profile is private, for which these steps also generate an OPRF key
 (docs/guides/oprf-key.md). If every member may see all records, and always with
-fewer than 4 banks or for matching, give --profile shared in steps 1 and 2.
+fewer than 4 banks, give --profile shared in steps 1 and 2.
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
 terminal. Without a terminal it is not shown, and the keystore is the only copy.

@@ -31,7 +31,10 @@ async function run(directory: string, flags: LogFlags): Promise<void> {
   const options = { directory, bank: flags.bank, manifest: readManifest(readJson(flags.manifest), suite) };
   const report = await verifyStore(options, suite).catch((error) => {
     if (isConcordatError(error, 'LOG_CORRUPT')) return { faults: [error.message] };
-    if (!isConcordatError(error) || ['VERSION_UNSUPPORTED', 'INPUT_UNREADABLE'].includes(error.code))
+    if (
+      !isConcordatError(error) ||
+      ['VERSION_UNSUPPORTED', 'MATCHING_REMOVED', 'INPUT_UNREADABLE'].includes(error.code)
+    )
       throw error;
     // A store that is missing or another bank's is not damaged.
     return usageError(error.message);

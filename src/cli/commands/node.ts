@@ -6,7 +6,6 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { RunningBank } from '../../node/bank/running-bank.js';
 import { inspectNode } from '../../node/jobs/inspect.js';
 import { readNode } from '../../node/jobs/read-node.js';
-import { kindOf } from '../../node/jobs/registry.js';
 import { orderTopUp } from '../../node/oprf/top-ups.js';
 import type { BankError } from '../../node/service/bank-error.js';
 import { type ConfigProblem, formatProblem, readConfig } from '../../node/service/config.js';
@@ -29,8 +28,7 @@ const MAX_TOP_UP_DAYS = 30;
 const HELP = `
 Without a subcommand it runs the node: concordat node --config node.json
 Start with docs/tutorials/four-nodes.md; docs/reference/configuration.md lists
-every setting. With matching rules, a node runs periods in place of epochs:
-that is experimental, see docs/guides/run-matching.md.`;
+every setting.`;
 
 /** `concordat node`: sets up, checks and runs one bank as a service. */
 export function define(command: Command): void {
@@ -55,13 +53,6 @@ export function define(command: Command): void {
     .option('--embedded', 'accept a configuration that leaves records or transport to openBank')
     .option('--json', 'print the mistakes as JSON')
     .action(checkNode);
-  command
-    .command('confirm')
-    .description('Let a matching node take in an export that it has held back.')
-    .argument('<digest>', 'the export’s digest, from the node’s log or page')
-    .option('--config <file>', 'the node’s configuration', 'node.json')
-    .option('--json', 'print the result as JSON')
-    .action(confirmExport);
   command
     .command('top-up')
     .description('Add OPRF tokens for a bank that is short, at this bank’s node.')
@@ -92,14 +83,6 @@ async function topUp(bank: string, tokens: number, flags: NodeFlags & { reason: 
   printLines(flags, { bank, tokens, file }, [line]);
 }
 
-async function confirmExport(digest: string, flags: NodeFlags): Promise<void> {
-  const { config, consortium } = await readNode(flags.config);
-  const kind = kindOf(consortium.manifest.schema);
-  if (!kind.confirmExport) usageError('only a node with matching rules holds exports back');
-  await kind.confirmExport(config.directory, digest);
-  printLines(flags, { confirmed: digest }, ['The node takes this export in at its next attempt.']);
-}
-
 interface NodeFlags extends JsonFlag {
   readonly config: string;
   readonly log?: 'new' | 'lost';
@@ -127,8 +110,7 @@ async function checkNode(flags: NodeFlags): Promise<void> {
   const { protocol } = manifest;
   const consortiumId = toHex(manifest.consortiumId);
   const next: string | null = new Date(cronSchedule(epochs, Date.now()).next).toJSON();
-  const { unit } = kindOf(manifest.schema);
-  const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next ${unit} scheduled for ${next}` : 'no schedule'}`;
+  const line = `${flags.config} is valid: ${bank} of ${consortiumId}; ${next ? `next epoch scheduled for ${next}` : 'no schedule'}`;
   const versions = `Protocol ${protocol} is in force. Concordat ${SOFTWARE_VERSION} runs ${RUNNING_PROTOCOLS}.`;
   const json = { valid: true, mistakes, bank, consortiumId, next, protocol, software: SOFTWARE_VERSION };
   printLines(flags, json, [line, versions]);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { readManifest } from '../../consortium/manifest/documents.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -9,8 +9,6 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { memoryBases } from '../../data/base/base-store.js';
 import { openBaseStore } from '../../host/storage/base-store.js';
 import { TEMPORARY } from '../../host/storage/sqlite-file.js';
-import { MATCH_RECEIPTS } from '../../matching/cli/receipt.js';
-import { kindOf } from '../../node/jobs/registry.js';
 import { requestOprfTranscript } from '../../node/operator/client.js';
 import { LIST_FILE, openResultFolder } from '../../node/reconciliation/stored-result.js';
 import { readSeal } from '../../protocol/seal/documents.js';
@@ -37,28 +35,11 @@ import { expectFile, expectNoInput, writeFile } from '../../system/output.js';
 import { repeated } from '../options.js';
 import { type JsonFlag, printLines } from '../output.js';
 
-type GivenFlags = Partial<ReceiptFlags> & Pick<ReceiptFlags, 'out'>;
-
-/** The receipts of a job other than reconciliation. */
-interface JobReceipts {
-  readonly option: Option;
-  /** Writes the receipt. Returns null if the job's option is not given. */
-  issue(folder: string, flags: GivenFlags): Promise<void> | null;
-}
-
-const JOB_RECEIPTS: readonly JobReceipts[] = [MATCH_RECEIPTS];
-
-/** `concordat receipt`: writes a proof of what a sealed result says about one key, or of one match. */
+/** `concordat receipt`: writes a proof of what a sealed result says about one key. */
 export function define(command: Command): void {
   command
-    .argument(
-      '[folder]',
-      'the output of reconcile or export, or a node’s folder of one epoch or period',
-      'out',
-    )
-    .option('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated);
-  for (const { option } of JOB_RECEIPTS) command.addOption(option);
-  command
+    .argument('[folder]', 'the output of reconcile or export, or a node’s folder of one epoch', 'out')
+    .requiredOption('--key <value>', 'the key as in reconciled.csv; repeat it for each key field', repeated)
     .option('--manifest <file>', 'the manifest (default: manifest.json in the folder)')
     .option(
       '--absent',
@@ -72,13 +53,7 @@ export function define(command: Command): void {
     .option('--signers <file>', 'the signers.json of another bank; may be repeated', repeated)
     .option('--out <file>', 'where to write the receipt', 'receipt.json')
     .option('--json', 'print the receipt’s claim as JSON')
-    .action((folder: string, flags: GivenFlags) => {
-      for (const job of JOB_RECEIPTS) {
-        const issued = job.issue(folder, flags);
-        if (issued) return issued;
-      }
-      return issue(folder, { ...flags, key: flags.key ?? usageError('give --key') });
-    });
+    .action(issue);
 }
 
 /** The size in bytes of a tree file above which its base is rebuilt on disk. */
@@ -112,7 +87,6 @@ export async function issue(folder: string, flags: ReceiptFlags): Promise<void> 
   const manifestJson = readJson(manifestFile);
   const suite = defaultSuite(await loadBls());
   const manifest = asVerification(manifestFile, () => readManifest(manifestJson, suite));
-  kindOf(manifest.schema).expectKeyReceipts?.();
   const sealJson = readJson(sealFile);
   const seal = asVerification(sealFile, () => readSeal(sealJson, manifest));
   const signatures = signerFiles.flatMap((file) => readSignatures(manifest, file));

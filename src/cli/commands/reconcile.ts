@@ -9,7 +9,6 @@ import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
 import { readerWithState } from '../../node/feeds/export-state.js';
 import { readerOfSimilarFiles } from '../../node/feeds/similar-exports.js';
-import { kindOf } from '../../node/jobs/registry.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { DatasetsOptions } from '../../protocol/local/options.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
@@ -175,7 +174,6 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
   try {
     const source = readSchemaFile(flags.schema);
     const { schema } = source;
-    kindOf(schema).expectReconcilable?.(source.file);
     const { skipBadRows = false, maxBadRows = () => false } = flags;
     const inputs = applySelection(tableFiles(bankFiles, banks, source), schema, flags);
     const shortcut =
@@ -250,7 +248,7 @@ function warnIfBilateral(schema: Schema, { datasets }: BankTables): void {
   );
   if (reason !== null)
     warn(
-      `warning: ${reason}. If these are records between two parties, use \`concordat match\`: \`reconcile\` agrees on one table and shows it to every bank`,
+      `warning: ${reason}. \`reconcile\` compares copies of one table by their key, and shows the result to every bank: check that the files have the same keys and signs, and that every bank may see them`,
     );
 }
 

@@ -1,5 +1,4 @@
 import { Argument, type Command } from 'commander';
-import { READY_RULES, readyRules } from '../../data/matching-rules/ready-rules.js';
 import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { bankNames } from '../../sources/bank-tables.js';
@@ -31,15 +30,10 @@ export function define(command: Command): void {
       10_000,
     )
     .action(infer);
-  const ready = new Argument(
-    '<name>',
-    `the schema; ${READY_RULES.join(', ')} are for concordat match, and the others for concordat reconcile`,
-  );
-  add('ready', 'Write a ready-made schema for bank statements, or ready-made matching rules.')
-    .addArgument(ready.choices([...BANK_STATEMENT_SCHEMAS, ...READY_RULES]))
+  add('ready', 'Write a ready-made schema for bank statements.')
+    .addArgument(new Argument('<name>', 'the schema').choices(BANK_STATEMENT_SCHEMAS))
     .action((name: string, flags: SchemaFlags) => {
-      const schema = READY_RULES.includes(name) ? readyRules(name) : bankStatementSchema(name);
-      output(schema, flags, [`Written to ${flags.out}.`]);
+      output(bankStatementSchema(name), flags, [`Written to ${flags.out}.`]);
     });
 }
 

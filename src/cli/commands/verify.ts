@@ -5,7 +5,7 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { MATCHING_VERIFIER } from '../../matching/cli/verify.js';
+import { isUnsupportedFormat } from '../../crypto/encoding/versions.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
@@ -42,8 +42,8 @@ import {
 } from '../verifier.js';
 import { successionOf, verifyHistory } from '../verify-history.js';
 
-/** The other jobs. Those that an option selects come before those that the manifest selects. */
-const JOB_VERIFIERS: readonly JobVerifier[] = [REPLICATION_VERIFIER, MATCHING_VERIFIER];
+/** The jobs other than reconciliation. */
+const JOB_VERIFIERS: readonly JobVerifier[] = [REPLICATION_VERIFIER];
 
 /** The documents other than seals, by the option that selects each. */
 const OTHER_DOCUMENTS: readonly DocumentKind[] = [
@@ -56,10 +56,7 @@ const OTHER_DOCUMENTS: readonly DocumentKind[] = [
 /** `concordat verify`: verifies a seal and its evidence, or another signed document, offline. */
 export function define(command: Command): void {
   command
-    .argument(
-      '<seal.json>',
-      'the seal of an epoch, a pair’s result, or the document that an option below selects',
-    )
+    .argument('<seal.json>', 'the seal of an epoch, or the document that an option below selects')
     .requiredOption('--manifest <manifest.json>', 'the manifest of the consortium that signed it')
     .option(
       '--successors <folder>',
@@ -73,7 +70,7 @@ export function define(command: Command): void {
       '--partitions',
       'the file is a seal over the seals of all partitions; give the manifest of any partition',
     );
-  for (const job of JOB_VERIFIERS) job.addOptions?.(command);
+  for (const job of JOB_VERIFIERS) job.addOptions(command);
   command
     .addOption(
       new Option(
@@ -108,7 +105,7 @@ async function run(file: string, flags: VerifyFlags): Promise<void> {
     const verified = await verify({ file, json, manifestJson, flags, suite }).finally(progress.clear);
     printPage(flags, verified.json, verified.page);
   } catch (error) {
-    if (isConcordatError(error, 'VERSION_UNSUPPORTED')) {
+    if (isUnsupportedFormat(error)) {
       // The document is neither valid nor shown to be invalid.
       if (flags.json) printJson({ valid: null, ...error.detail, reason: error.message });
       throw new ConcordatError(error.detail, `cannot check ${error.message}`, { cause: error });
@@ -127,7 +124,7 @@ function expectConsistentFlags(file: string, json: unknown, flags: VerifyFlags):
   for (const { flag, format, name } of OTHER_DOCUMENTS)
     if (!(flag in flags) && (json as { format?: unknown } | null)?.format === format)
       usageError(`${file} is ${name}, not a seal: --${flag} checks it`);
-  for (const job of JOB_VERIFIERS) job.expectConsistentFlags?.(flags);
+  for (const job of JOB_VERIFIERS) job.expectConsistentFlags(flags);
   if (flags.receipt && flags.partitions) usageError('--receipt excludes --partitions');
   if (flags.result !== undefined && (flags.partitions || flags.receipt))
     usageError('--result requires a seal');

@@ -10,7 +10,7 @@ import { type Profile, parameterValues } from './parameters.js';
 import { type ProofTermsSummary, proofTermsSummary } from './proof-terms.js';
 
 /** The kinds of document that consist of canonical bytes and a readable summary. */
-type DocumentKind = 'manifest' | 'seal' | 'decision' | 'pair-result' | 'match-receipt';
+type DocumentKind = 'manifest' | 'seal' | 'decision';
 
 /**
  * The reasons to refuse the JSON document of a manifest, seal or decision, apart from a failed verification.
@@ -171,9 +171,9 @@ export function canonicalBytes(document: DocumentKind, json: unknown): Uint8Arra
       `this is not a ${document}: ${reason}`,
     );
   };
+  expectDocumentVersion(json);
   const problem = formatProblem(document, json);
   if (problem) return malformed(problem);
-  expectDocumentVersion(json);
   const { version, canonical } = json as Record<string, unknown>;
   if (version !== 1) return malformed('"version" is not 1');
   if (typeof canonical !== 'string') return malformed('"canonical" is not text');

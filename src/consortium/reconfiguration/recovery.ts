@@ -148,7 +148,7 @@ export function isVoid(
 /** Returns why a manifest cannot be the successor in a recovery, or null. */
 export function recoveredManifestFault(inForce: Manifest, successor: Manifest): string | null {
   if (!protocolRules(successor.protocol).hasRecovery) return `protocol ${successor.protocol} has no recovery`;
-  if ([inForce, successor].some(({ hasTable, schema }) => !hasTable || schema.matching))
+  if (!inForce.hasTable || !successor.hasTable)
     return 'only a consortium that reconciles a table can recover';
   if (!successor.body.emptyStart) return 'the successor does not declare an empty start';
   if (inForce.oprf && successor.oprf?.version === inForce.oprf.version)

@@ -3,7 +3,7 @@
  * version before the shape, because another version may have other members. `docs/reference/formats.md` lists all formats.
  */
 
-import { ConcordatError } from './error.js';
+import { ConcordatError, isConcordatError } from './error.js';
 
 /**
  * A document or file is of a version that this release does not read. It is not valid, but nothing shows that it is
@@ -39,7 +39,28 @@ export function expectVersion(what: string, found: unknown, oldest: number, newe
   );
 }
 
-/** The released versions of each JSON document, oldest first, by its `format`. No version is ever removed. */
+/** A schema, manifest, document, configuration or state folder is for bilateral matching, which has been removed. */
+export interface MatchingRemovedError {
+  readonly code: 'MATCHING_REMOVED';
+}
+
+/** Throws a {@link MatchingRemovedError}. */
+export function refuseMatching(): never {
+  throw new ConcordatError<MatchingRemovedError>(
+    { code: 'MATCHING_REMOVED' },
+    'it is for bilateral matching, which was removed after Concordat 1.0.0-rc.2: use that release, or compare files that share a key with `concordat reconcile`',
+  );
+}
+
+/** Returns whether an error says that this release does not read a format, which suggests neither damage nor forgery. */
+export const isUnsupportedFormat = (
+  error: unknown,
+): error is ConcordatError<VersionError | MatchingRemovedError> =>
+  isConcordatError(error, 'VERSION_UNSUPPORTED') || isConcordatError(error, 'MATCHING_REMOVED');
+
+const MATCHING_FORMAT = /^concordat-(match-proofs|match-receipt|pair-result)$/;
+
+/** The released versions of each JSON document, oldest first, by its `format`. A format never loses a version. */
 export const DOCUMENT_VERSIONS: Readonly<Record<string, readonly [number, ...number[]]>> = {
   'concordat-audit': [2],
   'concordat-ceremony': [1],
@@ -48,9 +69,6 @@ export const DOCUMENT_VERSIONS: Readonly<Record<string, readonly [number, ...num
   'concordat-handover': [1, 2],
   'concordat-invitation': [1],
   'concordat-manifest': [1],
-  'concordat-match-proofs': [1],
-  'concordat-match-receipt': [1],
-  'concordat-pair-result': [1],
   'concordat-partitions': [1],
   'concordat-proposal': [1],
   'concordat-public-keys': [1],
@@ -72,12 +90,15 @@ export const DOCUMENT_VERSIONS: Readonly<Record<string, readonly [number, ...num
 };
 
 /**
- * Checks the `version` of parsed JSON whose `format` is in {@link DOCUMENT_VERSIONS}. Any other value passes.
- * @throws {@link VersionError}
+ * Checks the `version` of parsed JSON whose `format` is in {@link DOCUMENT_VERSIONS}. Any other value passes,
+ * except a document of bilateral matching.
+ * @throws {@link VersionError}, {@link MatchingRemovedError}
  */
 export function expectDocumentVersion(json: unknown): void {
   const { format, version } = (json ?? {}) as Record<string, unknown>;
-  if (typeof format !== 'string' || !Object.hasOwn(DOCUMENT_VERSIONS, format)) return;
+  if (typeof format !== 'string') return;
+  if (MATCHING_FORMAT.test(format)) refuseMatching();
+  if (!Object.hasOwn(DOCUMENT_VERSIONS, format)) return;
   const versions = DOCUMENT_VERSIONS[format]!;
   expectVersion(format, version, versions[0], versions.at(-1));
 }

@@ -248,31 +248,6 @@ export const HASH_DOMAINS = [
   'partition',
   /** The root of a seal over all partitions: each one's consortium and link to its next epoch, in order. */
   'partitions',
-  /** A bank's seed for one pair. Keyed with its vault key, over its incarnation, the counterparty and its announcement. */
-  'pair-seed',
-  /** The secret of a pair in one attempt: both seeds. */
-  'pair-secret',
-  /** A manual match: its canonical bytes. */
-  'pair-manual',
-  /**
-   * Four parts: the key of a pair result's body, from the pair's secret, both roots and the manual actions. Two: a salt
-   * or filler of the body's tree, from that key and a position.
-   */
-  'pair-body',
-  /** A pair result without its signatures. */
-  'pair-result',
-  /** The agreed balance of a pair result: its salt, and the totals. */
-  'pair-balance',
-  /** The matches that a pair result withdraws: the key of its body, and their names. */
-  'pair-withdrawals',
-  /** The identifier of a match in a receipt: the digest of its pair result, and its position in the body. */
-  'match-id',
-  /** The rows of a bank's export, by which its book recognises it. It never leaves the bank. */
-  'book-export',
-  /** A bank's commitment to its rows for one pair: its seed, the number of rows and their canonical bytes. */
-  'pair-rows',
-  /** The keys of a row exchange: the seeds of the first and the second bank, and a label. */
-  'row-exchange',
   /** Values and identifiers that a simulation derives. */
   'simulation',
   /** The public `hash`: the caller's domain, then the caller's parts. Public BLS signatures sign this digest. */

@@ -3,7 +3,6 @@
  * time: `schema-json.ts` performs the same checks, and those that types cannot express, on every definition.
  */
 
-import type { MatchingDefinition } from '../matching-rules/definition.js';
 import type { NormaliseStep, ResolveRule } from '../schema/field.js';
 import type { Flatten, Instant, Refuse } from '../schema/schema-types.js';
 
@@ -62,14 +61,11 @@ export type FieldDefinition = FieldSettings &
  * @category Parts of a schema
  * @stable
  */
-export type SchemaDefinition<Name extends string, Fields, Key extends string> = CommonDefinition<
-  Name,
-  Fields
-> &
-  (TableDefinition<Key> | BilateralDefinition);
-
-/** The members of a schema for one table that all banks share. */
-interface TableDefinition<Key extends string> {
+export interface SchemaDefinition<Name extends string, Fields, Key extends string> {
+  /** The name of the schema, 1 to 64 bytes. */
+  readonly name: Name;
+  /** The version of the schema, from 1. */
+  readonly version: number;
   /** Whether a bank that lacks a record votes for its absence (`vote`) or says nothing about it (`abstain`). */
   readonly absence: 'vote' | 'abstain';
   /** The names of the fields that identify a record. */
@@ -79,23 +75,6 @@ interface TableDefinition<Key extends string> {
    * `concordat/sources` fill it in if a table has no such column. `Dataset.fromObjects` does not.
    */
   readonly occurrence?: NoInfer<Key>;
-}
-
-/** The members of a schema for rows that concern two parties each. */
-interface BilateralDefinition {
-  /**
-   * The rules by which the two parties' rows are matched.
-   * @experimental
-   */
-  readonly matching: MatchingDefinition;
-}
-
-/** The members that every schema has. */
-interface CommonDefinition<Name extends string, Fields> {
-  /** The name of the schema, 1 to 64 bytes. */
-  readonly name: Name;
-  /** The version of the schema, from 1. */
-  readonly version: number;
   /** The fields by name, in the order of the reconciled table. */
   readonly fields: Fields & NoInfer<{ [N in keyof Fields]: OnlyKnownSettings<Fields[N]> }>;
   /** The date field by which records are selected as of a given day. */

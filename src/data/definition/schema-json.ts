@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { canonicalMatching, expectPlainLabels } from '../matching-rules/compile.js';
+import { refuseMatching } from '../../crypto/encoding/versions.js';
 import {
   DEFAULT_PIVOT,
   DEFAULT_STRING_BYTES,
@@ -29,9 +29,8 @@ const strings = v.array(v.string());
 export const schemaShape = v.strictObject({
   name: v.string(),
   version: v.number(),
-  absence: v.optional(v.picklist(['vote', 'abstain'])),
-  key: v.optional(strings),
-  matching: v.optional(plainObject),
+  absence: v.picklist(['vote', 'abstain']),
+  key: strings,
   asOf: v.optional(v.string()),
   occurrence: v.optional(v.string()),
   questions: v.optional(v.array(v.unknown()), []),
@@ -149,15 +148,8 @@ export function defineSchema<
  * @stable
  */
 export function parseSchema(json: unknown): Schema {
-  const { fields, asOf, occurrence, questions, absence, key, matching, ...rest } = parseShape(
-    schemaShape,
-    json,
-    '',
-  );
-  for (const [member, value] of Object.entries({ absence, key })) {
-    if (!matching && !value) schemaError(member, 'is missing');
-    if (matching && value) schemaError(member, 'does not apply to a schema with `matching`: remove it');
-  }
+  if (v.is(plainObject, json) && 'matching' in json) refuseMatching();
+  const { fields, asOf, occurrence, questions, ...rest } = parseShape(schemaShape, json, '');
   if (questions.length > 0)
     schemaError(
       'questions',
@@ -173,9 +165,6 @@ export function parseSchema(json: unknown): Schema {
     );
   const schema = buildSchema({
     ...rest,
-    absence: absence ?? 'abstain',
-    key: key ?? [],
-    ...(matching && { matching: canonicalMatching(matching) }),
     fields: Object.entries(fields).map(([name, field]) => ({
       ...defineField(name, parseShape(fieldShape, field, `fields.${name}`)),
       ...(name === asOf && { asOf: true }),
@@ -183,7 +172,6 @@ export function parseSchema(json: unknown): Schema {
     })),
   });
   expectSchemaTexts(schema);
-  if (matching) expectPlainLabels(schema);
   return schema;
 }
 

@@ -1,7 +1,7 @@
 import { compareBytes } from '../../crypto/encoding/bytes.js';
 import { Dataset } from '../records/dataset.js';
 import { compareDigests } from '../records/key-order.js';
-import { expectNoMatching, type Schema } from '../schema/schema.js';
+import type { Schema } from '../schema/schema.js';
 import { BINS, Bin, Bins } from './bins.js';
 import type { DigestCache } from './digest-cache.js';
 import { type Pages, PageWriter } from './paged-records.js';
@@ -47,7 +47,6 @@ export class RecordSorter {
     private readonly schema: Schema,
     storage: SorterStorage,
   ) {
-    expectNoMatching(schema);
     this.bins = new Bins(schema, storage.scratch, storage.cache);
     this.#writer = new PageWriter(storage.pages);
   }

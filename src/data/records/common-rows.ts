@@ -6,7 +6,7 @@
 import { unlessRefused } from '../../crypto/encoding/error.js';
 import { decodeRecord, formatKey, keyDigest, writeRecord } from '../schema/record.js';
 import { redactKey } from '../schema/redaction.js';
-import { expectNoMatching, type Schema } from '../schema/schema.js';
+import type { Schema } from '../schema/schema.js';
 import { readValue, type Value } from '../schema/value.js';
 import { Dataset, throwDuplicateKey } from './dataset.js';
 import { KeyIndex, sortByKey } from './key-order.js';
@@ -31,7 +31,6 @@ export function commonRowsLoader(
   const store = new RecordStore(schema);
   const intern = rowInterner(schema, store);
   return async (source) => {
-    expectNoMatching(schema);
     const index = new KeyIndex(store);
     const rows: number[] = [];
     const add = (object: unknown): void => {

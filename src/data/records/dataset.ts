@@ -17,7 +17,7 @@ import {
 } from '../schema/record.js';
 import { redactKey } from '../schema/redaction.js';
 import { type IgnoredProperties, type OnlyFields, type Row, type RowInput, toRows } from '../schema/row.js';
-import { expectNoMatching, type Schema } from '../schema/schema.js';
+import type { Schema } from '../schema/schema.js';
 import type { Value } from '../schema/value.js';
 import { KeyIndex, searchKey, sortByKey } from './key-order.js';
 import { DIGEST, type Entry, type RecordStorage, RecordStore } from './record-store.js';
@@ -179,7 +179,6 @@ export class Dataset<S extends Schema = any> {
    * the dataset.
    */
   static builder(schema: Schema) {
-    expectNoMatching(schema);
     const store = new RecordStore(schema);
     const index = new KeyIndex(store);
     const dropped = new Set<number>();

@@ -74,7 +74,7 @@ const halves = new Int32Array(int64.buffer);
 const LOW = new Int32Array(BigInt64Array.of(1n).buffer).indexOf(1);
 
 /** Returns `Number(value)`, about three times as fast. */
-export function numberOf(value: bigint): number {
+function numberOf(value: bigint): number {
   if (BigInt.asIntN(64, value) !== value) return Number(value);
   int64[0] = value;
   return halves[1 - LOW]! * 2 ** 32 + (halves[LOW]! >>> 0);

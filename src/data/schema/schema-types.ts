@@ -90,11 +90,6 @@ export interface Schema<Types extends SchemaTypes = SchemaTypes> {
   readonly partition?: SchemaPartition;
   /** The settings for breaks. They are omitted if the defaults apply. */
   readonly breaks?: BreakPolicy;
-  /**
-   * The rules for bilateral matching, as canonical JSON text. A schema that has them describes the rows between two
-   * parties instead of a shared table, and its `key` is empty.
-   */
-  readonly matching?: string;
   /** The index in `fields` of each key field, in the order of `key`. */
   readonly keyIndexes: readonly number[];
   /** The SHA-256 digest of the canonical bytes in the hash domain `schema`, 32 bytes. */

@@ -16,7 +16,7 @@ import {
   withOptionalMember,
 } from '../../crypto/encoding/encoding.js';
 import { ConcordatError } from '../../crypto/encoding/error.js';
-import { utf8Length } from '../../crypto/encoding/io.js';
+import { refuseMatching } from '../../crypto/encoding/versions.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { FIELD_NAME, type Field, MAX_FIELDS, MAX_KEY_FIELDS, MAX_NAME_BYTES, tiedTo } from './field.js';
 import { type FieldIssue, fieldIssue, labelProblem } from './field-check.js';
@@ -46,9 +46,6 @@ export function schemaError(path: string, reason: string): never {
     `schema${place}: ${reason}`,
   );
 }
-
-/** The maximum length of the matching rules, with their holidays. */
-const MAX_MATCHING_BYTES = 65_536;
 
 /** The reason codes of a schema that lists none. */
 export const DEFAULT_REASONS = ['timing', 'own-error', 'their-error', 'rounding', 'duplicate', 'other'];
@@ -83,9 +80,8 @@ export function buildSchema(body: SchemaBody): Schema {
   checkFields(body);
   checkAsOf(body);
   checkOccurrence(body);
-  const { partition, breaks, matching } = body;
-  if (matching !== undefined) checkMatching(body);
-  const keyIndexes = matching === undefined ? checkKey(body) : [];
+  const { partition, breaks } = body;
+  const keyIndexes = checkKey(body);
   if (breaks) checkBreakPolicy(breaks);
   const misfit = partition && partitionProblem(partition, body.fields[keyIndexes[0]!]!);
   if (misfit) schemaError('partition', misfit);
@@ -101,7 +97,6 @@ export function buildSchema(body: SchemaBody): Schema {
       partition: Object.freeze({ ...partition, bounds: Object.freeze([...partition.bounds]) }),
     }),
     ...(breaks && { breaks: Object.freeze({ ...breaks, reasons: Object.freeze([...breaks.reasons]) }) }),
-    ...(matching !== undefined && { matching }),
     keyIndexes: Object.freeze(keyIndexes),
     digest,
   });
@@ -165,14 +160,6 @@ function checkBreakPolicy({ reasons }: BreakPolicy): void {
       schemaError(`breaks.reasons[${i}]`, 'is not a unique code of up to 32 letters, digits, "_" and "-"');
 }
 
-/** Checks what can be checked without parsing the rules. `matchingRules` checks the rest. */
-function checkMatching({ matching = '', key, partition }: SchemaBody): void {
-  if (key.length > 0 || partition)
-    schemaError(partition ? 'partition' : 'key', 'does not apply to `matching`');
-  if (matching === '' || utf8Length(matching) > MAX_MATCHING_BYTES)
-    schemaError('matching', `must take 1 to ${MAX_MATCHING_BYTES} bytes`);
-}
-
 function checkAsOf({ fields }: SchemaBody): void {
   const [field, second] = fields.filter(({ asOf }) => asOf);
   if (second) schemaError('asOf', 'names two fields');
@@ -210,7 +197,7 @@ function checkKey({ key, fields }: SchemaBody): number[] {
 
 const nameCodec = text(MAX_NAME_BYTES, 'schema name');
 
-const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks' | 'matching'>>({
+const tableCodec = struct<Omit<SchemaBody, 'name' | 'partition' | 'breaks'>>({
   version: u32,
   absence: oneOf(['vote', 'abstain'], 'absence'),
   key: list(text(MAX_NAME_BYTES, 'key field'), MAX_KEY_FIELDS, 'key'),
@@ -247,12 +234,13 @@ const withBreaksCodec = withOptionalMember<SchemaBody, 'breaks'>(
   plainCodec,
 );
 
-const bodyCodec = withOptionalMember<SchemaBody, 'matching'>(
-  'matching',
-  text(MAX_MATCHING_BYTES, 'matching'),
-  withBreaksCodec,
-  Uint8Array.of(0x81, 0),
-);
+/** The bytes with which a schema for bilateral matching began. They must not be given another meaning. */
+const MATCHING_MARKER = Uint8Array.of(0x81, 0);
+
+const bodyCodec: Codec<SchemaBody> = {
+  write: withBreaksCodec.write,
+  read: (reader) => (reader.skipPrefix(MATCHING_MARKER) ? refuseMatching() : withBreaksCodec.read(reader)),
+};
 
 /**
  * The canonical codec for a schema. A manifest signs these bytes, never the JSON. Decoding validates with
@@ -275,20 +263,8 @@ export const NO_TABLE: Schema = completeSchema({
   digest: hash('schema', encode(bodyCodec, EMPTY_BODY)),
 });
 
-/** Returns whether a schema describes a shared table: it is neither {@link NO_TABLE} nor one for matching. */
+/** Returns whether a schema describes a shared table, as all but {@link NO_TABLE} do. */
 export const isTable = ({ key }: SchemaBody): boolean => key.length > 0;
-
-/**
- * Refuses a schema with matching rules where a shared table is needed.
- * @throws `SCHEMA_INVALID`
- */
-export function expectNoMatching({ matching }: SchemaBody): void {
-  if (matching !== undefined)
-    schemaError(
-      'matching',
-      'makes this a schema for `match`, but a shared table with a `key` is needed here',
-    );
-}
 
 /** Like {@link schemaCodec}, but also accepts {@link NO_TABLE}. */
 export const optionalSchemaCodec: Codec<Schema> = {

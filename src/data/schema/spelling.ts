@@ -27,7 +27,7 @@ export function didYouMean(unknown: string, known: readonly string[]): string {
 }
 
 /** Returns the Levenshtein distance between two texts. */
-export function editDistance(a: string, b: string): number {
+function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
     const next = [i];

@@ -5,7 +5,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { openBankKeystoreWith } from '../../crypto/keys/bank-keystore.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { passwordLength } from '../../crypto/keys/keystore.js';
-import { inputError, rethrowUnsupportedVersion, usageError } from '../../system/errors.js';
+import { inputError, rethrowUnsupportedFormat, usageError } from '../../system/errors.js';
 import { readJson, readText } from '../../system/input.js';
 import { openTokenKeystore, readTokenKeystore } from '../pkcs11/token-keystore.js';
 import { nodeKeyDerivation } from './key-derivation.js';
@@ -109,7 +109,7 @@ export function keystoreOpener(
       const limits = maxKdfCost === undefined ? {} : { maxCost: maxKdfCost };
       return await openBankKeystoreWith(nodeKeyDerivation, json, password, bls, limits);
     } catch (error) {
-      rethrowUnsupportedVersion(file, error);
+      rethrowUnsupportedFormat(file, error);
       if (isConcordatError(error)) inputError(file, error.message, {}, { cause: error });
       throw error;
     } finally {

@@ -22,8 +22,8 @@ export interface LogIdentity {
   /**
    * The file's purpose. `log` is the write-ahead log, and `history` holds the seals.
    * `counts` holds the OPRF evaluations that the bank has granted, and `witnesses`
-   * the OPRF elements that it has obtained. `decisions` holds its votes and the certificates. `matching` holds
-   * the records of bilateral matching.
+   * the OPRF elements that it has obtained. `decisions` holds its votes and the certificates. `matching` is no
+   * longer written, and only reserves its number.
    */
   readonly kind: (typeof KINDS)[number];
   /** The consortium's 32-byte id. */

@@ -1,5 +1,5 @@
 /**
- * The checksummed key-value store under a node's state, bases, books and replica. No other module runs SQL.
+ * The checksummed key-value store under a node's state, bases and replica. No other module runs SQL.
  *
  * SQLite notices few flipped bits, so three checks stand beside it:
  * - Each row has a CRC-32 of its table, key and value, which is tested whenever the value is read.
@@ -62,12 +62,6 @@ const KINDS = {
     hasIndex: false,
     connection: [...SHARED, 'wal_autocheckpoint = 256'],
     writer: ['page_size = 2048', 'cache_size = -16000', ...DURABLE_WAL],
-  },
-  book: {
-    id: 0x4363644d,
-    hasIndex: true,
-    connection: [...SHARED, IN_FOLDER],
-    writer: ['cache_size = -32000', ...DURABLE_WAL],
   },
   // The lock keeps other processes out until the file is closed. A checkpoint takes three syncs, so they are rare.
   // Under NORMAL a commit does not wait for the disk, and a power failure can lose the last commits but no others.

@@ -14,6 +14,7 @@ export const CHANNELS = [
   'receipts',
   'log',
   'decisions',
+  // No host serves these two any longer. They only reserve their bytes.
   'matching',
   'consents',
 ] as const;

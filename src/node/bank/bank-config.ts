@@ -32,7 +32,7 @@ export interface BankConfig {
    * `seal.json` and `epoch.json`.
    */
   results?: string;
-  /** The number of newest results to keep, by default 1000 epochs or all periods. Older seals move to `results/seals`. */
+  /** The number of newest results to keep, by default 1000. Older seals move to `results/seals`. */
   keepResults?: number;
   /** The folder of the break ledger, by default `ledger`. It must be backed up. */
   ledger?: string;
@@ -41,12 +41,6 @@ export interface BankConfig {
    * {@link BankHandle.results} yields. They are never served over HTTP. The default is false.
    */
   unmaskedBreaks?: boolean;
-  /**
-   * In bilateral matching: the most rows, of 128 bytes on average, that a counterparty may offer beyond this bank's own
-   * for the pair. A larger offer leaves the pair unconfirmed. It bounds the memory that a Byzantine bank can take. The
-   * default is 131,072.
-   */
-  maxSurplusRows?: number;
   /**
    * The folder that the bank watches for reconfigurations, by default `successors`. `after-E.manifest.json` there is
    * the operator's consent to replace the manifest whose first epoch is E. `ID.keystore.json` holds the bank's new keys
@@ -72,10 +66,6 @@ export interface BankConfig {
     where?: string[];
     /** The age above which a file is rejected. */
     maxAgeSeconds?: number;
-    /** In matching, where it is required: whether each export has all live rows, or only new and amended ones. */
-    export?: 'full' | 'additions';
-    /** In matching: the conditions that mark a row as cancelled. */
-    cancelledWhere?: string[];
     /** The PostgreSQL publication through which the node follows the table, instead of reading it for each epoch. */
     publication?: string;
   };

@@ -12,7 +12,6 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import type { KeystoreTerminal } from '../../host/keys/keystore.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
-import { periodCalls } from '../../matching/node/period-calls.js';
 import { termsOfFunction } from '../../protocol/local/find-function.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
@@ -22,7 +21,7 @@ import { SOFTWARE_VERSION } from '../../system/software.js';
 import { monotonicTime } from '../../system/time.js';
 import type { TableChange } from '../feeds/program-feed.js';
 import { inspectNode } from '../jobs/inspect.js';
-import { createLedger } from '../jobs/open-ledger.js';
+import { Ledger } from '../ledger/ledger.js';
 import { readToken } from '../operator/access.js';
 import type { OperatorServer } from '../operator/server.js';
 import type { ReconciliationJob } from '../reconciliation/job.js';
@@ -55,13 +54,10 @@ export class RunningBank implements BankHandle {
     setup: () => this.setup,
     job: <T extends Job>(name: string) => this.#service.jobs.find((job): job is T => job.name === name),
     expectOpen: () => this.#expectOpen(),
-    request: (signal) => this.#request(signal),
-    resultsAfter: this.#resultsAfter.bind(this),
   };
   // The calls of the jobs other than reconciliation are registered here, and their types in `BankHandle`.
   readonly log: BankHandle['log'] = logCalls(this.#context);
   readonly decisions: BankHandle['decisions'] = decisionCalls(this.#context);
-  readonly periods: BankHandle['periods'] = periodCalls(this.#context);
   readonly #service: NodeService;
   readonly #results: ResultStore;
   readonly #log: NodeLog;
@@ -143,38 +139,12 @@ export class RunningBank implements BankHandle {
   }
 
   results({ after, signal }: NonNullable<Argument<'results'>> = {}): AsyncGenerator<EpochResult, void> {
-    this.#expectEpochs();
     if (after !== undefined) expectNumberOf('after', after, -1, 'an epoch');
-    return this.#resultsAfter(
-      after,
-      (wanted) => this.#results.next(wanted),
-      ({ epoch }) => epoch,
-      signal,
-    );
+    return this.#resultsAfter(after, signal);
   }
 
   async requestEpoch({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<number> {
     if (!this.#service.hasRecords) usageError('this bank has no records, so it takes part in no epoch');
-    this.#expectEpochs();
-    return this.#request(signal);
-  }
-
-  apply(changes: Iterable<TableChange>, watermark: Date): void {
-    const job = this.#expectEpochs();
-    if (!this.setup.records)
-      usageError('apply needs the option records, which gives the table that it changes');
-    this.#expectOpen();
-    job.apply(changes, watermark);
-  }
-
-  #expectEpochs(): ReconciliationJob {
-    return (
-      this.#context.job<ReconciliationJob>('reconciliation') ??
-      usageError('a bank whose schema has "matching" runs no epochs: use bank.periods')
-    );
-  }
-
-  async #request(signal: AbortSignal | undefined): Promise<number> {
     for (;;) {
       signal?.throwIfAborted();
       this.#expectOpen();
@@ -184,8 +154,20 @@ export class RunningBank implements BankHandle {
     }
   }
 
+  apply(changes: Iterable<TableChange>, watermark: Date): void {
+    const job = this.#reconciliation;
+    if (!this.setup.records)
+      usageError('apply needs the option records, which gives the table that it changes');
+    this.#expectOpen();
+    job.apply(changes, watermark);
+  }
+
+  get #reconciliation(): ReconciliationJob {
+    return this.#context.job<ReconciliationJob>('reconciliation')!;
+  }
+
   async receipt({ epoch, key, absence = false, signal }: Argument<'receipt'>): Promise<ReceiptDocument> {
-    const job = this.#expectEpochs();
+    const job = this.#reconciliation;
     expectNumberOf('epoch', epoch, 0, 'an epoch');
     signal?.throwIfAborted();
     const keyTexts = this.#results.keyTexts(epoch, key);
@@ -251,7 +233,7 @@ export class RunningBank implements BankHandle {
       token: readToken(http.tokenFile),
       monitor: service.monitor,
       results,
-      ledger: await createLedger(ledgerOptionsOf(config, consortium, suite)),
+      ledger: new Ledger(ledgerOptionsOf(config, consortium, suite)),
       render: (epoch, name) => this.#results.render(epoch, name),
       panels: service.panels,
       requestEpoch: () => service.request(),
@@ -277,15 +259,10 @@ export class RunningBank implements BankHandle {
   }
 
   /**
-   * Yields the results after an epoch or a period, or from the oldest one. They are read from disk one at a time, so
+   * Yields the results after an epoch, or from the oldest one. They are read from disk one at a time, so
    * a slow consumer costs no memory and never delays the bank.
    */
-  async *#resultsAfter<T>(
-    after: number | undefined,
-    read: (wanted: number | null) => T | null,
-    numberOf: (result: T) => number,
-    signal?: AbortSignal,
-  ): AsyncGenerator<T, void> {
+  async *#resultsAfter(after: number | undefined, signal?: AbortSignal): AsyncGenerator<EpochResult, void> {
     let next = after === undefined ? null : after + 1;
     for (;;) {
       signal?.throwIfAborted();
@@ -293,9 +270,9 @@ export class RunningBank implements BankHandle {
       const end = this.#end;
       // A backlog is left for the next start, so that it does not hold up a program that shuts down.
       if (end && this.#isClosing && !end.isFailed) return;
-      const result = read(next);
+      const result = this.#results.next(next);
       if (result) {
-        next = numberOf(result) + 1;
+        next = result.epoch + 1;
         yield result;
       } else if (end?.isFailed) throw end.error;
       else if (end) return;

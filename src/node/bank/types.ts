@@ -8,7 +8,6 @@ import type { Dataset } from '../../data/records/dataset.js';
 import type { KeyInput, OnlyFields, PartialRow, Row, RowInput } from '../../data/schema/row.js';
 import type { Schema } from '../../data/schema/schema-types.js';
 import type { TransportFactory } from '../../host/transport/types.js';
-import type { PeriodCalls } from '../../matching/node/period-types.js';
 import type { SealDocument } from '../../protocol/seal/documents.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
 import type { DecisionsHandle } from '../../replication/node/open-decisions.js';
@@ -54,9 +53,6 @@ export interface OpenBankOptions<S extends Schema = Schema, R = RowInput<S>> {
    * Once the program calls {@link BankHandle.apply}, the function is called only to start and to check the feed.
    *
    * Rows are checked like those of `Dataset.fromObjects`. Return a `Dataset` to use that function's options.
-   *
-   * In bilateral matching it is called for each period, and returns at least the rows that it has not returned for an
-   * earlier one, never as a `Dataset`. If it fails for `epochs.gatherMs`, the bank sits the period out.
    */
   readonly records?:
     | ((request: RecordsRequest) => OwnRecords<S, R> | PromiseLike<OwnRecords<S, R>>)
@@ -220,7 +216,7 @@ export interface BankStatus {
   readonly software: string;
   /** The stage of the bank's life. A bank also closes by itself when a reconfiguration removes it. */
   readonly state: 'open' | 'closing' | 'closed' | 'failed';
-  /** The first epoch that the bank does not know to be sealed or, in bilateral matching, the first such period. */
+  /** The first epoch that the bank does not know to be sealed. */
   readonly epoch: number;
   /** The names of the other banks whose link is up. */
   readonly linked: readonly string[];
@@ -290,11 +286,6 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
     readonly absence?: boolean | undefined;
     readonly signal?: AbortSignal | undefined;
   }): Promise<ReceiptDocument>;
-  /**
-   * Bilateral matching, if the schema has `matching`. Such a bank runs periods, and refuses the three calls above.
-   * @experimental
-   */
-  readonly periods: PeriodCalls<S>;
   /** Returns the bank's current state. */
   status(): BankStatus;
   /**

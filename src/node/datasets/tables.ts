@@ -4,19 +4,21 @@ import type { Schema } from '../../data/schema/schema.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { counted } from '../../report/text/numbers.js';
 import { type BankTables, type TableFile, tryLocate } from '../../sources/bank-tables.js';
-import { type ExportedBook, readBook } from '../../sources/book.js';
 import { isUrl, splitName } from '../../sources/locate.js';
 import { openSource } from '../../sources/open.js';
-import type { ReadTable, TableFindings } from '../../sources/table/table-loader.js';
+import type { ReadTable } from '../../sources/table/table-loader.js';
 import { formatPosition, type InputOutputError, usageError } from '../../system/errors.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { sizeOfInput } from '../../system/input.js';
 import type { ScratchOptions } from './page-file.js';
 import { readDataset } from './read-dataset.js';
 
-/** The result of reading one bank's file: its table or book, or the error. */
-export type TableReadResult<Table extends TableFindings = ReadTable> = TableFile &
-  ({ readonly table: Table; readonly failure: null } | { readonly table: null; readonly failure: unknown });
+/** The result of reading one bank's file: its table, or the error. */
+export type TableReadResult = TableFile &
+  (
+    | { readonly table: ReadTable; readonly failure: null }
+    | { readonly table: null; readonly failure: unknown }
+  );
 
 /**
  * Returns a file's table, and calls `readWhole` if it knows no cheaper way. That function keeps the digests of the
@@ -52,33 +54,13 @@ export function readTableFiles(
   );
 }
 
-/**
- * Like {@link readTableFiles}, for a schema with matching rules. Of two files, one without a column for the
- * counterparty faces the other.
- */
-export function readBookFiles(
-  schema: Schema,
-  files: readonly (TableFile & { readonly cancelledWhere?: readonly string[] })[],
-  onProgress: (text: string) => void,
-): Promise<TableReadResult<ExportedBook>[]> {
-  return readEach(files, onProgress, async ({ bank, file, dialect }) => {
-    const counterparty = files.length === 2 ? files.find((other) => other.bank !== bank)?.bank : undefined;
-    const { cancelledWhere } = files.find((each) => each.file === file)!;
-    return readBook(schema, await openSource(file, { dialect, schema }), {
-      skipBadRows: true,
-      counterparty,
-      cancelledWhere,
-    });
-  });
-}
-
-async function readEach<Table extends TableFindings>(
+async function readEach(
   files: readonly TableFile[],
   onProgress: (text: string) => void,
-  read: (file: TableFile) => Promise<Table>,
-): Promise<TableReadResult<Table>[]> {
+  read: (file: TableFile) => Promise<ReadTable>,
+): Promise<TableReadResult[]> {
   expectDistinct(files.map(({ file }) => file));
-  const results: TableReadResult<Table>[] = [];
+  const results: TableReadResult[] = [];
   for (const each of files) {
     const { file } = each;
     onProgress(`reading ${file}`);
@@ -165,10 +147,10 @@ export function collectTables(
  * @param check the command that lists all errors in these files, or null if that command is running
  * @param badRows whether bad rows are accepted, and the advice that follows the error of one
  */
-export function expectReadable(
-  results: readonly TableReadResult<TableFindings>[],
+function expectReadable(
+  results: readonly TableReadResult[],
   check: string | null,
-  badRows = { maySkip: false, advice: '' },
+  badRows: { readonly maySkip: boolean; readonly advice: string },
 ): void {
   const bad = badRows.maySkip ? [] : results.flatMap(({ table }) => table?.badRows ?? []);
   const failed = results.filter(({ table }) => table === null);

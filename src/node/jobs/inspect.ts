@@ -48,7 +48,7 @@ import {
 import { lostLogsUpTo } from '../storage/lost-logs.js';
 import { migrateState } from '../storage/migration.js';
 import { expectCurrentState } from '../storage/state-version.js';
-import { expectCanSucceed, genesisConfiguration, kindOf, TABLE } from './registry.js';
+import { genesisConfiguration, kindOf, TABLE } from './registry.js';
 
 /** Loads the cryptographic backends of the node's computer. */
 export const suiteLoader = facility(async () => defaultSuite(await loadBls()));
@@ -321,7 +321,6 @@ async function checkSuccessors(
     expectPermissions(file, 'trusted');
     const manifest = readManifestFile(file, suite);
     expectCompatibleSuccessor(consortium.manifest, manifest);
-    expectCanSucceed(consortium.manifest.schema, manifest.schema);
     if (manifest.indexOf(bank) < 0) return;
     await checkFunction(checked, manifest, options);
     for (const { id } of manifest.banks)

@@ -22,11 +22,9 @@ export interface LedgerOptions {
   readonly results: string;
   /** The folder for signed statements. */
   readonly ledger: string;
-  /** In bilateral matching: the node's state folder, whose book has the matches that can be withdrawn. */
-  readonly directory?: string;
   /** The cryptographic suite that verifies signatures. */
   readonly suite: Suite;
-  /** Returns the manifest in force in an epoch. Matching numbers its manifests from 0 instead. */
+  /** Returns the manifest in force in an epoch. */
   readonly manifestAt: (epoch: number) => Manifest;
   /** @internal Returns whether a recovery has skipped an epoch, so that the chain does not build on it. */
   readonly isSkipped?: (epoch: number) => boolean;
@@ -62,15 +60,6 @@ export interface LedgerAction {
   readonly owner?: string;
   /** One of the schema's reasons. Required for `propose`, and not allowed otherwise. */
   readonly reason?: string;
-  /**
-   * With `propose` in bilateral matching: the effect that the resolution has once it is approved. A `match` also needs
-   * the counterparty's approval, and so does a `restart`, whose `break` is `BANK/pair`. A `rejection` dismisses a proposed
-   * match, and a `write-off` closes this bank's rows. A `withdrawal` undoes the match `BANK/PERIOD/LEAF`, or an offset or
-   * write-off that `concordat breaks matches` lists.
-   */
-  readonly effect?: 'match' | 'rejection' | 'withdrawal' | 'write-off' | 'restart';
-  /** With the effect `match`: the ids of the other breaks whose rows it joins. */
-  readonly with?: readonly string[];
   /** A comment of up to 2,000 characters. */
   readonly comment?: string;
 }
@@ -99,47 +88,27 @@ export interface LedgerBreak {
   /** The id of the break. It is stable across epochs, but differs between ledgers. */
   readonly id: string;
   /**
-   * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again. In matching, a
-   * resolution with an effect is `approved` until it takes effect, and what it can undo is `standing`.
+   * The status. A break is `resolved` by two people, and `cleared` when the datasets agree again.
    */
-  readonly status: 'open' | 'proposed' | 'approved' | 'resolved' | 'standing' | 'cleared';
+  readonly status: 'open' | 'proposed' | 'resolved' | 'cleared';
   /** The record's key, as text. */
   readonly key: string;
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
   readonly field: string;
-  /** The class of the break when it was last observed. All but the first three are those of matching. */
-  readonly class:
-    | 'unresolved'
-    | 'unvouched'
-    | 'divergent'
-    | 'withdrawing'
-    | 'withdrawal-requested'
-    | 'proposal'
-    | 'with-differences'
-    | 'ambiguous'
-    | 'unpaired'
-    | 'unconfirmed'
-    | 'outside'
-    | 'match'
-    | 'offset'
-    | 'written-off'
-    | 'pair';
+  /** The class of the break when it was last observed. */
+  readonly class: 'unresolved' | 'unvouched' | 'divergent';
   /** The values that the banks held when it was last observed. */
   readonly sides: readonly LedgerSide[];
   /** The first epoch in which the break was observed. */
   readonly first: number;
   /** The last epoch in which the break was observed. */
   readonly last: number;
-  /** The epochs, or in matching the days, from the first observation until the break was cleared, or until now. */
+  /** The epochs from the first observation until the break was cleared, or until now. */
   readonly age: number;
   /** The person to whom the break is assigned. */
   readonly owner: string | null;
   /** The reason of the proposed or approved resolution. */
   readonly reason: string | null;
-  /** The effect of that resolution, if it has one. */
-  readonly effect: NonNullable<LedgerAction['effect']> | null;
-  /** The ids of all breaks in a resolution with an effect. The first is the one on which it is approved. */
-  readonly together: readonly string[];
   /** The latest comment. */
   readonly comment: string | null;
   /** The person who proposed the resolution. */
@@ -174,7 +143,7 @@ export interface LedgerAudit {
 
 /**
  * One bank's breaks across epochs, with the signed statements about them. If two programs append at once, one
- * fails. In bilateral matching, periods take the place of epochs.
+ * fails.
  * @category Break ledger
  * @experimental
  */

@@ -23,15 +23,12 @@ const SCALAR_COLUMNS = [
   'comment',
   'proposer',
   'approver',
-  'effect',
 ] as const;
 
-/** Describes each side of a break: a value and the banks that hold it, or in matching a bank and its row. */
+/** Describes each side of a break: a value and the banks that hold it. */
 export const sideTexts = ({ sides }: BreakRow): string[] =>
-  sides.map(({ banks, holds, value }) =>
-    holds === 'row'
-      ? `${banks[0]}: ${value}`
-      : `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
+  sides.map(
+    ({ banks, holds, value }) => `${value === null ? holds : JSON.stringify(value)}: ${joinedNames(banks)}`,
   );
 
 /**

@@ -7,16 +7,6 @@ import { expectSigned, type JournalAction, ledgerError, type SignedStatementText
 
 type Person = Extract<JournalAction, { type: 'policy' }>['people'][number];
 
-/** The part of a manifest that a ledger needs. The folder of `concordat match --state` has no more than this. */
-export interface LedgerTerms extends Pick<Manifest, 'consortiumId' | 'schema' | 'dryRun'> {
-  readonly banks: readonly { readonly id: string; readonly identity?: Uint8Array }[];
-  /**
-   * Set only in that folder, and never in a manifest. Its policies are unsigned. While it has none, so are all other
-   * entries, and one person decides alone.
-   */
-  readonly hasNoKeys?: true;
-}
-
 /** The work that people have done on one break. */
 export interface BreakWork {
   readonly owner?: string;
@@ -33,8 +23,6 @@ export interface BreakWork {
  */
 export class LedgerJournal {
   people: readonly Person[] = [];
-  /** Whether there has been a policy, even one that names nobody. */
-  hasPolicy = false;
   /**
    * The digest of the last entry. A truncated journal can be detected only by comparing with a digest noted
    * earlier.
@@ -54,23 +42,22 @@ export class LedgerJournal {
    * @param persist writes the entry durably; called after verification and before the journal changes
    * @throws `LEDGER_REFUSED`, leaving the journal unchanged
    */
-  add(terms: LedgerTerms, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
+  add(manifest: Manifest, action: JournalAction, signed: SignedStatementText, persist = () => {}): void {
     if (action.bank !== this.bank) ledgerError('the statement is of another bank');
     if (action.previous !== this.head || action.epoch < this.#epoch)
       ledgerError('the statement does not follow the last one in the journal');
     if (action.type === 'policy') {
-      const identity = terms.banks.find(({ id }) => id === action.bank)?.identity;
-      if (!terms.hasNoKeys) expectSigned(this.suite, identity, signed, action.bank);
+      const identity = manifest.banks.find(({ id }) => id === action.bank)?.identity;
+      expectSigned(this.suite, identity, signed, action.bank);
       for (const member of ['name', 'key'] as const)
         if (new Set(action.people.map((each) => each[member])).size < action.people.length)
           ledgerError(`two people have the same ${member}`);
       persist();
       this.people = action.people;
-      this.hasPolicy = true;
     } else {
-      const person = this.#authorOf(terms, action.by, signed);
+      const person = this.#authorOf(action.by, signed);
       const work = this.work.get(action.break) ?? { actions: [] };
-      const change = this.#change(terms, action, person, sha256Hex(signed.text));
+      const change = this.#change(manifest, action, person, sha256Hex(signed.text));
       persist();
       this.work.set(action.break, {
         ...work,
@@ -84,13 +71,7 @@ export class LedgerJournal {
     this.length++;
   }
 
-  /** Returns whether entries are unsigned, and a proposal needs no second person. */
-  #isInformal({ hasNoKeys }: LedgerTerms): boolean {
-    return hasNoKeys === true && !this.hasPolicy;
-  }
-
-  #authorOf(terms: LedgerTerms, name: string, signed: SignedStatementText): Person {
-    if (this.#isInformal(terms)) return { name, key: '', may: ['propose', 'approve'] };
+  #authorOf(name: string, signed: SignedStatementText): Person {
     const person =
       this.people.find((each) => each.name === name) ?? ledgerError(`${name} is not in the bank’s policy`);
     expectSigned(this.suite, fromHex(person.key), signed, name);
@@ -98,7 +79,7 @@ export class LedgerJournal {
   }
 
   #change(
-    terms: LedgerTerms,
+    manifest: Manifest,
     action: BreakWork['actions'][number],
     { name, key, may }: Person,
     digest: string,
@@ -111,9 +92,9 @@ export class LedgerJournal {
     const right = action.type === 'propose' ? 'propose' : 'approve';
     if (!may.includes(right)) ledgerError(`${name} may not ${action.type}`);
     if (action.type === 'propose') {
-      if (!reasonsOf(terms.schema).includes(action.reason))
-        ledgerError(`the reason must be one of ${reasonsOf(terms.schema).join(', ')}`);
-      return { proposal: { ...action, digest, key, ...(this.#isInformal(terms) && { approver: name }) } };
+      if (!reasonsOf(manifest.schema).includes(action.reason))
+        ledgerError(`the reason must be one of ${reasonsOf(manifest.schema).join(', ')}`);
+      return { proposal: { ...action, digest, key } };
     }
     if (action.type !== 'approve') return { proposal: undefined };
     const { proposal } = this.work.get(action.break) ?? {};
@@ -127,16 +108,13 @@ export class LedgerJournal {
   }
 }
 
-/**
- * Describes a signed action in one line.
- * @param unit `epoch` or `period`
- */
-export function actionText(action: BreakWork['actions'][number], unit: string): string {
+/** Describes a signed action in one line. */
+export function actionText(action: BreakWork['actions'][number]): string {
   const what =
     action.type === 'assign'
       ? ` to ${action.owner}`
       : action.type === 'propose'
-        ? `${action.effect ? ` a ${action.effect}` : ''} as ${action.reason}`
+        ? ` as ${action.reason}`
         : '';
-  return `${action.at.slice(0, 10)}, after ${unit} ${action.epoch}, ${action.by}: ${action.type}${what}${action.comment && `, “${action.comment}”`}`;
+  return `${action.at.slice(0, 10)}, after epoch ${action.epoch}, ${action.by}: ${action.type}${what}${action.comment && `, “${action.comment}”`}`;
 }

@@ -2,16 +2,20 @@
  * The break ledger tracks a bank's breaks across epochs and records the work on them: assignments,
  * and resolutions that need a proposer and an approver. It is derived
  * entirely from files: the result folders of sealed epochs, and a hash-chained journal of signed statements.
- * A subclass reads the results of one job, as `epoch-ledger.ts` does.
  */
 
 import { createHmac } from 'node:crypto';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
-import { compareKeyText } from '../../report/model/break-order.js';
+import { checkSeal } from '../../protocol/seal/check-seal.js';
+import { readSeal } from '../../protocol/seal/documents.js';
+import type { Seal } from '../../protocol/seal/seal.js';
+import { resultRootOf } from '../../protocol/seal/seal.js';
+import { compareKeyText, URGENCY } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { jsonText } from '../../report/text/formats.js';
 import { existsSync } from '../../system/files.js';
@@ -19,19 +23,30 @@ import { createFiles, makeDirectory } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { nextTurn, wallTime } from '../../system/time.js';
 import type { LedgerAudit, LedgerBreak, LedgerOptions, SignFunction } from './contract.js';
-import { IMPLIED_VERSION, parseJsonAs, pathsIn, readChecksummed, readJsonAs, withChecksum } from './files.js';
-import { type BreakWork, LedgerJournal, type LedgerTerms } from './journal.js';
 import {
-  BREAK_CLASSES,
+  epochFolder,
+  epochsIn,
+  folderWithSeal,
+  IMPLIED_VERSION,
+  parseJsonAs,
+  pathsIn,
+  readChecksummed,
+  readJsonAs,
+  sealsFolder,
+  withChecksum,
+} from './files.js';
+import { LedgerJournal } from './journal.js';
+import { LineHistory } from './line-history.js';
+import {
   type BreakObservation,
   hex32,
-  STANDING_CLASSES,
+  observationsFolder,
+  readObservations,
   type TrackedBreak,
   trackBreaks,
 } from './observations.js';
 import {
   actionShape,
-  type Effect,
   type JournalAction,
   ledgerError,
   type SignedStatementText,
@@ -41,21 +56,12 @@ import {
 
 /**
  * The statuses of a break, in the order in which breaks are listed. `cleared` means that the datasets agree
- * again. In matching, a resolution is `approved` until its effect has taken place.
+ * again.
  */
-export const STATUSES = ['open', 'proposed', 'approved', 'resolved', 'cleared'] as const;
+export const STATUSES = ['open', 'proposed', 'resolved', 'cleared'] as const;
 
 /** Returns whether a break is listed by default. */
 export const isCurrent = ({ status }: BreakRow): boolean => status !== 'cleared';
-
-/** A proposed resolution, with its approver if it has one. */
-export type Proposal = NonNullable<BreakWork['proposal']>;
-
-/** Returns the breaks of a proposal, as its proposer saw them. */
-export const breaksOf = (proposal: Pick<Proposal, 'break' | 'facts' | 'with'>) => [
-  proposal,
-  ...(proposal.with ?? []),
-];
 
 /**
  * A break as it is listed and exported. It holds no sensitive value, and no digest against which a guess
@@ -63,82 +69,40 @@ export const breaksOf = (proposal: Pick<Proposal, 'break' | 'facts' | 'with'>) =
  */
 export type BreakRow = ReturnType<Ledger['row']>;
 
-/** The effects that resolutions have on a job's later results. */
-export interface ResolutionEffects {
-  /** Returns the proposal with an effect that includes a break, unless it has lapsed. */
-  proposalFor(id: string): Proposal | undefined;
-  /** Returns the effects that can be proposed for a break, and the breaks with which it could be matched. */
-  choices(id: string): { effects: Effect[]; partners: BreakRow[] };
-  /** Returns the newest standing matches, offsets and write-offs that show a text, and how many there are in all. */
-  search(text: string, limit: number): { found: BreakRow[]; total: number };
-  /** Describes the amounts in a resolution with an effect, so that the checker sees any difference. */
-  totalsOf(row: BreakRow): string | null;
-  /** Checks a proposal with an effect against the breaks as they are now. */
-  expectPossible(proposal: Extract<JournalAction, { type: 'propose' }>): void;
-}
-
-/** The options of a ledger whose manifests may be no more than {@link LedgerTerms}. */
-export type LedgerOptionsOver<Terms> = Omit<LedgerOptions, 'manifestAt'> & {
-  manifestAt(epoch: number): Terms;
-};
-
 /** Creates a file of the ledger. It never replaces one. */
 function createJsonFile(path: string, content: object, finish = (text: string) => text): void {
   makeDirectory(dirname(path), 0o750);
   createFiles([{ path, text: finish(jsonText(content)), mode: 0o640 }]);
 }
 
-/** The words in which the operator's page and the commands present a job's breaks. */
-interface LedgerWording {
-  /** The title of the column that names a break. */
-  readonly subject: string;
-  /** The label of a proposal that has no effect. */
-  readonly propose: string;
-  readonly ageUnit: 'epochs' | 'days';
-  readonly whyUnlisted: string;
-  /** Returns the clause about unlisted breaks that follows the number of listed ones. */
-  unlisted(count: number): string;
-}
-
 /**
  * One bank's breaks, computed from its results and its signed statements. There is no other state that could
  * disagree with them.
  */
-export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
-  /** The word for what {@link epoch} counts. */
-  abstract readonly unit: 'epoch' | 'period';
-  abstract readonly wording: LedgerWording;
-  /** The effects of resolutions, or null if a resolution only explains its break. */
-  readonly effects: ResolutionEffects | null = null;
+export class Ledger {
   readonly journal: LedgerJournal;
   /** The last epoch that was read, or −1 before the first. */
   epoch = -1;
   /**
    * The number of breaks in the last result that are not listed, because their keys are hidden from this
-   * bank or, in matching, because there are too many.
+   * bank.
    */
   unnamed = 0;
-  protected readonly tracked = new Map<string, TrackedBreak>();
+  readonly #tracked = new Map<string, TrackedBreak>();
   /** The id of each tracked break, by the digest of its key and field. */
   readonly #ids = new Map<string, string>();
-  protected readonly read = new Set<string>();
+  readonly #read = new Set<string>();
+  readonly #epochs = new Map<number, { readonly manifest: Manifest; readonly seal: Seal }>();
+  readonly #observations: LineHistory;
   #secret: string | undefined;
 
-  constructor(readonly options: LedgerOptionsOver<Terms>) {
+  constructor(readonly options: LedgerOptions) {
     this.journal = new LedgerJournal(options.bank, options.suite);
+    this.#observations = new LineHistory(observationsFolder(options.results));
   }
 
-  /** Reads the new result folders, and passes the breaks of each to {@link track}. */
-  protected abstract readResults(): Promise<void>;
-
-  /** Returns the digest by which a statement names a seal, if that seal is here. */
-  protected abstract rootOf(epoch: number): string | undefined;
-
-  /** Verifies the seals that are here. Returns their number, and the number of results so far. */
-  protected abstract verifySeals(): { seals: number; expected: number };
-
   /** The manifest of the next epoch. */
-  get manifest(): Terms {
+  get manifest(): Manifest {
     return this.options.manifestAt(this.epoch + 1);
   }
 
@@ -151,8 +115,8 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     const { ledger } = this.options;
     // Statements are listed before the epochs, so that none refers to an epoch that has not been read.
     const entries = pathsIn(join(ledger, 'journal'), /\.json$/);
-    await this.readResults();
-    await this.readNew(entries, (file) => {
+    await this.#readResults();
+    await this.#readNew(entries, (file) => {
       const signed = readJsonAs(v.strictObject({ ...IMPLIED_VERSION, ...signedShape.entries }), file);
       const action = parseJsonAs(actionShape, signed.text, file);
       this.journal.add(this.#manifestOf(action), action, signed);
@@ -160,43 +124,84 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     return this;
   }
 
-  protected async readNew(paths: readonly string[], take: (path: string) => void): Promise<void> {
+  async #readResults(): Promise<void> {
+    try {
+      await this.#readNew(this.#epochFolders(), (folder) => this.#addEpoch(Number(basename(folder))));
+    } finally {
+      this.#observations.close();
+    }
+  }
+
+  /** Lists the folders of all epochs, including those that were pruned before this ledger read them. */
+  #epochFolders(): string[] {
+    const { results } = this.options;
+    const kept = epochsIn(results);
+    const [oldest = Number.POSITIVE_INFINITY] = kept;
+    const pruned = oldest > this.epoch + 1 ? epochsIn(sealsFolder(results)) : [];
+    return [...pruned.filter((epoch) => epoch < oldest), ...kept].map((epoch) => epochFolder(results, epoch));
+  }
+
+  #addEpoch(number: number): void {
+    const folder = folderWithSeal(this.options.results, number);
+    const json = readJsonAs(v.looseObject({ epoch: v.number() }), join(folder, 'seal.json'));
+    const { epoch } = json;
+    const manifest = this.options.manifestAt(epoch);
+    const seal = readSeal(json, manifest);
+    if (epoch <= this.epoch) ledgerError('its seal is out of order');
+    this.#ownSecret();
+    const observations = readObservations(folder, this.#observations);
+    if (observations) {
+      const { breaks, unnamed } = observations;
+      this.#track(manifest, seal.header, breaks);
+      this.unnamed = unnamed;
+    }
+    this.#epochs.set(epoch, { manifest, seal });
+    this.epoch = epoch;
+  }
+
+  /** Returns the digest by which a statement names a seal, if that seal is here. */
+  #rootOf(epoch: number): string | undefined {
+    const seal = this.#epochs.get(epoch)?.seal;
+    return seal && toHex(resultRootOf(seal));
+  }
+
+  async #readNew(paths: readonly string[], take: (path: string) => void): Promise<void> {
     for (const path of paths) {
-      if (this.read.has(path)) continue;
+      if (this.#read.has(path)) continue;
       try {
         take(path);
       } catch (error) {
         if (isConcordatError(error, 'LEDGER_REFUSED')) ledgerError(`${path}: ${failureLine(error)}`);
         throw error;
       }
-      this.read.add(path);
+      this.#read.add(path);
       await nextTurn();
     }
   }
 
-  protected track(
-    manifest: Terms,
+  #track(
+    manifest: Manifest,
     header: Parameters<typeof trackBreaks>[2],
     breaks: readonly BreakObservation[],
   ): void {
     const observed = breaks.map((each) => {
       const { identity } = each.secret;
-      return [getOrInsert(this.#ids, identity, () => this.pseudonym(identity)), each] as const;
+      return [getOrInsert(this.#ids, identity, () => this.#pseudonym(identity)), each] as const;
     });
     // Breaks in the oldest folder count as unchanged since epoch 0. A resolution is valid only while its
     // break is unchanged, so it would otherwise lapse when older folders are removed.
-    trackBreaks(this.tracked, manifest, header, observed, this.epoch < 0 ? 0 : header.epoch);
+    trackBreaks(this.#tracked, manifest, header, observed, this.epoch < 0 ? 0 : header.epoch);
   }
 
   /**
    * Derives a short id from a digest. The id is an HMAC under this ledger's secret, because guesses at record
    * keys and values could be tested against a plain digest.
    */
-  protected pseudonym(digest: string): string {
-    return createHmac('sha256', this.ownSecret()).update(digest).digest('hex').slice(0, 16);
+  #pseudonym(digest: string): string {
+    return createHmac('sha256', this.#ownSecret()).update(digest).digest('hex').slice(0, 16);
   }
 
-  protected ownSecret(): string {
+  #ownSecret(): string {
     if (!this.#secret) {
       const file = join(this.options.ledger, 'secret.json');
       if (!existsSync(file)) {
@@ -209,31 +214,16 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     return this.#secret;
   }
 
-  /** Returns the manifests that may be in force between a seal and the next: its own, and its successor. */
-  protected manifestsAfter(epoch: number): Terms[] {
-    return [epoch, epoch + 1].map((each) => this.options.manifestAt(each));
-  }
-
   /** Returns the manifest under which a statement was signed. */
-  #manifestOf({ consortium, epoch, root }: JournalAction): Terms {
-    if (epoch > this.epoch || (this.rootOf(epoch) ?? root) !== root)
-      ledgerError(`the statement names a seal of ${this.unit} ${epoch} that is not here`);
+  #manifestOf({ consortium, epoch, root }: JournalAction): Manifest {
+    if (epoch > this.epoch || (this.#rootOf(epoch) ?? root) !== root)
+      ledgerError(`the statement names a seal of epoch ${epoch} that is not here`);
+    // Between a seal and the next, either its own manifest or the successor is in force.
+    const manifests = [epoch, epoch + 1].map((each) => this.options.manifestAt(each));
     return (
-      this.manifestsAfter(epoch).find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
+      manifests.find(({ consortiumId }) => toHex(consortiumId) === consortium) ??
       ledgerError('the statement is of another consortium')
     );
-  }
-
-  protected find(id: string): TrackedBreak {
-    return this.tracked.get(id) ?? ledgerError(`there is no break ${id}`);
-  }
-
-  protected ageOf({ first, cleared }: TrackedBreak): number {
-    return (cleared ?? this.epoch + 1) - first;
-  }
-
-  protected listedIds(): Iterable<string> {
-    return this.tracked.keys();
   }
 
   /**
@@ -241,29 +231,24 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
    * @throws `LEDGER_REFUSED` if there is no such break
    */
   row(id: string) {
-    const { observation, since, ...times } = this.find(id);
+    const { observation, since, ...times } = this.#tracked.get(id) ?? ledgerError(`there is no break ${id}`);
     const { secret, ...shown } = observation;
     const work = this.journal.work.get(id);
-    const facts = this.pseudonym(secret.facts);
+    const facts = this.#pseudonym(secret.facts);
     const own = work?.proposal;
-    const explanation = own && !own.effect && own.facts === facts && own.epoch >= since ? own : undefined;
-    const proposal = this.effects?.proposalFor(id) ?? explanation;
-    let status: LedgerBreak['status'] = STANDING_CLASSES.some((each) => each === shown.class)
-      ? 'standing'
-      : 'open';
+    const proposal = own && own.facts === facts && own.epoch >= since ? own : undefined;
+    let status: LedgerBreak['status'] = 'open';
     if (proposal) status = 'proposed';
-    if (proposal?.approver) status = proposal.effect ? 'approved' : 'resolved';
+    if (proposal?.approver) status = 'resolved';
     if (times.cleared !== null) status = 'cleared';
     return {
       id,
       status,
       ...shown,
       ...times,
-      age: this.ageOf(this.find(id)),
+      age: (times.cleared ?? this.epoch + 1) - times.first,
       owner: work?.owner ?? null,
       reason: proposal?.reason ?? null,
-      effect: proposal?.effect ?? null,
-      together: proposal?.effect ? breaksOf(proposal).map((each) => each.break) : [],
       comment: work?.comment ?? null,
       proposer: proposal?.by ?? null,
       approver: proposal?.approver ?? null,
@@ -274,21 +259,20 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
 
   /** Returns all breaks. Those that need attention come first, and among them the oldest. */
   breaks(): BreakRow[] {
-    const statuses: readonly string[] = STATUSES;
-    return [...this.listedIds()]
+    return [...this.#tracked.keys()]
       .map((id) => this.row(id))
       .sort(
         (a, b) =>
-          statuses.indexOf(a.status) - statuses.indexOf(b.status) ||
+          STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status) ||
           b.age - a.age ||
-          BREAK_CLASSES.indexOf(a.class) - BREAK_CLASSES.indexOf(b.class) ||
+          URGENCY.indexOf(a.class) - URGENCY.indexOf(b.class) ||
           compareKeyText(a.key, b.key),
       );
   }
 
   /** Returns the members with which every new statement begins. */
   statementHeader() {
-    const root = this.rootOf(this.epoch) ?? ledgerError(`no ${this.unit} is sealed yet`);
+    const root = this.#rootOf(this.epoch) ?? ledgerError(`no epoch is sealed yet`);
     return {
       consortium: toHex(this.manifest.consortiumId),
       bank: this.options.bank,
@@ -303,7 +287,6 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     body: {
       readonly type: JournalAction['type'];
       readonly break?: string;
-      readonly with?: readonly string[] | undefined;
       readonly [member: string]: unknown;
     },
     sign: SignFunction,
@@ -312,12 +295,8 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
     const proposal =
       body.type === 'approve' ? (row?.proposal ?? ledgerError('no proposal waits for approval')) : undefined;
     const about = row && { facts: row.facts, comment: '', proposal };
-    const further = body.with?.map((id) => ({ break: id, facts: this.row(id).facts }));
     this.append(
-      signStatement(
-        { ...this.statementHeader(), previous: this.journal.head, ...about, ...body, with: further },
-        sign,
-      ),
+      signStatement({ ...this.statementHeader(), previous: this.journal.head, ...about, ...body }, sign),
     );
   }
 
@@ -329,25 +308,16 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
   append(signed: SignedStatementText): void {
     const action = parseJsonAs(actionShape, signed.text, 'the statement');
     if (action.epoch !== this.epoch || action.consortium !== toHex(this.manifest.consortiumId))
-      ledgerError(`the statement is not of the last ${this.unit}`);
+      ledgerError(`the statement is not of the last epoch`);
     if (action.type !== 'policy') {
       const row = this.row(action.break);
       if (row.facts !== action.facts || (action.type === 'approve' && row.proposal !== action.proposal))
         ledgerError('the break has changed meanwhile: look at it again');
-      const [lead = row.id] = row.together;
-      if (lead !== row.id && action.type !== 'assign' && action.type !== 'comment')
-        ledgerError(`the break is part of the resolution of ${lead}: approve or reopen that one`);
-      if (action.type === 'reopen' && row.effect && row.status === 'cleared')
-        ledgerError(`the ${row.effect} has taken effect, and reopening does not undo it`);
       if (action.type === 'propose' && row.approver) ledgerError('the break is resolved: reopen it first');
-      if (action.type === 'propose' && (action.effect || action.with)) {
-        if (!this.effects) ledgerError('only bilateral matching has manual matches and write-offs');
-        this.effects.expectPossible(action);
-      }
     }
     const file = join(this.options.ledger, 'journal', `${String(this.journal.length).padStart(8, '0')}.json`);
     this.journal.add(this.#manifestOf(action), action, signed, () => createJsonFile(file, signed));
-    this.read.add(file);
+    this.#read.add(file);
   }
 
   /**
@@ -356,7 +326,23 @@ export abstract class Ledger<Terms extends LedgerTerms = LedgerTerms> {
    * @throws `SEAL_…`, `LEDGER_REFUSED`
    */
   verify(): LedgerAudit {
-    const { seals, expected } = this.verifySeals();
+    const { suite, isSkipped = () => false } = this.options;
+    const parents = new Map<number, string>();
+    for (const [epoch, { manifest, seal }] of this.#epochs) {
+      const { parent, next } = checkSeal(manifest, seal, suite);
+      if (parents.has(epoch) && parents.get(epoch) !== parent)
+        ledgerError(`epoch ${epoch} does not follow the one before`);
+      if (isSkipped(epoch)) continue;
+      // The first seal after a recovery follows this one too. Retired keys could otherwise replace all seals before the gap.
+      let resumed = epoch + 1;
+      while (resumed <= this.epoch && isSkipped(resumed)) resumed++;
+      parents.set(epoch + 1, next);
+      parents.set(resumed, next);
+    }
+    let expected = 0;
+    for (let epoch = 0; epoch <= this.epoch; epoch++)
+      if (this.#epochs.has(epoch) || !isSkipped(epoch)) expected++;
+    const seals = this.#epochs.size;
     return {
       dryRun: this.manifest.dryRun,
       seals,

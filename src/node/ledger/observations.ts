@@ -30,23 +30,6 @@ export const sha256Hex = (text: string): string => createHash('sha256').update(t
 export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
 export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
-/** The classes of things in matching that need no attention, but that a resolution can undo. */
-export const STANDING_CLASSES = ['match', 'offset', 'written-off', 'pair'] as const;
-
-/** The classes of breaks: those of an epoch, most urgent first, then those of matching. */
-export const BREAK_CLASSES = [
-  ...URGENCY,
-  'withdrawing',
-  'withdrawal-requested',
-  'proposal',
-  'with-differences',
-  'ambiguous',
-  'unpaired',
-  'unconfirmed',
-  'outside',
-  ...STANDING_CLASSES,
-] as const;
-
 export const observationShape = v.object({
   /**
    * The digests that identify the break. They are never shown, because guesses at redacted values could be
@@ -57,14 +40,11 @@ export const observationShape = v.object({
     identity: hex32,
     /** The digest of the disagreement, which changes when the break does. */
     facts: hex32,
-    /** In matching: the rows of both banks, unredacted, and the day on which the oldest was first seen. */
-    rows: v.optional(v.string()),
-    day: v.optional(v.number()),
   }),
   key: v.string(),
   /** The name of the field, or `(record)` or `(existence)` if the break concerns the whole record. */
   field: v.string(),
-  class: v.picklist(BREAK_CLASSES),
+  class: v.picklist(URGENCY),
   sides: v.array(v.object({ banks: v.array(v.string()), holds: v.string(), value: v.nullable(v.string()) })),
 });
 
@@ -209,7 +189,7 @@ export interface TrackedBreak {
  */
 export function trackBreaks(
   tracked: Map<string, TrackedBreak>,
-  { banks }: { readonly banks: readonly { readonly id: string }[] },
+  { banks }: Manifest,
   { epoch, inputs }: Pick<DraftHeader, 'epoch' | 'inputs'>,
   observed: readonly (readonly [string, BreakObservation])[],
   since: number,

@@ -15,8 +15,6 @@ export function ledgerError(reason: string): never {
 }
 
 const name = v.pipe(v.string(), v.minLength(1), v.maxLength(64));
-/** The id of a break. In matching it may begin with a bank's name. */
-const breakId = v.pipe(v.string(), v.minLength(1), v.maxLength(128));
 const comment = v.pipe(v.string(), v.maxLength(2000));
 
 /**
@@ -40,32 +38,13 @@ const headerFields = {
   root: hex32,
   previous: v.nullable(hex32),
 };
-const personal = { ...headerFields, by: name, break: breakId, facts: name, comment };
-
-/** The effects that a resolution can have in bilateral matching. Without one, it only explains a break. */
-export const EFFECTS = ['match', 'rejection', 'withdrawal', 'write-off', 'restart'] as const;
-export type Effect = (typeof EFFECTS)[number];
-
-/** The most breaks in one manual match. */
-const MAX_MATCHED_BREAKS = 100;
-
-/** The further breaks of a manual match, as the proposer saw them. */
-const furtherBreaks = v.pipe(
-  v.array(v.strictObject({ break: breakId, facts: name })),
-  v.maxLength(MAX_MATCHED_BREAKS - 1),
-);
+const personal = { ...headerFields, by: name, break: name, facts: name, comment };
 
 /** An entry of a bank's journal. The bank signs policies, and people sign the other entries. */
 export const actionShape = v.variant('type', [
   v.strictObject({ type: v.literal('policy'), ...headerFields, people: peopleShape }),
   v.strictObject({ type: v.literal('assign'), ...personal, owner: name }),
-  v.strictObject({
-    type: v.literal('propose'),
-    ...personal,
-    reason: name,
-    effect: v.optional(v.picklist(EFFECTS)),
-    with: v.optional(furtherBreaks),
-  }),
+  v.strictObject({ type: v.literal('propose'), ...personal, reason: name }),
   v.strictObject({ type: v.literal('approve'), ...personal, proposal: hex32 }),
   v.strictObject({ type: v.picklist(['comment', 'reopen']), ...personal }),
 ]);
@@ -73,11 +52,11 @@ export type JournalAction = v.InferOutput<typeof actionShape>;
 
 /**
  * A statement's exact JSON text, with an Ed25519 signature over {@link STATEMENT_PREFIX} followed by that
- * text. The signature is empty if the statement is {@link unsigned}.
+ * text.
  */
 export const signedShape = v.strictObject({
   text: v.pipe(v.string(), v.maxLength(2 ** 17)),
-  signature: v.pipe(v.string(), v.regex(/^([\da-f]{128})?$/)),
+  signature: v.pipe(v.string(), v.regex(/^[\da-f]{128}$/)),
 });
 export type SignedStatementText = v.InferOutput<typeof signedShape>;
 
@@ -86,9 +65,6 @@ export type SignedStatementText = v.InferOutput<typeof signedShape>;
  * that the protocol signs with the same key, so neither can pass for the other.
  */
 export const STATEMENT_PREFIX = 'concordat/1/ledger-of-breaks/statement\n';
-
-/** Takes the place of a key in a ledger whose terms have none. Every other ledger refuses the statement. */
-export const unsigned: SignFunction = () => new Uint8Array();
 
 export function signStatement(statement: object, sign: SignFunction): SignedStatementText {
   const text = JSON.stringify(statement);
@@ -108,7 +84,6 @@ export function expectSigned(
   // With a duplicate member, people and programs could read the statement differently.
   if (JSON.stringify(JSON.parse(text)) !== text)
     ledgerError('the statement is not compact JSON with each member once');
-  if (signature === '') ledgerError(`the statement must be signed with the key of ${who}`);
   if (!key || !suite.identity.verify(key, utf8(STATEMENT_PREFIX + text), fromHex(signature)))
     ledgerError(`the signature is not that of ${who}`);
 }

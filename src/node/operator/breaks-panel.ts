@@ -9,26 +9,13 @@ import { failureLine } from '../../report/terminal/failure.js';
 import { sideTexts } from '../ledger/export.js';
 import { actionText } from '../ledger/journal.js';
 import { type BreakRow, isCurrent, type Ledger, STATUSES } from '../ledger/ledger.js';
-import { type Effect, STATEMENT_PREFIX } from '../ledger/statements.js';
+import { STATEMENT_PREFIX } from '../ledger/statements.js';
 import { badge, remark, table } from './components.js';
 
 const ROWS_PER_PAGE = 20;
-/** The most breaks that the dialog offers for a manual match. */
-const MAX_PARTNERS = 500;
-const EFFECT_NOTES: Record<Effect, string> = {
-  match: 'A match takes effect in the first period for which the counterparty has approved it too.',
-  rejection: 'A rejection hides the proposal at this bank from the next period on. Its rows stay open.',
-  withdrawal:
-    'A withdrawal opens the rows in the next period. For an old match, the counterparty must approve it too.',
-  'write-off': 'A write-off takes effect when the next period starts.',
-  restart:
-    'A restart dissolves all matches of the pair. It needs the counterparty’s approval, and complete exports.',
-};
 const TONES = {
   open: 'odd',
   proposed: 'odd',
-  approved: 'soft',
-  standing: 'good',
   resolved: 'good',
   cleared: 'good',
 } as const;
@@ -55,9 +42,7 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
   const all = cachedRows(ledger);
   const having = (wanted: string) =>
     all.filter((line) => (wanted === 'current' ? isCurrent(line) : line.status === wanted));
-  const { subject, ageUnit, whyUnlisted } = ledger.wording;
-  // Only a resolution with an effect can wait as `approved`.
-  const filters = ['current', ...STATUSES].filter((each) => ledger.effects || each !== 'approved');
+  const filters = ['current', ...STATUSES];
   const chosen = query.get('status') ?? 'current';
   const lines = having(chosen);
   const asked = Number(query.get('skip'));
@@ -72,37 +57,14 @@ export async function ledgerSection(ledger: Ledger, query: URLSearchParams): Pro
       `${line.age} (${line.first}–${line.last})`,
       line.owner ?? '',
       line.reason ?? '',
-      ...(ledger.effects ? [line.effect ?? ''] : []),
     ],
   }));
   const pageButton = (to: number, word: string) =>
     html`<button data-does="choose" name="skip" value="${to}" aria-disabled="${String(to < 0 || to >= lines.length)}">${word}</button>`;
   return html`<div class="actions filters">${filters.map((each) => html`<button data-does="choose" name="status" value="${each}" aria-pressed="${String(each === chosen)}">${each} ${having(each).length}</button>`)}</div>
-<div>${rows.length > 0 ? table('The ledger of breaks', [subject, 'Field', 'Class', 'Status', `Age (${ageUnit})`, 'Owner', 'Reason', ...(ledger.effects ? ['Effect'] : [])], rows) : remark('There are none.')}</div>
+<div>${rows.length > 0 ? table('The ledger of breaks', ['Key', 'Field', 'Class', 'Status', 'Age (epochs)', 'Owner', 'Reason'], rows) : remark('There are none.')}</div>
 <div class="actions">${lines.length > ROWS_PER_PAGE ? [pageButton(skip - ROWS_PER_PAGE, 'Previous'), pageButton(skip + ROWS_PER_PAGE, 'Next')] : ''}${['csv', 'xlsx', 'json'].map((format) => html`<button class="link" data-does="open" value="/ledger.${format}">Export ${format.toUpperCase()}</button>`)}</div>
-<div>${ledger.unnamed > 0 ? remark(`Not listed, as ${whyUnlisted}: ${ledger.unnamed}.`) : ''}</div>`;
-}
-
-/** Renders the breaks that can be ticked for a manual match. */
-function partnerChoice(partners: readonly BreakRow[]): Html | '' {
-  if (partners.length === 0) return '';
-  const boxes = partners
-    .slice(0, MAX_PARTNERS)
-    .map(
-      (each) =>
-        html`<label><input type="checkbox" name="with" value="${each.id}" data-facts="${each.facts}"><span>${sideTexts(each).join('; ')}</span></label>`,
-    );
-  const more = partners.length - boxes.length;
-  return html`<fieldset><legend>Rows to match it with</legend><div id="work-partners">${boxes}</div>${more > 0 ? remark(`For ${more} more, use “concordat breaks match”.`) : ''}</fieldset>`;
-}
-
-/** Renders the effect of a break's resolution, with the rows of its other breaks. */
-function effectPart(ledger: Ledger, line: BreakRow): Html | '' {
-  const { id, status, effect, together } = line;
-  if (!effect || status === 'cleared') return '';
-  const totals = ledger.effects?.totalsOf(line);
-  const others = together.filter((other) => other !== id).flatMap((other) => sideTexts(ledger.row(other)));
-  return html`${others.length > 0 ? html`<h3>To be matched with</h3>${bulletList(others)}` : ''}${totals ? html`<p><b>Amounts:</b> ${totals}</p>` : ''}${remark(EFFECT_NOTES[effect])}`;
+<div>${ledger.unnamed > 0 ? remark(`Not listed, as this bank may not know their keys: ${ledger.unnamed}.`) : ''}</div>`;
 }
 
 /**
@@ -116,33 +78,24 @@ export function breakDialog(ledger: Ledger, id: string) {
     html`<label>${label} <select id="work-${name}">${values.map((value) => html`<option value="${value}">${value}</option>`)}</select></label>`;
   const button = (type: string, word: string) =>
     html`<button data-does="sign" value="${type}">${word}</button>`;
-  const { effects, partners } =
-    line.proposal || !ledger.effects ? { effects: [], partners: [] } : ledger.effects.choices(id);
-  const [lead = id] = line.together;
   let resolution = [
     select('reason', 'Reason', reasonsOf(ledger.manifest.schema)),
-    ...effects.map((effect) => button(effect, `Propose ${effect}`)),
-    button('propose', ledger.wording.propose),
+    button('propose', 'Propose resolution'),
   ];
   if (line.proposal)
-    resolution = [
-      button('approve', `Approve ${line.effect ? `the ${line.effect} ` : ''}as ${line.reason}`),
-      button('reopen', 'Reject'),
-    ];
+    resolution = [button('approve', `Approve as ${line.reason}`), button('reopen', 'Reject')];
   if (line.approver) resolution = [button('reopen', 'Reopen')];
-  if (lead !== id) resolution = [html`<button data-does="work" value="${lead}">Go to the proposal</button>`];
-  if (line.effect && line.status === 'cleared') resolution = [];
   const form = html`<label class="wide">Your key, which stays in this browser <input id="work-key" type="file"></label>
 <label class="wide">Comment, which is never redacted <input id="work-comment" maxlength="2000" autocomplete="off"></label>
 <div class="actions">${select(
     'owner',
     'Owner',
     people.map(({ name }) => name),
-  )}${button('assign', 'Assign')}${button('comment', 'Comment only')}</div>${partnerChoice(partners)}<div class="actions">${resolution}</div>`;
-  const history = (work.get(id)?.actions ?? []).map((action) => actionText(action, ledger.unit));
+  )}${button('assign', 'Assign')}${button('comment', 'Comment only')}</div><div class="actions">${resolution}</div>`;
+  const history = (work.get(id)?.actions ?? []).map(actionText);
   const { markup } = html`<h2 id="work-title" tabindex="-1">${line.key} · ${line.field}</h2>
-<p>${badge(TONES[line.status], line.status)} · ${line.class} · ${ledger.unit}s ${line.first} to ${line.last} · <code>${id}</code></p>
-<h3>Sides</h3>${bulletList(sideTexts(line))}${effectPart(ledger, line)}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history)}` : ''}
+<p>${badge(TONES[line.status], line.status)} · ${line.class} · epochs ${line.first} to ${line.last} · <code>${id}</code></p>
+<h3>Sides</h3>${bulletList(sideTexts(line))}${history.length > 0 ? html`<h3>Signed</h3>${bulletList(history)}` : ''}
 ${people.length > 0 ? form : remark('Nobody can sign yet: run “concordat breaks policy”.')}`;
   return {
     markup,

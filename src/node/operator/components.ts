@@ -33,6 +33,6 @@ export const badge = (tone: keyof typeof MARKS, word: string): Html =>
 /** Renders a side note, or the placeholder of an empty section. */
 export const remark = (text: HtmlValue): Html => html`<p class="soft">${text}</p>`;
 
-/** Renders a button that opens or downloads a file of an epoch or a period. */
-export const fileButton = (epoch: number, file: string, word = file, unit = 'epoch'): Html =>
-  html`<button class="link" data-does="open" value="/epochs/${epoch}/${file}" aria-label="${word} of ${unit} ${epoch}${file.endsWith('.html') ? ', in a new tab' : ''}">${word}</button>`;
+/** Renders a button that opens or downloads a file of an epoch. */
+export const fileButton = (epoch: number, file: string, word = file): Html =>
+  html`<button class="link" data-does="open" value="/epochs/${epoch}/${file}" aria-label="${word} of epoch ${epoch}${file.endsWith('.html') ? ', in a new tab' : ''}">${word}</button>`;

@@ -131,16 +131,8 @@ async function chosenKey() {
   }
 }
 
-/** Signs a statement. `choice` is its type, or the effect of a proposed resolution. */
-async function signAct(choice) {
-  const effect = ['match', 'rejection', 'withdrawal', 'write-off', 'restart'].includes(choice)
-    ? choice
-    : undefined;
-  const type = effect ? 'propose' : choice;
-  const ticked = [...document.querySelectorAll('#work-partners :checked')];
-  if (type === 'propose' && effect !== 'match' && ticked.length > 0)
-    throw new Error('only a match includes the ticked rows');
-  const others = ticked.map(({ value, dataset }) => ({ break: value, facts: dataset.facts }));
+/** Signs a statement of this type. */
+async function signAct(type) {
   const { id, facts, proposal } = working;
   const key = await chosenKey();
   const own = hex(fromBase64((await crypto.subtle.exportKey('jwk', key)).x));
@@ -148,8 +140,7 @@ async function signAct(choice) {
   const by = people.find((each) => each.key === own)?.name;
   if (!by) throw new Error('this key is not in the bank’s policy');
   const [owner, reason, comment] = ['owner', 'reason', 'comment'].map((name) => byId(`work-${name}`)?.value);
-  const propose = { reason, effect, with: effect === 'match' ? others : undefined };
-  const more = { assign: { owner }, propose, approve: { proposal } }[type];
+  const more = { assign: { owner }, propose: { reason }, approve: { proposal } }[type];
   const text = JSON.stringify({ ...origin, type, by, break: id, facts, comment, ...more });
   const signature = hex(await crypto.subtle.sign('Ed25519', key, new TextEncoder().encode(prefix + text)));
   await call('/ledger', 'POST', JSON.stringify({ text, signature }));

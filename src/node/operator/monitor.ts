@@ -10,7 +10,7 @@ import { monotonicTime, wallTime } from '../../system/time.js';
 export interface NodeStatus {
   /** The manifest in force. */
   readonly manifest: Manifest;
-  /** The current epoch, or the next one. In bilateral matching it is the period. */
+  /** The current epoch, or the next one. */
   readonly epoch: number;
   /** The names of the other banks whose link is up. */
   readonly linked: readonly string[];
@@ -25,8 +25,6 @@ export interface NodeStatus {
   readonly pendingChange?: string | null;
   /** The manifest before the one in force, and the epoch in which it was replaced. */
   readonly predecessor?: { readonly manifest: Manifest; readonly replacedAt: number } | undefined;
-  /** The number of banks that a result takes, if it is not the manifest's quorum. */
-  readonly quorum?: number | undefined;
   /** The way in which the node reaches the other banks, in a few words. */
   readonly transport?: string;
   /** Whether a hardware token holds the bank's identity key. */
@@ -125,8 +123,8 @@ export class Monitor {
 
   /** The reasons why the node could not take part in an epoch now. Empty if it is ready. */
   get notReadyReasons(): string[] {
-    const { failure, notReadyReason, linked, manifest, quorum = manifest.quorum } = this.status();
-    const needed = quorum - 1;
+    const { failure, notReadyReason, linked, manifest } = this.status();
+    const needed = manifest.quorum - 1;
     const few =
       linked.length < needed && `linked to ${linked.length} of the other banks, and a quorum takes ${needed}`;
     return [failure, notReadyReason, few].filter((reason) => typeof reason === 'string');

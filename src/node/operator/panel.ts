@@ -83,7 +83,7 @@ export const unixSeconds = (date?: Date | null): number | undefined =>
 /** The results that the page lists, and the ledger's section, if it has one. */
 export interface Listing {
   readonly results: ResultReader;
-  /** The numbers of all epochs or periods, newest first. */
+  /** The numbers of all epochs, newest first. */
   readonly all: readonly number[];
   /** The index in `all` of the first one to list. */
   readonly first: number;
@@ -96,7 +96,7 @@ export interface PageContent {
   readonly kind: string;
   readonly sections: readonly Section[];
   readonly tiles: readonly Html[];
-  /** The current epoch or period in a sentence. */
+  /** The current epoch in a sentence. */
   readonly progress: string;
   /** The number of banks that are proven faulty. */
   readonly faulty: number;
@@ -113,8 +113,6 @@ export interface Panel {
 
 /** The panel of the job that writes the results. */
 export interface MainPanel extends Panel {
-  /** The words before the number of a successor manifest, if that number is not its first epoch. */
-  readonly successorLabel?: string;
   /** Returns the names of the files of a result that are served. */
   files(schema: Schema): readonly string[];
   /** Renders the job's part of the page. */

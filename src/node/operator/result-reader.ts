@@ -74,7 +74,7 @@ export class ResultReader {
     private readonly render?: RenderFile,
   ) {}
 
-  /** Opens a file of an epoch or a period, which is rendered unless the folder has it. Returns null if there is none. */
+  /** Opens a file of an epoch, which is rendered unless the folder has it. Returns null if there is none. */
   open(epoch: number, name: string): Readable | null {
     if (existsSync(this.path(epoch, name))) return createReadStream(this.path(epoch, name));
     const hasRows = existsSync(this.path(epoch, CHANGES_FILE));

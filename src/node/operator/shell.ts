@@ -32,8 +32,6 @@ dialog { max-width: min(28rem, 90vw); padding: 1.4rem; background: var(--card); 
 #working { width: 40rem; max-width: 94vw; overflow-wrap: anywhere; } #work-said { margin-top: .8rem; font-weight: 600; } #work-title { outline: none; }
 #working ul, #ledger ul { margin: .3rem 0; padding-left: 1.2rem; font-size: .9rem; } #working h3, #ledger h3 { margin: 1rem 0 0; }
 #working select { font: inherit; padding: .25rem; } label.wide { display: block; margin-top: .8rem; font-size: .9rem; } label.wide input { display: block; width: 100%; }
-#working fieldset { min-width: 0; margin: 1rem 0 0; border: 1px solid var(--line); border-radius: .4rem; font-size: .9rem; }
-#work-partners { max-height: 11rem; overflow-y: auto; } #work-partners label { display: flex; gap: .5rem; align-items: baseline; padding: .25rem; } #work-partners input { flex: none; min-width: 0; width: auto; }
 .filters { margin-bottom: .8rem; } .filters [aria-pressed="true"] { background: var(--blue); border-color: var(--blue); color: var(--card); }
 dialog::backdrop { background: rgb(0 0 0 / .55); }
 @media screen and (max-width: 40rem) {
@@ -74,7 +72,7 @@ export function operatorShell(): { readonly body: string; readonly policy: strin
 <div id="node" tabindex="-1"></div>
 <dialog id="confirm" aria-labelledby="confirm-title" aria-describedby="confirm-text">
 <h2 id="confirm-title">Ask the banks to begin?</h2>
-<p id="confirm-text">When enough banks ask, this bank’s export is read and reconciled, and records in dispute are opened to the others. In matching, each row goes to its counterparty. That cannot be taken back.</p>
+<p id="confirm-text">When enough banks ask, this bank’s export is read and reconciled, and records in dispute are opened to the others.</p>
 <div class="actions"><button id="cancel">Cancel</button><button id="asks" class="main">Ask</button></div>
 </dialog>
 <dialog id="working" aria-labelledby="work-title"><div id="work-body"></div><p id="work-said" role="alert"></p><button id="done">Close</button></dialog>

@@ -74,7 +74,7 @@ export async function operatorView(
   const sections = [
     ...content.sections,
     ...otherSections.flat(),
-    { id: 'setup', title: 'This node', content: nodeSection(status, panels[0].successorLabel) },
+    { id: 'setup', title: 'This node', content: nodeSection(status) },
     { id: 'notices', title: 'Notices', content: noticesSection(monitor) },
   ];
   const verdict = status.failure ? 'Failed' : notReadyReasons.length > 0 ? 'Not ready' : 'Ready';
@@ -135,11 +135,11 @@ export function peersSection(
 }
 
 /** Renders the settings and the history that all jobs share. */
-function nodeSection(status: NodeStatus, successorLabel = 'in force since epoch'): Html {
+function nodeSection(status: NodeStatus): Html {
   const cells = [
     status.transport ?? '',
     status.hasToken ? 'in a hardware token' : 'in a keystore file',
-    describeManifest(status, successorLabel),
+    describeManifest(status),
     `protocol ${status.manifest.protocol}, Concordat ${SOFTWARE_VERSION}`,
     status.isStoreLost
       ? badge('odd', 'lost or restored before this start')
@@ -149,7 +149,7 @@ function nodeSection(status: NodeStatus, successorLabel = 'in force since epoch'
 }
 
 /** Says since when the manifest is in force, and how its banks differ from those of the one before. */
-function describeManifest({ manifest, predecessor }: NodeStatus, label: string): string {
+function describeManifest({ manifest, predecessor }: NodeStatus): string {
   if (!predecessor) return 'the first';
   const before = predecessor.manifest;
   const changes = before.banks.filter(({ id }) => manifest.indexOf(id) < 0).map(({ id }) => `${id} left`);
@@ -158,7 +158,7 @@ function describeManifest({ manifest, predecessor }: NodeStatus, label: string):
     if (!former) changes.push(`${id} joined`);
     else if (!equalBytes(former.identity, identity)) changes.push(`${id} has new keys`);
   }
-  return `${label} ${predecessor.replacedAt}: ${changes.join(', ') || 'the same banks'}`;
+  return `in force since epoch ${predecessor.replacedAt}: ${changes.join(', ') || 'the same banks'}`;
 }
 
 const LEVELS = { info: badge('soft', 'note'), warn: badge('odd', 'warning'), error: badge('bad', 'error') };
@@ -175,7 +175,7 @@ function noticesSection({ notices }: Monitor): Html {
 /** The number of results that the page lists at a time. */
 export const EPOCHS_PER_PAGE = 10;
 
-/** Renders the buttons for newer and older epochs or periods, unless all fit on one page. */
+/** Renders the buttons for newer and older epochs, unless all fit on one page. */
 export function pager(all: readonly number[], first: number): Html | '' {
   if (all.length <= EPOCHS_PER_PAGE) return '';
   const end = Math.min(first + EPOCHS_PER_PAGE, all.length);

@@ -29,10 +29,6 @@ const createJob = (context: JobContext): MainJob => new ReconciliationJob(contex
 /** Checks the records and the store of bases, and returns the function that creates the job. */
 export async function inspectReconciliation(inspection: Inspection): Promise<typeof createJob> {
   checkHasWork(inspection);
-  const { checked } = inspection;
-  for (const member of ['export', 'cancelledWhere'] as const)
-    if (inspection.consortium && checked.valid.data?.[member] !== undefined)
-      checked.report(`data.${member}`, 'applies only to matching');
   if (inspection.options.thorough) await checkRuntimeInputs(inspection);
   return createJob;
 }

@@ -42,7 +42,6 @@ const KEEP_RESULTS = 1000;
 /** The epochs of a node. */
 export class ReconciliationJob implements MainJob {
   readonly name = 'reconciliation';
-  readonly unit = 'epoch';
   readonly channels = ['epochs', 'oprf', 'start-barrier', 'succession', 'receipts'] as const;
   readonly panel: MainPanel;
   readonly schedule: Schedule;

@@ -159,7 +159,7 @@ export class RecordReader {
   async #call(records: RecordsFunction, request: RecordsRequest): Promise<EpochRecords> {
     const { manifest } = this;
     const { signal } = request;
-    const dataset = await callRecords(records, request, manifest, 'epoch', async (rows) => {
+    const dataset = await callRecords(records, request, manifest, async (rows) => {
       const loaded =
         rows instanceof Dataset
           ? expectPlain(rows)

@@ -167,10 +167,10 @@ export class ResultWriter {
   }
 
   /**
-   * Writes the folder of an epoch or a period, which must not exist.
+   * Writes the folder of an epoch, which must not exist.
    * @throws `OUTPUT_FAILED`
    */
-  writeFolder(epoch: number, files: OutputFiles): void {
+  #writeFolder(epoch: number, files: OutputFiles): void {
     if (!this.#isSwept) asOutput(this.config.results, () => this.#sweep());
     replaceDirectory(epochFolder(this.config.results, epoch), files, FOLDER_MODE);
   }
@@ -221,7 +221,7 @@ export class ResultWriter {
         ...info,
       };
       files.set('seal.json', jsonText(sealDocument(manifest, seal)));
-      this.writeFolder(epoch, files.set('epoch.json', jsonText(about)));
+      this.#writeFolder(epoch, files.set('epoch.json', jsonText(about)));
     };
     if (state !== 'complete') {
       write(new Map());
@@ -309,10 +309,8 @@ export class ResultWriter {
    * counted or touched.
    * @throws `OUTPUT_FAILED`
    */
-  prune(
-    onRemoved: (epoch: number) => void,
-    { published = this.progress.published, sealNames = /^seal\.json$/ } = {},
-  ): void {
+  prune(onRemoved: (epoch: number) => void): void {
+    const { published } = this.progress;
     const { results, keepResults } = this.config;
     if (keepResults === undefined || this.#prunedAt === published || !existsSync(results)) return;
     asOutput(results, () => {
@@ -332,7 +330,7 @@ export class ResultWriter {
         this.#prunedAt = published;
       } else {
         const folder = epochFolder(results, oldest);
-        this.#keepSeal(oldest, sealNames);
+        this.#keepSeal(oldest);
         renameSync(folder, temporaryBeside(folder));
         onRemoved(oldest);
         this.#sweep();
@@ -341,16 +339,16 @@ export class ResultWriter {
   }
 
   /** Copies the seal of a folder that is about to be deleted, and the files from which the ledger is computed. */
-  #keepSeal(epoch: number, sealNames: RegExp): void {
+  #keepSeal(epoch: number): void {
     const { results } = this.config;
-    const seals = readdirSync(epochFolder(results, epoch)).filter((name) => sealNames.test(name));
-    const names = [...seals, OBSERVATIONS_FILE];
+    const names = ['seal.json', OBSERVATIONS_FILE];
     const files = new Map<string, FileContent>();
     for (const name of names) {
       const file = join(epochFolder(results, epoch), name);
       if (existsSync(file)) files.set(name, [readInput(file)]);
     }
-    if (seals.length > 0) replaceDirectory(epochFolder(sealsFolder(results), epoch), files, FOLDER_MODE);
+    if (files.has('seal.json'))
+      replaceDirectory(epochFolder(sealsFolder(results), epoch), files, FOLDER_MODE);
   }
 
   /**

@@ -9,10 +9,8 @@ import type { ConsortiumRules } from '../service/consortium-rules.js';
 
 /** The rules of a consortium that reconciles a table. Its manifest changes between two epochs. */
 export const TABLE_RULES: ConsortiumRules = {
-  isFor: (schema) => isTable(schema) && !schema.matching,
-  unit: 'epoch',
+  isFor: isTable,
   takesRecords: true,
-  takesPartitions: true,
   needsRecords: ({ epochs, replication }) => Boolean(epochs) || !replication,
   succession: {
     job: 'reconciliation',

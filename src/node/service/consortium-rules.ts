@@ -54,29 +54,15 @@ interface NodeTerms {
 export interface ConsortiumRules {
   /** Returns whether a consortium with this schema is of this kind. */
   isFor(schema: Schema): boolean;
-  /** The word for the work that yields one result, such as `epoch`. */
-  readonly unit: string;
   readonly succession: Succession;
   /** The profile of a manifest that states none, if it is not that of its predecessor or `private`. */
   readonly defaultProfile?: Profile;
   /** Whether a node can be given records. */
   readonly takesRecords: boolean;
-  /** Whether the records can be split into partitions. */
-  readonly takesPartitions: boolean;
   /** Returns whether a node with these terms cannot run without records. */
   needsRecords(terms: NodeTerms): boolean;
-  /** Checks that `concordat reconcile` can use the schema in `file`. */
-  expectReconcilable?(file: string): void;
-  /** Checks that a receipt can be requested by key. */
-  expectKeyReceipts?(): void;
   /** Checks the settings of a manifest, before anybody signs it. */
   expectSettings?(settings: Settings, consortium: NewConsortium): void;
-  /** Checks that a node could run with the terms in `file`, among so many banks. */
-  expectNodeTerms?(terms: NodeTerms, file: string): void;
-  /** Records the operator's confirmation of an export that the node has held back. */
-  confirmExport?(directory: string, digest: string): Promise<void>;
-  /** Creates the files that a new node needs in its state folder, beside the bank's store. */
-  createState?(directory: string): Promise<void>;
 }
 
 /** The setup of a job that runs beside the main one, if a node's terms turn it on. */

@@ -43,7 +43,7 @@ interface ReadContext {
 }
 
 /** Returns the day of a time in a time zone, counted from 1970-01-01. */
-export function dayAt(time: number, timeZone: string | undefined): bigint {
+function dayAt(time: number, timeZone: string | undefined): bigint {
   const parts = new Intl.DateTimeFormat('en-US', { timeZone: timeZone ?? 'UTC' }).formatToParts(time);
   const part = (name: string): number => Number(parts.find(({ type }) => type === name)!.value);
   return daysFromCivil(part('year'), part('month'), part('day'))!;
@@ -90,7 +90,7 @@ export type ExportSettings = Pick<NodeConfig, 'data' | 'bank'> & ReadContext;
 export type BadRowHandler = (row: BadRow) => void;
 
 /**
- * Finds the bank's export for an epoch or a period, with its dialect and the selection of rows. Call `expectUnchanged`
+ * Finds the bank's export for an epoch, with its dialect and the selection of rows. Call `expectUnchanged`
  * after reading it.
  * @throws `INPUT_UNREADABLE` if the export is too old; `EXPORT_NOT_AT_CUT`
  */
@@ -111,7 +111,7 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
   if (cut > 0) expectAtCut(from, cut);
   const files = tableFiles([file], [bank], { file, schema, dialects: {} });
   return {
-    table: applySelection(files, schema, { asOf, where: data.where }, data.export)[0]!,
+    table: applySelection(files, schema, { asOf, where: data.where })[0]!,
     expiresAt,
     isCurrent: (): boolean =>
       before === undefined || (existsSync(from) && modifiedAt() === before && !isOld()),

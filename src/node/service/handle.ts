@@ -10,15 +10,6 @@ export interface HandleContext {
   job<T extends Job>(name: T['name']): T | undefined;
   /** @throws `BANK_CLOSED` */
   expectOpen(): void;
-  /** Requests the main job's next result, and returns its number. */
-  request(signal: AbortSignal | undefined): Promise<number>;
-  /** Yields the main job's results after a number, or from the oldest one, and waits for further ones. */
-  resultsAfter<T>(
-    after: number | undefined,
-    read: (wanted: number | null) => T | null,
-    numberOf: (result: T) => number,
-    signal?: AbortSignal,
-  ): AsyncGenerator<T, void>;
 }
 
 /** Checks an argument that numbers something. */

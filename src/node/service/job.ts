@@ -1,6 +1,6 @@
 /**
  * The interface between a node's service and its jobs. A job is something that a bank does for its consortium:
- * reconciling a table, matching, or running the replicated log and decisions. The service holds a list of jobs, and
+ * reconciling a table, or running the replicated log and decisions. The service holds a list of jobs, and
  * does not know which they are. `../jobs/registry.ts` chooses them.
  *
  * A job lives as long as the service. It is opened and closed once for each session, which lasts until the manifest
@@ -151,14 +151,10 @@ export interface JobProgress {
   readonly unwritten: number;
   /** Whether the last result that this bank worked on is complete. */
   readonly hasCompleteResult: boolean;
-  /** The number of banks that the next result takes, if it is not the manifest's quorum. */
-  readonly quorum?: number;
 }
 
 /** The job that holds the bank's store, reads its records, and writes numbered results. A node has exactly one. */
 export interface MainJob extends Job<MainPanel> {
-  /** The word for the work that yields one result, such as `epoch`. */
-  readonly unit: string;
   readonly schedule: Schedule;
   readonly progress: JobProgress;
   /** Returns the state in which the bank's write-ahead log should be, if the operator did not state it. */

@@ -55,8 +55,6 @@ export interface ConsortiumConfiguration {
 export interface Succession {
   /** The name of the job through which the banks agree on a successor. */
   readonly job: string;
-  /** Throws `USAGE_INVALID` if a manifest with one schema cannot be followed by one with the other. */
-  expectPossible?(before: Manifest['schema'], after: Manifest['schema']): void;
   /**
    * Verifies the untrusted JSON of a reconfiguration file. Returns the successor, and the members that were verified.
    * @throws `INPUT_UNREADABLE` for `file`
@@ -287,7 +285,7 @@ export function storeForwarded(
 }
 
 /** Returns the frame that carries a stored reconfiguration to a peer. */
-export const forwardingFrame = (folder: string, epoch: number): Uint8Array =>
+const forwardingFrame = (folder: string, epoch: number): Uint8Array =>
   encodeFrame('succession', readInput(reconfigurationFile(folder, epoch), MAX_RECONFIGURATION_BYTES));
 
 /**

@@ -16,12 +16,12 @@ import { bankError } from './bank-error.js';
  * @stable
  */
 export interface RecordsRequest {
-  /** The epoch that the records are for or, in bilateral matching, the number of the reading. */
+  /** The epoch that the records are for. */
   readonly epoch: number;
   /**
    * The time that names the run, which is the same at all banks: the scheduled time or, for a requested epoch,
    * the start of the minute of the request. It is the current time if there is no run, as when OPRF outputs are
-   * requested ahead of an epoch. For a period it is this bank's scheduled time, or else the current time.
+   * requested ahead of an epoch.
    * For a bank that calls `apply` it is always the current time.
    */
   readonly run: Date;
@@ -40,14 +40,12 @@ export interface RecordsFunction {
 
 /**
  * Calls a program's function, and passes its rows to `load`.
- * @param unit the word for `request.epoch` in an error's message
  * @throws `SCHEMA_MISMATCH`; `RECORDS_FAILED` if either of the two fails
  */
 export async function callRecords<T>(
   { read, schema }: RecordsFunction,
   request: RecordsRequest,
   manifest: Manifest,
-  unit: string,
   load: (records: Records<object>) => Promise<T>,
 ): Promise<T> {
   const { epoch } = request;
@@ -66,7 +64,7 @@ export async function callRecords<T>(
     return await load(records);
   } catch (cause) {
     const reason = errorMessage(cause);
-    throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for ${unit} ${epoch}: ${reason}`, {
+    throw bankError({ code: 'RECORDS_FAILED', epoch }, `no records for epoch ${epoch}: ${reason}`, {
       cause,
     });
   }

@@ -139,15 +139,15 @@ export class NodeService {
   }
 
   /**
-   * Requests the next epoch or period. While an epoch runs, the request is for that one, so that requests at several
+   * Requests the next epoch. While an epoch runs, the request is for that one, so that requests at several
    * banks lead to a single epoch.
    */
   request(): { epoch: number } | { refused: string } {
     if (!this.hasRecords) return { refused: 'this node has no data, so it takes part in no epoch' };
     if (this.#stopAt !== null || !this.#isResumed) return { refused: 'the node is starting or stopping' };
-    const { unit, progress } = this.#main;
+    const { progress } = this.#main;
     this.#requested = progress.requestable;
-    this.log.write('info', `${unit} requested`, { [unit]: this.#requested });
+    this.log.write('info', 'epoch requested', { epoch: this.#requested });
     this.#wake();
     return { epoch: this.#requested };
   }
@@ -265,7 +265,7 @@ export class NodeService {
       });
       this.#isResumed = true;
       this.#failure = null;
-      this.log.write('info', 'in service', { [this.#main.unit]: this.#main.progress.current });
+      this.log.write('info', 'in service', { epoch: this.#main.progress.current });
       while (!(await this.#tick())) {
         this.options.onChange?.();
         await this.#sleep(TICK_MS);
@@ -364,8 +364,6 @@ export class NodeService {
     for (const path of [this.#config.successors, file]) expectPermissions(path, 'trusted');
     const manifest = readManifestFile(file, this.setup.suite);
     expectCompatibleSuccessor(consortium.manifest, manifest);
-    for (const each of [consortium.manifest, manifest])
-      consortium.successionOf(each).expectPossible?.(consortium.manifest.schema, manifest.schema);
     for (const job of this.jobs) job.expectCanFollow?.(consortium, manifest);
     await this.#prepare(proposedConfiguration(consortium, manifest));
     replaceFile(
@@ -472,7 +470,7 @@ export class NodeService {
   #status(): NodeStatus {
     const { manifest, chain, previous } = this.#opened ?? this.#consortium;
     const { next } = this.#main.schedule;
-    const { current, quorum } = this.#main.progress;
+    const { current } = this.#main.progress;
     const [failedWork] = this.#retryAt.keys();
     const reasons = [failedWork ?? this.#rejection, this.#firstOf((job) => job.notReadyReason)];
     const notReadyReason = this.#isResumed ? reasons.filter(Boolean).join('; ') || null : 'it is starting';
@@ -484,7 +482,6 @@ export class NodeService {
       notReadyReason: this.#stopAt === null ? notReadyReason : 'it is stopping',
       pendingChange: this.#pendingChange,
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
-      quorum,
       transport: this.setup.transport ? 'the program’s own' : `TLS on ${this.#config.listen}`,
       hasToken: this.#hasToken,
       isStoreLost: this.options.log === 'lost',

@@ -75,10 +75,6 @@ export async function readPosition(node: StoppedNode): Promise<Position & { seal
  * @throws `USAGE_INVALID`, with the remedy that applies instead
  */
 export function expectRecoverable({ config, consortium: { manifest } }: StoppedNode): void {
-  if (manifest.schema.matching)
-    usageError(
-      'matching has no chain of epochs to recover: restart the affected pairs, as docs/guides/run-matching.md describes',
-    );
   if (!kindOf(manifest.schema).takesRecords)
     usageError(
       'a consortium without a table has no chain of epochs to recover: a bank that has lost its state starts once with --log lost; if the log can never go on, create a new consortium with `concordat node init`',

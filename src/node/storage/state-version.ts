@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { integerIn } from '../../consortium/manifest/document-shapes.js';
 import { NEWEST_PROTOCOL } from '../../consortium/manifest/protocol-version.js';
-import { expectVersion } from '../../crypto/encoding/versions.js';
+import { expectVersion, refuseMatching } from '../../crypto/encoding/versions.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { FileLock } from '../../host/storage/lock.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -77,9 +77,10 @@ export async function withStoresLocked<T>(directory: string, work: () => T | Pro
 
 /**
  * Reads the label of a state folder, or returns null if the folder is new.
- * @throws `VERSION_UNSUPPORTED` for a version after `newest`; `INPUT_UNREADABLE`
+ * @throws `VERSION_UNSUPPORTED` for a version after `newest`; `INPUT_UNREADABLE`, `MATCHING_REMOVED`
  */
 export function readStateLabel(directory: string, newest = STATE_VERSION): StateLabel | null {
+  if (existsSync(join(directory, 'matching'))) asInput(directory, refuseMatching);
   const file = join(directory, LABEL_FILE);
   if (!existsSync(file)) {
     if (storeFolderNames(directory).length === 0) return null;

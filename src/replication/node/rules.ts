@@ -20,11 +20,9 @@ import { type AuditAnchor, anchorCodec, checkpointOf } from '../core/state/layou
  * closes the log. It has no epochs, so a first epoch only numbers its manifests.
  */
 export const LOG_RULES: ConsortiumRules = {
-  isFor: (schema) => !isTable(schema) && !schema.matching,
-  unit: 'epoch',
+  isFor: (schema) => !isTable(schema),
   defaultProfile: 'shared',
   takesRecords: false,
-  takesPartitions: false,
   needsRecords: () => false,
   expectSettings({ name, profile, oprfAllowances }, { spell }) {
     if (name === undefined || profile === 'private' || oprfAllowances !== undefined)

@@ -110,7 +110,7 @@ function openTile({ keys: { unresolved, unvouched } }: ResultSummary): string {
 }
 
 /** Renders figures, each with its caption, as tiles. */
-export const tileList = (shown: readonly (readonly [string, string])[]): Html =>
+const tileList = (shown: readonly (readonly [string, string])[]): Html =>
   shown.length === 0
     ? html``
     : html`<dl class="tiles">${shown.map(([figure, text]) => html`<div class="tile"><dt>${text}</dt><dd>${figure}</dd></div>`)}</dl>`;

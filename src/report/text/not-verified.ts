@@ -1,6 +1,6 @@
 import type { EncodingError } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { formatPosition, type InputOutputError, rethrowUnsupportedVersion } from '../../system/errors.js';
+import { formatPosition, type InputOutputError, rethrowUnsupportedFormat } from '../../system/errors.js';
 import { counted, grouped } from './numbers.js';
 
 /** Explains why the canonical bytes of a document could not be decoded. Returns null for other errors. */
@@ -34,7 +34,7 @@ export function asVerification<T>(file: string, check: () => T): T {
     return check();
   } catch (error) {
     if (!isConcordatError(error) || error.code === 'RECEIPT_SPELLING_UNCHECKED') throw error;
-    rethrowUnsupportedVersion(file, error);
+    rethrowUnsupportedFormat(file, error);
     const reason = `it does not verify: ${describeEncodingError(error) ?? error.message}`;
     throw new ConcordatError<InputOutputError>(
       { code: 'NOT_VERIFIED', file, cause: error.code, reason },

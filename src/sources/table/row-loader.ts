@@ -10,12 +10,9 @@ import { formatValue, type Value, type ValueError } from '../../data/schema/valu
 import type { Dialect } from '../dialects/dialect.js';
 import type { SourceRow } from '../source-row.js';
 import { type BadCell, type BadRow, tableError } from '../table-error.js';
-import { BookBuilder } from './book-builder.js';
 import { readCellAt } from './cell.js';
-import { CellCache } from './cell-cache.js';
 import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
 import type { ColumnMapping } from './header.js';
-import { type PlainCellReader, plainCellReader } from './plain-cell.js';
 import { MAX_NUMBERED_ROWS, RowNumberer, unreadableDuplicate } from './row-numberer.js';
 import { SignedAmount } from './signed-amount.js';
 import { SorterInput } from './sorter-input.js';
@@ -36,7 +33,7 @@ const TRAILING_DELIMITER =
 export const MAX_BAD_ROWS = 100_000;
 
 /**
- * Parses the rows of one table, adds them to a dataset or a book, and keeps track of bad, repeated and skipped
+ * Parses the rows of one table, adds them to a dataset, and keeps track of bad, repeated and skipped
  * rows.
  */
 export class RowLoader {
@@ -46,12 +43,6 @@ export class RowLoader {
   readonly #columns: readonly ColumnSummariser[];
   /** The reader of each field that the dialect lists under `debits` or `negate`, and null for the others. */
   readonly #signed: readonly (SignedAmount | null)[];
-  /**
-   * The cache of each field of a book, unless its value also depends on a debit column. A dataset has none, because
-   * a cached text would keep its whole chunk of the file in memory.
-   */
-  readonly #caches: readonly (CellCache | null)[];
-  readonly #plainReaders: readonly (PlainCellReader | null)[];
   /**
    * The keys and lines of bad rows. Their content is unknown, so another row with the same key cannot be
    * trusted.
@@ -73,13 +64,9 @@ export class RowLoader {
     private readonly header: ColumnMapping,
     private readonly file: string,
     private readonly dialect: Dialect,
-    private readonly target: DatasetBuilder | SorterInput | BookBuilder,
+    private readonly target: DatasetBuilder | SorterInput,
   ) {
     this.#columns = schema.fields.map((field) => new ColumnSummariser(field, dialect));
-    this.#caches = header.debitOf.map((column) =>
-      column < 0 && target instanceof BookBuilder ? new CellCache() : null,
-    );
-    this.#plainReaders = schema.fields.map((field) => plainCellReader(field, dialect));
     this.#numberer = header.numbered < 0 ? null : new RowNumberer(schema, header.numbered);
     const hasOnlyCells = !this.#numberer && header.constants.every((value) => value === undefined);
     this.#unparsedTarget = target instanceof SorterInput && hasOnlyCells ? target : null;
@@ -191,9 +178,7 @@ export class RowLoader {
   #addValues(row: SourceRow): void {
     const { values, cellErrors } = this.#read(row);
     const { keyIndexes } = this.schema;
-    // A book has no key, so there only a valid row counts as identified.
-    const hasKey =
-      keyIndexes.length > 0 ? keyIndexes.every((i) => values[i] !== undefined) : cellErrors.length === 0;
+    const hasKey = keyIndexes.every((i) => values[i] !== undefined);
     if (hasKey) this.#lastKeyed = row.line;
     if (this.#numberer) {
       this.#holdForNumbering(this.#numberer, row, hasKey ? values : null, cellErrors);
@@ -246,11 +231,6 @@ export class RowLoader {
   }
 
   #addRecord(row: SourceRow, values: Value[]): void {
-    if (this.target instanceof BookBuilder) {
-      const reason = this.target.add(row, values);
-      if (reason !== null) this.#refuse(row.line, reason, null, [], row.member);
-      return;
-    }
     try {
       if (this.target instanceof SorterInput) this.target.add(row, values);
       else {
@@ -270,14 +250,10 @@ export class RowLoader {
     }
   }
 
-  /** Runs the checks that need all rows, and adds hints to bad rows. */
-  checkTable(): void {
+  /** Runs the checks that need all rows, and finishes the dataset. It drops records whose key also has a bad row. */
+  endDataset(): Dataset {
     for (const amount of this.#signed) amount?.expectClearSigns(this.file);
     this.#hintAtFooter();
-  }
-
-  /** Finishes the dataset after {@link checkTable}. It drops records whose key also has a bad row. */
-  endDataset(): Dataset {
     if (this.#numberer) this.#addNumbered(this.#numberer);
     if (this.target instanceof SorterInput) {
       const unreadableRows = this.#unreadable.map(({ values, line }) => ({
@@ -344,7 +320,7 @@ export class RowLoader {
         continue;
       }
       try {
-        const value = this.#cachedValueOf(i, row, at);
+        const value = this.#valueOf(i, row, at);
         this.#columns[i]!.add(line, cells[at.place]!, value, row.typed?.[at.place]);
         values[i] = value;
       } catch (error) {
@@ -354,18 +330,6 @@ export class RowLoader {
       }
     }
     return { values, cellErrors };
-  }
-
-  /** Like `#valueOf`, but uses the column's cache if the value depends on the cell's text alone. */
-  #cachedValueOf(field: number, row: SourceRow, at: { place: number }): Value {
-    const isSpecial = row.typed?.[at.place] || row.quoted?.[at.place] || row.cellErrors || row.cutShort;
-    const cache = isSpecial ? null : this.#caches[field];
-    const text = row.cells[at.place]!;
-    const known = cache?.get(text);
-    if (known !== undefined) return known;
-    const value = (cache ? this.#plainReaders[field]?.(text) : null) ?? this.#valueOf(field, row, at);
-    cache?.set(text, value);
-    return value;
   }
 
   /** Counts an invalid cell in its column's summary, and returns its description. */

@@ -13,7 +13,6 @@ import type { Value } from '../../data/schema/value.js';
 import { type Dialect, expectDialectFields, onlyFilters, PLAIN_DIALECT } from '../dialects/dialect.js';
 import type { SourceRow, TableInfo } from '../source-row.js';
 import { type BadRow, tableError } from '../table-error.js';
-import { BookBuilder } from './book-builder.js';
 import { type ColumnSummary, columnNotice } from './column-summary.js';
 import { type ColumnMapping, matchHeader } from './header.js';
 import { LayoutWatch } from './layout-watch.js';
@@ -60,10 +59,7 @@ export interface NoticeFacts {
   readonly rulesOutThousands: readonly boolean[];
 }
 
-/** @internal The facts about a table that a person should check. */
-export type TableFindings = Pick<ReadTable, 'notices' | 'badRows' | 'columns'>;
-
-/** Loads the rows of any source into a dataset or a book, with the rules and errors that `readCsv` documents. */
+/** Loads the rows of any source into a dataset, with the rules and errors that `readCsv` documents. */
 export class TableLoader<S extends Schema = Schema> {
   readonly #header: ColumnMapping;
   readonly #rows: RowLoader;
@@ -75,20 +71,19 @@ export class TableLoader<S extends Schema = Schema> {
     private readonly info: TableInfo,
     dialect: Dialect,
     private readonly skipBadRows: boolean,
-    /** The destination for a dataset on disk, or for a book. Without it, a dataset is built in memory. */
-    destination?: RecordSorter | BookBuilder,
+    /** The destination for a dataset on disk. Without it, a dataset is built in memory. */
+    destination?: RecordSorter,
   ) {
     expectDialectFields(dialect, schema.fields);
     this.#header = matchHeader(schema, info, dialect);
     this.#layout = new LayoutWatch(info, dialect.delimiter);
-    const target =
-      destination === undefined || destination instanceof BookBuilder
-        ? (destination ?? Dataset.builder(schema))
-        : new SorterInput(schema, this.#header, dialect, destination);
+    const target = destination
+      ? new SorterInput(schema, this.#header, dialect, destination)
+      : Dataset.builder(schema);
     // `readCell` has a fast path for the object `PLAIN_DIALECT`.
     const ofCells = onlyFilters(dialect) ? PLAIN_DIALECT : dialect;
     this.#rows = new RowLoader(schema, this.#header, info.name, ofCells, target);
-    this.#filter = new RowFilter(schema, this.#header, info.name, dialect, this.peekField.bind(this));
+    this.#filter = new RowFilter(schema, this.#header, info.name, dialect, this.#peekField.bind(this));
   }
 
   /** The indexes of the columns that are needed. */
@@ -111,26 +106,23 @@ export class TableLoader<S extends Schema = Schema> {
    */
   peek(row: SourceRow): Value[] | null {
     if (!this.#filter.keeps(row) || isFillerRow(row)) return null;
-    return this.schema.fields.map((_, field) => this.peekField(field, row));
+    return this.schema.fields.map((_, field) => this.#peekField(field, row));
   }
 
   /**
    * Parses one field of a row, whether or not `where` excludes the row.
    * @throws `VALUE_INVALID`
    */
-  peekField(field: number, row: SourceRow): Value {
+  #peekField(field: number, row: SourceRow): Value {
     const { columnOf, constants } = this.#header;
     return columnOf[field]! < 0 ? (constants[field] ?? null) : this.#rows.peek(field, row);
   }
 
-  add(rows: Iterable<SourceRow>, onExcluded?: (row: SourceRow) => void): void {
+  add(rows: Iterable<SourceRow>): void {
     for (const row of rows) {
       if (this.#layout.passesOver(row)) continue;
       if (this.#filter.keeps(row)) this.#rows.add(row);
-      else {
-        this.#rows.exclude(row);
-        onExcluded?.(row);
-      }
+      else this.#rows.exclude(row);
       this.#expectGood();
     }
   }
@@ -141,7 +133,6 @@ export class TableLoader<S extends Schema = Schema> {
   }
 
   end(): ReadTable<S> {
-    this.#rows.checkTable();
     const dataset = this.#rows.endDataset();
     const hasIndependentRows =
       this.#rows.areIndependent && this.#footerNotice().length === 0 && this.#layout.notices.length === 0;
@@ -155,13 +146,7 @@ export class TableLoader<S extends Schema = Schema> {
     return { dataset, ...findings, repeats, hasIndependentRows, noticeFacts };
   }
 
-  /** @internal Ends a table whose destination is `book`. */
-  endBook(book: BookBuilder): TableFindings {
-    this.#rows.checkTable();
-    return this.#findings(book.rows.length);
-  }
-
-  #findings(size: number): TableFindings {
+  #findings(size: number): Pick<ReadTable, 'notices' | 'badRows' | 'columns'> {
     const { schema, info } = this;
     this.#expectGood();
     const { columns, badRows, notices: ofRows } = this.#rows;

@@ -6,7 +6,7 @@ import { verifyHistory } from '../../../src/cli/verify-history.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../src/data/maps.js';
-import { EpochLedger } from '../../../src/node/ledger/epoch-ledger.js';
+import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { isSkipped } from '../../../src/node/service/reconfiguration.js';
 import { configurationAt } from '../../../src/protocol/seal/reconfiguration-document.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
@@ -110,7 +110,7 @@ export function auditLedger({ options }: Cluster, node: SimulatedNode) {
   const { config, consortium, suite } = readSimulatedNode(node, options.suite);
   const { process } = node.computer;
   const audit = async () => {
-    const ledger = new EpochLedger({
+    const ledger = new Ledger({
       ...config,
       suite,
       manifestAt: (epoch) => configurationAt(consortium, epoch).manifest,

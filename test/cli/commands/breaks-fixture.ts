@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
-import { createLedger } from '../../../src/node/jobs/open-ledger.js';
 import { genesisConfiguration } from '../../../src/node/jobs/registry.js';
+import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
 import { readConfig } from '../../../src/node/service/config.js';
 import { readManifestFile } from '../../../src/node/service/reconfiguration.js';
@@ -29,7 +29,7 @@ export function worked() {
 /** Opens the break ledger of the node with this configuration file. */
 export function ledgerAt(file: string) {
   const config = readConfig(file).orThrow();
-  return createLedger(
+  return new Ledger(
     ledgerOptionsOf(config, genesisConfiguration(readManifestFile(config.manifest, suite)), suite),
-  ).then((ledger) => ledger.refresh());
+  ).refresh();
 }

@@ -224,14 +224,6 @@ describe('node recover', () => {
     expect(stores()).toEqual([]);
   });
 
-  it('refuses matching, and names the remedy', async () => {
-    const fields = { id: { type: 'string' }, amount: { type: 'integer' } };
-    const matching = { amount: 'amount', passes: [{ key: ['id'] }] };
-    folder.write('rules.json', { name: 'trades', version: 1, fields, matching });
-    await init({ t: 't:7400', u: 'u:7400' }, { schema: 'rules.json' }, '');
-    expect(await outputOf(start(position, 't'), 2)).toContain('restart the affected pairs');
-  });
-
   it('refuses a consortium without a table, and names the remedy', async () => {
     await init({ s: 's:7400' }, { schema: undefined, name: 'log', replication: {} }, '');
     expect(await outputOf(start(position, 's'), 2)).toMatch(/without a table.*--log lost/);

@@ -132,7 +132,7 @@ describe('the privacy notice', () => {
 
   it('says that a leader reads a record of two banks, but only where it can', () => {
     const [amongFour] = privacyNotice({ ...hidden, banks: shared.banks.slice(3), faults: 1, oprf: {} });
-    expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold.*concordat match/);
+    expect(amongFour).toMatch(/without knowing the key.*4 banks.*two honest banks hold/);
     expect(privacyNotice(hidden)[0]).toMatch(/without knowing the key\.$/);
   });
 

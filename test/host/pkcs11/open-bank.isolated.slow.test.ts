@@ -13,12 +13,10 @@ import {
   openTokenKeystore,
   type TokenKeystore,
 } from '../../../src/host/pkcs11/token-keystore.js';
-import type { OpenBankOptions } from '../../../src/node/bank/types.js';
 import { signPartitions } from '../../../src/protocol/tasks/partition-setup.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
-import { MatchingWorld, schema as payments } from '../../matching/node/world.js';
-import { ROWS, schema } from '../../node/bank/embedded-world.js';
+import { EmbeddedWorld, ROWS, schema } from '../../node/bank/embedded-world.js';
 import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
 import { BANKS, founded, KEYS, suite } from '../../node/service/world.js';
 import { createTokens, hasSoftHsm, MODULE, PIN } from './softhsm.js';
@@ -176,9 +174,9 @@ describe.skipIf(!hasSoftHsm)('a wrong PIN', () => {
 });
 
 describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () => {
-  let world: MatchingWorld;
+  let world: EmbeddedWorld;
   beforeEach(() => {
-    world = new MatchingWorld();
+    world = new EmbeddedWorld();
   });
   afterEach(async () => {
     await world.closeAll();
@@ -250,20 +248,5 @@ describe.skipIf(!hasSoftHsm)('a bank with a token, among banks without one', () 
     await world.open('bcd');
     await world.seal(0, 'bcd');
     await expect(world.bank('a').closed).rejects.toMatchObject({ detail: { reason: 'CKR_DEVICE_ERROR' } });
-  });
-
-  it('matches rows with its counterparty', async () => {
-    await world.configureBanks(2);
-    useToken();
-    const book = (bank: string, amount: number) =>
-      ({
-        schema: payments,
-        records: () => [{ id: '1', bank, ref: 'A', amount }],
-      }) as Partial<OpenBankOptions>;
-    await world.open('a', { ...book('b', -5), pin: PIN });
-    await world.open('b', book('a', 5));
-    for (const bank of 'ab') await world.bank(bank).periods.request();
-    const { value } = await world.bank('b').periods.results().next();
-    expect(value).toMatchObject({ matches: [{ ours: [{ id: '1' }] }] });
   });
 });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { loadSqlite } from '../../../src/host/storage/sqlite.js';
-import { SqliteBookStore } from '../../../src/matching/node/book-store.js';
+import { SqliteFile } from '../../../src/host/storage/sqlite-file.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { SqliteStore } from '../../../src/replication/node/sqlite/sqlite-store.js';
@@ -114,7 +114,7 @@ it.each(Object.entries<Format>(FORMATS))(
 );
 
 describe('in an SQLite file', () => {
-  const ALL = ['replica', 'book', 'state', 'history', 'bases'] as const;
+  const ALL = ['replica', 'state', 'history', 'bases'] as const;
   const noticed = (name: string) => (name === 'bases' ? REBUILT : 'refused');
 
   /** Writes a format's file, runs SQL on it behind the back of its store, and reads it. */
@@ -137,7 +137,6 @@ describe('in an SQLite file', () => {
   it.each([
     ['state', 'two pieces of one value', swap('named', "id LIKE '10#%'")],
     ['state', 'the first pieces of two values', swap('named', "id LIKE '%#0'")],
-    ['book', 'two rows', swap('named', 'true')],
     ['replica', 'two values', swap('named', 'true')],
     ['replica', 'two entries of the log', swap('numbered', 'true')],
     ['bases', 'two pages', swap('numbered', 'id >> 32 = 2')],
@@ -179,7 +178,6 @@ describe('in an SQLite file', () => {
         onTestFinished(() => store.close());
         store.transact(new Map([['name', Uint8Array.of(1)]]));
       },
-      book: (at: string) => FORMATS.book.write(at, () => {}),
       state: (at: string) => FORMATS.state.write(at),
     };
 
@@ -193,7 +191,7 @@ describe('in an SQLite file', () => {
       return folder.at('closed');
     }
 
-    it.each(['replica', 'book', 'state'] as const)('of the %s is reported as damage', async (name) => {
+    it.each(['replica', 'state'] as const)('of the %s is reported as damage', async (name) => {
       const at = await damaged(FORMATS[name]);
       await expect(async () => WRITES[name](at)).rejects.toThrow(/damaged|corrupt/);
     });
@@ -219,40 +217,43 @@ describe('in an SQLite file', () => {
     });
   });
 
+  function onDamage(cause: unknown): never {
+    throw new Error('it is damaged', { cause });
+  }
+
   it('a flipped bit cannot leave half of a commit that a checkpoint has copied', () => {
-    const path = folder.at('closed/book.sqlite');
-    let store = new SqliteBookStore(path);
+    const path = folder.at('closed/bases');
+    let store = new SqliteFile(path, 'bases', { onDamage });
     const set = (keys: string, value: string) =>
       store.transaction(() => {
-        for (const key of keys) store.table('rows').set(key, value.repeat(3000));
+        for (const key of keys) store.set(key, Buffer.from(value.repeat(3000)));
       });
     set('xy', '0');
     // After this, the log has earlier pages of x, but none of y.
     store.close();
-    store = new SqliteBookStore(path);
-    // SQLite checkpoints after 1,000 frames, and begins its log again only at the next commit.
-    const almostFull = WAL_HEADER + 999 * (FRAME_HEADER + 4096);
+    store = new SqliteFile(path, 'bases', { onDamage });
+    // SQLite checkpoints after 256 frames, and begins its log again only at the next commit.
+    const almostFull = WAL_HEADER + 255 * (FRAME_HEADER + 2048);
     for (let i = 0; i === 0 || statSync(`${path}-wal`).size < almostFull; i++) set('x', `${1 + (i % 2)}`);
     set('xy', '9');
     const files = filesIn('closed');
     store.close();
-    const lastBit = 8 * files.get('book.sqlite-wal')!.length - 1;
-    for (const [name, bytes] of flipped(files, 'book.sqlite-wal', lastBit))
-      writeFileSync(folder.at(name), bytes);
-    expect(() => new SqliteBookStore(folder.at('book.sqlite'))).toThrow(
+    const lastBit = 8 * files.get('bases-wal')!.length - 1;
+    for (const [name, bytes] of flipped(files, 'bases-wal', lastBit)) writeFileSync(folder.at(name), bytes);
+    expect(() => new SqliteFile(folder.at('bases'), 'bases', { onDamage })).toThrow(
       expect.objectContaining({
         cause: expect.objectContaining({ message: 'its -wal file has a flipped bit' }),
       }),
     );
   });
 
-  it('a reader, which does not check the whole file, names it when a scan meets a damaged page', async () => {
-    await writeFormat(FORMATS.book, folder.path);
-    const path = folder.at('closed/book.sqlite');
+  it('a reader, which does not check the whole file, reports damage when a scan meets a damaged page', async () => {
+    await writeFormat(FORMATS.state, folder.path);
+    const path = folder.at('closed/node.sqlite');
     // This is the type of the table's first page.
-    writeFileSync(path, flipped(filesIn('closed'), 'book.sqlite', 8 * 4096 + 6).get('book.sqlite')!);
-    const reader = new SqliteBookStore(path, { readOnly: true });
-    expect(() => [...reader.table('rows').values()]).toThrow(`${path}: it is damaged`);
+    writeFileSync(path, flipped(filesIn('closed'), 'node.sqlite', 8 * 16_384 + 6).get('node.sqlite')!);
+    const reader = new SqliteFile(path, 'state', { readOnly: true, onDamage });
+    expect(() => [...reader.entries<string>('', '~')]).toThrow('it is damaged');
     reader.close();
   });
 
@@ -294,7 +295,6 @@ it('a node that reconciles has no state file of another format', async () => {
   );
   const places: Record<keyof typeof FORMATS | 'none', RegExp> = {
     replica: /^state\/replica\.sqlite$/,
-    book: /^state\/matching\/book\.sqlite$/,
     state: /^state\/node\.sqlite$/,
     history: /^(state\/breaks|results\/observations)\/node\.sqlite$/,
     bases: /^state\/from-0\/bases$/,

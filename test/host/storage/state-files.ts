@@ -8,7 +8,6 @@ import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { nodeFileSystem } from '../../../src/host/storage/file-system.js';
 import { LogFile } from '../../../src/host/storage/log-file.js';
 import { StateFile, withStateFile } from '../../../src/host/storage/state-file.js';
-import { SqliteBookStore } from '../../../src/matching/node/book-store.js';
 import { withChecksum } from '../../../src/node/ledger/files.js';
 import { LineHistory } from '../../../src/node/ledger/line-history.js';
 import { lastChangeOf } from '../../../src/node/ledger/observations.js';
@@ -83,25 +82,6 @@ export const FORMATS = {
         store.log('replica').entries.map(textOf),
         store.names('node/', 'node/~', 100),
         ROWS.map((row) => textOf(store.get(`node/${row}`))),
-      ]),
-  },
-  book: {
-    file: 'book.sqlite',
-    write: (folder, kill) =>
-      using(new SqliteBookStore(join(folder, 'book.sqlite')), (store) => {
-        const table = store.table('rows');
-        for (const [round, rows] of ROUNDS.entries())
-          store.transaction(() => {
-            for (const row of rows)
-              if (isDeleted(row, round)) table.delete(`${row}`);
-              else table.set(`${row}`, textOf(valueAt(row, round, 300)));
-          });
-        kill();
-      }),
-    read: (folder) =>
-      using(new SqliteBookStore(join(folder, 'book.sqlite')), (store) => [
-        ROWS.map((row) => store.table('rows').get(`${row}`)),
-        [...store.table('rows').values()],
       ]),
   },
   state: {

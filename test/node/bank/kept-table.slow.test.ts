@@ -5,7 +5,7 @@ import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { isComparable } from '../../../src/data/outcome/result.js';
 import { openBaseStore } from '../../../src/host/storage/base-store.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
-import { EpochLedger } from '../../../src/node/ledger/epoch-ledger.js';
+import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { ledgerOptionsOf } from '../../../src/node/reconciliation/result-writer.js';
 import { Session } from '../../../src/node/reconciliation/session.js';
 import { memoisedSuite } from '../../../src/protocol/local/memoised-suite.js';
@@ -82,9 +82,7 @@ it(
     expect(lines.sort()).toEqual(a.read('data.csv')!.trim().split('\n').sort());
     const readBreaks = async () => {
       const { setup } = await inspectNode(a.path('node.json'), { embedded: true });
-      const ledger = await new EpochLedger(
-        ledgerOptionsOf(setup!.config, setup!.consortium, suite),
-      ).refresh();
+      const ledger = await new Ledger(ledgerOptionsOf(setup!.config, setup!.consortium, suite)).refresh();
       return ledger.breaks();
     };
     // Epoch 2 had only three inputs, so the row was disputed there, and its break named the field.

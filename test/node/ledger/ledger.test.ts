@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { openLedger } from '../../../src/node/jobs/open-ledger.js';
+import { openLedger } from '../../../src/node/ledger/open-ledger.js';
 import * as signals from '../../../src/system/signals.js';
 import { served } from '../operator/served.js';
 import { suite } from '../service/world.js';

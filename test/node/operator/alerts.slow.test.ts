@@ -71,25 +71,9 @@ async function scrapeReconciliation(): Promise<string[]> {
   return scrape();
 }
 
-async function scrapeMatching(): Promise<string[]> {
-  const fields = {
-    id: { type: 'string' },
-    peer: { type: 'string' },
-    amount: { type: 'decimal', scale: 2 },
-  } as const;
-  const matching = { counterparty: 'peer', amount: 'amount', passes: [{ key: ['id'] }] } as const;
-  const { banks, clock, scrape } = await start({
-    terms: { schema: defineSchema({ name: 'x', version: 1, fields, matching }) },
-    records: (bank) => [{ id: '1', peer: bank === 'a' ? 'b' : 'a', amount: '1.00' }],
-  });
-  for (const bank of banks) await bank.periods.request();
-  await clock.advance(10_000);
-  return scrape();
-}
-
 it('nodes serve every metric and label that the rules use', async () => {
   serveOnLoopback();
-  const lines = [...(await scrapeReconciliation()), ...(await scrapeMatching())];
+  const lines = await scrapeReconciliation();
   expect(lines).toContain(`concordat_build_info{version="${SOFTWARE_VERSION}"} 1`);
   expect(lines).toContain('concordat_function_failures_total 1');
   expect(lines).toContain('concordat_manifest_change_pending 0');

@@ -15,7 +15,6 @@ import {
   bankStatementTable,
   Diagnostics,
   entryRow,
-  statementHeads,
 } from './bank-statement.js';
 import { balanceDateOf } from './mt940-dates.js';
 import { joinTexts } from './mt940-entry-line.js';
@@ -145,12 +144,8 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
   const file = new SourceFile(path);
   const decode = () => textOf(file, dialect?.encoding ?? null, decodeText);
   function* rows(splitsLines: boolean): Generator<SourceRow> {
-    const begun: Account[] = [];
-    for (const { account, entry } of readFile(
-      new Records(decode(), new Diagnostics(path), splitsLines),
-      begun,
-    ))
-      yield entryRow(account, begun.length - 1, entry, TEXTS);
+    for (const { account, entry } of readFile(new Records(decode(), new Diagnostics(path), splitsLines), []))
+      yield entryRow(account, entry, TEXTS);
   }
   async function check(splitsLines: boolean) {
     const text = decode();
@@ -166,7 +161,6 @@ export async function openBai2(path: string, dialect: Dialect | undefined): Prom
       header,
       dialect,
       notices: [...text.notices.map(redactNotice), ...diagnostics.notices],
-      statements: statementHeads(accounts),
       batches: () => inBatches(rows(splitsLines)),
       close: async () => file.close(),
     };

@@ -1,6 +1,5 @@
 import { ConcordatError } from '../../../crypto/encoding/error.js';
 import { getOrInsert } from '../../../data/maps.js';
-import type { BankStatementHead } from '../../../data/matching-rules/statements.js';
 import { formatDay } from '../../../data/schema/date.js';
 import { formatDecimal } from '../../../data/schema/value.js';
 import type { SourceRow } from '../../source-row.js';
@@ -64,12 +63,8 @@ export interface BankStatement {
   /** The statement's sequence number. Like `page`, it is 0 or NaN if the file does not give it. */
   readonly number: number;
   readonly page: number;
-  /** The format, if it has sequence numbers. */
-  readonly format?: 'mt940' | 'camt';
   /** The date of the closing balance, if the file gives it. */
   readonly day?: bigint | null;
-  /** Whether it is an intraday report or a notification. */
-  readonly isReport?: boolean;
   /** The name of the archive's member that contains the statement. */
   readonly member?: string | undefined;
   readonly opening: Balance;
@@ -156,16 +151,13 @@ export function bankStatementTable(
 ): { header: SourceRow; rows: SourceRow[] } {
   checkRepeats(bankStatements, diagnostics);
   checkBalances(bankStatements, diagnostics);
-  const rows = bankStatements.flatMap((each, index) =>
-    each.entries.map((entry) => entryRow(each, index, entry, texts)),
-  );
+  const rows = bankStatements.flatMap((each) => each.entries.map((entry) => entryRow(each, entry, texts)));
   return { header: { line: 1, cells: [...COLUMNS, ...texts] }, rows };
 }
 
 /** Converts an entry to a row of {@link bankStatementTable}. */
 export function entryRow(
   { account, opening, member }: BankStatement,
-  page: number,
   entry: Booking,
   texts: readonly string[],
 ): SourceRow {
@@ -182,14 +174,7 @@ export function entryRow(
     entry.code,
     ...texts.map((name) => entry.texts[name] ?? ''),
   ];
-  return { line, cells, typed: TYPED, member, page, isReversal };
-}
-
-/** Returns the head of each page's statement, or null if it has no date or no closing balance. The pages have been checked. */
-export function statementHeads(pages: readonly BankStatement[]): (BankStatementHead | null)[] {
-  const statements = joinPages(pages);
-  const heads = new Map([...new Set(statements)].map((each) => [each, headOf(each)]));
-  return statements.map((each) => heads.get(each)!);
+  return { line, cells, typed: TYPED, member };
 }
 
 /** Returns all pages of each page's statement. The pages of one statement share that list. */
@@ -201,28 +186,6 @@ function joinPages(pages: readonly BankStatement[]): BankStatement[][] {
     current.get(key)!.push(page);
     return current.get(key)!;
   });
-}
-
-function headOf(pages: readonly BankStatement[]): BankStatementHead | null {
-  const { account, format, opening, isReport = false } = pages[0]!;
-  const { currency, amount: closing } = pages.at(-1)!.closing;
-  const entries = pages.flatMap((page) => page.entries);
-  const days = entries.map(({ booked }) => booked).sort((a, b) => Number(a - b));
-  const day = pages.at(-1)!.day ?? days.at(-1);
-  if (closing === null || day === undefined) return null;
-  return {
-    account,
-    currency,
-    line: opening.line,
-    number: isReport ? 0 : pages[0]!.number || 0,
-    format,
-    firstDay: days.find((booked) => booked < day) ?? day,
-    day,
-    // BAI2 often has only the closing balance.
-    opening: entries.reduce((balance, { amount }) => balance - amount, closing),
-    closing,
-    isReport,
-  };
 }
 
 function checkBalances(bankStatements: readonly BankStatement[], ofSource: Diagnostics): void {

@@ -406,8 +406,6 @@ export class CamtParser {
       account,
       number: Number(part.one('ElctrncSeqNb', 'LglSeqNb')),
       page: Number(page),
-      format: 'camt',
-      isReport: !needsBalances,
       day: closes?.optionalDay('Dt') ?? part.dayOf(part.one('CreDtTm')),
       opening,
       closing,

@@ -114,7 +114,6 @@ function bankStatementOf(
     id: [sequence.trim(), ...period].join(),
     number,
     page,
-    format: 'mt940',
     day: period[1],
     account,
     opening,

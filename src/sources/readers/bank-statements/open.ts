@@ -12,7 +12,7 @@ import {
   inSequence,
   listBankStatementFiles,
 } from './archive.js';
-import { type BankStatement, bankStatementTable, Diagnostics, statementHeads } from './bank-statement.js';
+import { type BankStatement, bankStatementTable, Diagnostics } from './bank-statement.js';
 import { CAMT053_TEXTS, CamtParser } from './camt053.js';
 import { MT940_TEXTS, parseMt940 } from './mt940.js';
 import { declaredLabel, xmlEncoding } from './xml-encoding.js';
@@ -103,7 +103,6 @@ async function sourceOf(
     dialect,
     // The first notice about the encoding stands for all members of an archive.
     notices: [...notices.slice(0, 1), ...diagnostics.notices],
-    statements: statementHeads(pages),
     batches: () => inBatches(rows),
     close: async () => {},
   };

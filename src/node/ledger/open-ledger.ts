@@ -1,13 +1,8 @@
 import { sealDocument } from '../../protocol/seal/documents.js';
 import { jsonText } from '../../report/text/formats.js';
-import type { BreakLedger, LedgerOptions } from '../ledger/contract.js';
-import type { Ledger } from '../ledger/ledger.js';
-import { ledgerFiles } from '../ledger/observations.js';
-import { kindOf } from './registry.js';
-
-/** Creates the ledger of the consortium's kind, without reading its files. */
-export const createLedger = (options: LedgerOptions): Promise<Ledger> =>
-  kindOf(options.manifestAt(0).schema).createLedger(options);
+import type { BreakLedger, LedgerOptions } from './contract.js';
+import { Ledger } from './ledger.js';
+import { ledgerFiles } from './observations.js';
 
 /**
  * Opens a bank's break ledger in the folders that `concordat node` and `concordat breaks` use. The folders
@@ -17,7 +12,7 @@ export const createLedger = (options: LedgerOptions): Promise<Ledger> =>
  * @experimental
  */
 export async function openLedger(options: LedgerOptions): Promise<BreakLedger> {
-  const ledger = await createLedger(options);
+  const ledger = new Ledger(options);
   await ledger.refresh();
   return {
     get epoch() {
