@@ -27,10 +27,8 @@ export default {
   project: ['{src,test,tools,examples}/**/*.{ts,mjs,js}'],
   ignoreExportsUsedInFile: { interface: true, type: true },
   ignoreDependencies: [
-    // Declared in tools/packages.
+    // Declared in tools/ci-packages.
     '@stryker-mutator/core',
-    '@microsoft/api-extractor',
-    '@duckdb/node-api',
     '@temporalio/.*',
     // Loaded through `createRequire`.
     '@mermaid-js/tiny',

@@ -1,5 +1,5 @@
 // Checks the packed package with publint (exports and files) and attw (types, for ES modules and bundlers; the
-// package has no CommonJS entry). Run after `npm run build` and `node tools/install.mjs packaging`.
+// package has no CommonJS entry). Run after `npm run build` and `node tools/ci-packages/install.mjs`.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -30,8 +30,8 @@ jobs:
       - run: npm run lint
       - run: npm run typecheck
       - run: npm run docs
-      - run: node tools/install.mjs duckdb temporal api packaging
-      # This time the calls of these packages are checked against their real types.
+      - run: node tools/ci-packages/install.mjs
+      # This time the calls of Temporal's packages are checked against their real types.
       - run: npm run typecheck
       - run: node tools/check-package.mjs
 
@@ -62,7 +62,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 20.20.2 }
       - run: echo "NEWER_UNICODE_NODE=$(command -v node)" >>"$GITHUB_ENV"
-      # Everything else runs on the image's own Node.js. The script fetches the vectors and installs the heavy integrations.
+      # Everything else runs on the image's own Node.js. The script fetches the vectors and installs tools/ci-packages.
       - run: PATH="/usr/local/bin:$PATH" .ci/run --tests-only
 
   # .ci/run needs Debian, so these jobs run only the example and fast tests.

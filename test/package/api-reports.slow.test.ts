@@ -1,21 +1,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { staleReports, updateReports } from '../../tools/api/report.js';
 import { build, ROOT } from '../cli/built.js';
-import { missingInstall, skipWithout } from '../optional-packages.js';
 import { SamplePackage } from './sample-package.js';
-
-let reports: typeof import('../../tools/api/report.js');
-beforeAll(async () => {
-  if (!missingInstall('api')) reports = await import('../../tools/api/report.js');
-});
-beforeEach(() => skipWithout('api'));
 
 it('the reports in api/ describe the built package', () => {
   build({ types: true });
   const advice =
     'The public API has changed. If that is intended, run `npm run api`, review `git diff api`, and commit it';
-  expect(reports.staleReports(ROOT), advice).toEqual([]);
+  expect(staleReports(ROOT), advice).toEqual([]);
 });
 
 const DECLARATIONS = `
@@ -34,9 +28,8 @@ export {};
 describe('an API report', () => {
   const sample = new SamplePackage(['index']);
   beforeAll(() => {
-    if (missingInstall('api')) return;
     sample.declare('index', DECLARATIONS);
-    expect(reports.updateReports(sample.root)).toEqual(['api/sample.api.md']);
+    expect(updateReports(sample.root)).toEqual(['api/sample.api.md']);
   });
   afterAll(() => sample.remove());
 
@@ -47,18 +40,18 @@ describe('an API report', () => {
     ['the list of exports', 'export {}', 'export type { Unit }'],
   ])('is stale after a change of %s', (_, before, after) => {
     sample.declare('index', DECLARATIONS.replace(before, after));
-    expect(reports.staleReports(sample.root)).toEqual(['api/sample.api.md']);
+    expect(staleReports(sample.root)).toEqual(['api/sample.api.md']);
   });
 
   it('is not stale after a change of wording', () => {
     sample.declare('index', DECLARATIONS.replace('Pays', 'Transfers').replace('Whole', 'Entire'));
-    expect(reports.staleReports(sample.root)).toEqual([]);
+    expect(staleReports(sample.root)).toEqual([]);
   });
 
   it('is deleted when its entry point is gone', () => {
     sample.declare('index', DECLARATIONS);
     writeFileSync(join(sample.root, 'api/sample-gone.api.md'), '');
-    expect(reports.updateReports(sample.root)).toEqual(['api/sample-gone.api.md']);
-    expect(reports.staleReports(sample.root)).toEqual([]);
+    expect(updateReports(sample.root)).toEqual(['api/sample-gone.api.md']);
+    expect(staleReports(sample.root)).toEqual([]);
   });
 });

@@ -77,11 +77,16 @@ describe('the packages that `npm ci` installs for development', () => {
   };
   const { allowScripts } = JSON.parse(textOf('package.json')) as { allowScripts: Record<string, boolean> };
 
-  it('include none of those that tools/install.mjs installs', () => {
-    for (const set of readdirSync(join(ROOT, 'tools/packages')).filter((name) => !name.endsWith('.ts'))) {
-      const { dependencies } = JSON.parse(textOf(`tools/packages/${set}/package.json`)) as typeof PACKAGE;
-      expect(Object.keys(dependencies).filter((name) => `node_modules/${name}` in lock.packages)).toEqual([]);
-    }
+  const ciPackages = Object.keys(JSON.parse(textOf('tools/ci-packages/package.json')).dependencies);
+  const isLocked = (name: string): boolean => `node_modules/${name}` in lock.packages;
+
+  it('include none of those that only CI needs', () => {
+    expect(ciPackages.filter(isLocked)).toEqual([]);
+  });
+
+  it('include every other peer dependency, and the coverage provider', () => {
+    const needed = [...Object.keys(PACKAGE.peerDependencies), '@vitest/coverage-v8'];
+    expect(needed.filter((name) => !isLocked(name) && !ciPackages.includes(name))).toEqual([]);
   });
 
   it('have no install script about which npm would warn', () => {

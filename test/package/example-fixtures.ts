@@ -9,7 +9,6 @@ import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { ROOT, spawned } from '../cli/built.js';
 import { EmbeddedWorld } from '../node/bank/embedded-world.js';
 import { BANKS, founded, KEYS } from '../node/service/world.js';
-import { missingInstall } from '../optional-packages.js';
 import { creation, inDuckdb, type TestTable, writeTable } from '../sources/forms.js';
 import { PASSWORD, POSTGRES_BIN, startPostgres } from '../sources/postgres-server.js';
 
@@ -111,14 +110,10 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
   'src/node/bank/open-bank.ts': consortium,
   'src/protocol/seal/verify-documents.ts': documents,
   'src/sources/readers/xlsx/open.ts': file('accounts.xlsx', (path) => writeTable(path, ACCOUNTS)),
-  'src/sources/readers/parquet/open.ts': {
-    ...file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
-    lacks: missingInstall('duckdb'),
-  },
-  'src/sources/readers/duckdb/open.ts': {
-    ...file('ledger.duckdb', (path) => inDuckdb(path, (db) => db.run(creation('accounts', ACCOUNTS)))),
-    lacks: missingInstall('duckdb'),
-  },
+  'src/sources/readers/parquet/open.ts': file('accounts.parquet', (path) => writeTable(path, ACCOUNTS)),
+  'src/sources/readers/duckdb/open.ts': file('ledger.duckdb', (path) =>
+    inDuckdb(path, (db) => db.run(creation('accounts', ACCOUNTS))),
+  ),
   'src/sources/readers/postgres/open.ts': {
     lacks: POSTGRES_BIN ? undefined : 'PostgreSQL',
     async start() {
@@ -127,8 +122,5 @@ export const FIXTURES: Readonly<Record<string, Fixture>> = {
       return { env: { DATABASE_URL: url, PGPASSWORD: PASSWORD }, stop };
     },
   },
-  'src/zk/prover/prover.ts': {
-    ...file('ceremony/proving.zkey', (path) => writeFileSync(path, developmentZkey())),
-    lacks: missingInstall('zk'),
-  },
+  'src/zk/prover/prover.ts': file('ceremony/proving.zkey', (path) => writeFileSync(path, developmentZkey())),
 };

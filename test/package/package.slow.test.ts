@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { missingInstall } from '../ci-packages.js';
 import { ROOT } from '../cli/built.js';
-import { skipWithout } from '../optional-packages.js';
 import {
   asModule,
   CONSUMERS,
@@ -218,8 +218,9 @@ it('type-checks at every entry point with TypeScript 7, declarations of packages
   expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
 });
 
-it('works under Jest, and with values of another realm', async () => {
-  skipWithout('jest');
+it('works under Jest, and with values of another realm', async ({ skip }) => {
+  const missing = missingInstall('jest');
+  if (missing) skip(`needs ${missing}`);
   project.write('jest/caller.test.js', textOf('test/package/under-jest.mjs'));
   const config = project.write('jest/config.json', JSON.stringify({ transform: {}, testTimeout: 120_000 }));
   const jest = join(ROOT, 'node_modules/jest/bin/jest.js');

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defineSchema } from '../../src/data/definition/schema-json.js';
 import { formatDecimal, parseDecimal } from '../../src/data/schema/value.js';
 import { parseCsv } from '../../src/sources/dialects/csv-parser.js';
@@ -16,7 +16,6 @@ import { SourceFile } from '../../src/sources/source-file.js';
 import { readCellAt } from '../../src/sources/table/cell.js';
 import { build } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { missingInstall, skipWithout } from '../optional-packages.js';
 import { cellOf, drained, inDuckdb, rowsOf, sheetOf, writeTable, writeWorkbook } from './forms.js';
 
 const folder = new Folder();
@@ -256,10 +255,8 @@ describe('a Parquet file', () => {
 describe('a DuckDB file', () => {
   const path = folder.at('two.duckdb');
   beforeAll(async () => {
-    if (missingInstall('duckdb')) return;
     await inDuckdb(path, (db) => db.run('CREATE TABLE a (n double); CREATE TABLE b (n int)'));
   });
-  beforeEach(() => skipWithout('duckdb'));
 
   it.each([
     [undefined, /main.a, main.b/],

@@ -3,7 +3,6 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import { strToU8, zipSync } from 'fflate';
 import type { SourceRow } from '../../src/sources/index.js';
 import { openSource, type Source, type SourceOptions } from '../../src/sources/index.js';
-import { skipWithout } from '../optional-packages.js';
 
 /** All rows of a source, which is closed. */
 export async function drained(source: Source, wanted?: number[]): Promise<SourceRow[]> {
@@ -23,7 +22,7 @@ export async function inDuckdb<T>(
   path: string,
   use: (connection: DuckDBConnection) => Promise<T>,
 ): Promise<T> {
-  skipWithout('duckdb');
+  // Most users of this file need no DuckDB, so its large native library is loaded only here.
   const { DuckDBInstance } = await import('@duckdb/node-api');
   const instance = await DuckDBInstance.create(path, { threads: '1' });
   const connection = await instance.connect();

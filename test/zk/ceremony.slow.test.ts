@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openKeystore } from '../../src/cli/keystore.js';
 import { loadBls } from '../../src/crypto/bls/load.js';
 import { fromHex, toHex } from '../../src/crypto/encoding/bytes.js';
@@ -27,7 +27,6 @@ import {
 import { runJobsSync } from '../../src/zk/tools/jobs.js';
 import { concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { missingInstall, skipWithout } from '../optional-packages.js';
 import { blocksOf, textOf } from '../package/documents.js';
 
 const BANKS = ['bank-a', 'bank-b', 'bank-c', 'bank-d'];
@@ -39,9 +38,7 @@ let transcript: Transcript;
 let bankB: Contributor;
 let lastSaid = '';
 
-beforeEach(() => skipWithout('zk'));
 beforeAll(async () => {
-  if (missingInstall('zk')) return;
   vi.stubEnv('CONCORDAT_PASSWORD', 'correct horse battery');
   for (const id of [...BANKS, 'stranger'])
     await concordat(complete.path, 'keygen', '--id', id, '--kdf-cost', '10');

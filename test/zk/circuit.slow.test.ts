@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { encodePoint, linearCombination, ORDER } from '../../src/crypto/groups/babyjubjub.js';
 import {
   type ChunkWitness,
@@ -15,15 +15,12 @@ import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
 import { pedersen } from '../../src/crypto/sharing/basis.js';
 import { circuitInput } from '../../src/zk/prover/circuit-input.js';
 import { type Circuit, compile } from '../../src/zk/tools/compile.js';
-import { missingInstall, skipWithout } from '../optional-packages.js';
 import { type System, systemOf } from './constraint-system.js';
 import { ANY, BLINDING, drawn, mod, upTo, witnessesOf } from './fixture.js';
 
 let circuit: Circuit;
 let system: System;
-beforeEach(() => skipWithout('zk'));
 beforeAll(async () => {
-  if (missingInstall('zk')) return;
   circuit = await compile();
   system = await systemOf();
 });

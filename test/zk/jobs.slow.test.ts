@@ -3,7 +3,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { practiceCircuit } from '../../src/zk/tools/compile.js';
 import { type Job, runJobs, runJobsSync, writeChecked } from '../../src/zk/tools/jobs.js';
 import { Folder } from '../cli/folder.js';
-import { skipWithout } from '../optional-packages.js';
 
 let folder: Folder;
 beforeEach(() => {
@@ -43,8 +42,6 @@ describe('a step of snarkjs that writes a file', () => {
 });
 
 describe('the real snarkjs', { timeout: 120_000 }, () => {
-  beforeEach(() => skipWithout('zk'));
-
   it('fails to derive a key from powers that were not prepared, which it reports as -1', async () => {
     const { r1cs, power } = await practiceCircuit();
     const jobs: Job[] = [

@@ -9,7 +9,6 @@ import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { openProver } from '../../src/zk/prover/prover.js';
 import { proofOf, type SnarkjsProof } from '../../src/zk/tools/formats.js';
 import { loadSnarkjs } from '../../src/zk/tools/snarkjs.js';
-import { skipWithout } from '../optional-packages.js';
 import { IS_LONG } from '../sweep.js';
 import { drawn, outsideSubgroup, seeded, upTo, witnessesOf } from './fixture.js';
 
@@ -73,7 +72,6 @@ function asJson({ a, b, c }: Mutant): SnarkjsProof {
 it(`the verifier, alone and in batches, judges ${COUNT} mutated proofs as snarkjs does`, async ({
   onTestFinished,
 }) => {
-  skipWithout('zk');
   const snarkjs = await loadSnarkjs();
   const curve = await snarkjs.curves.getCurveFromName('bn128');
   onTestFinished(() => curve.terminate());

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { publicSignals } from '../../src/crypto/proofs/chunk.js';
 import { developmentKey } from '../../src/crypto/proofs/development-key.js';
 import { openProver, type Prover } from '../../src/zk/index.js';
@@ -9,7 +9,6 @@ import { developmentZkey } from '../../src/zk/prover/development-zkey.js';
 import { zkeySections } from '../../src/zk/tools/formats.js';
 import { inPackage } from '../../src/zk/tools/peers.js';
 import { Folder } from '../cli/folder.js';
-import { missingInstall, skipWithout } from '../optional-packages.js';
 import { witnessesOf } from './fixture.js';
 
 const witnesses = witnessesOf(65);
@@ -20,9 +19,7 @@ const started: ChildProcess[] = [];
 const watch = (message: unknown) => started.push((message as { process: ChildProcess }).process);
 let prover: Prover;
 
-beforeEach(() => skipWithout('zk'));
 beforeAll(async () => {
-  if (missingInstall('zk')) return;
   prover = await openProver({ keys: 'development', workers: 2 });
   subscribe('child_process', watch);
 });

@@ -1,11 +1,10 @@
 import { createRequire } from 'node:module';
 import { poseidon2 } from 'poseidon-lite/poseidon2';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ORDER, ZERO } from '../../src/crypto/groups/babyjubjub.js';
 import { FIELD, poseidon } from '../../src/crypto/proofs/poseidon.js';
 import { pedersen } from '../../src/crypto/sharing/basis.js';
 import { sourceOf } from '../../src/zk/tools/compile.js';
-import { skipWithout } from '../optional-packages.js';
 import { sweep } from '../sweep.js';
 import { systemOf } from './constraint-system.js';
 import { drawn, mod, upTo } from './fixture.js';
@@ -21,8 +20,6 @@ const template = (body: string, replaced: Record<string, string> = {}) =>
 const RANGE = 'signal input x, span; SubsetSum(4)(x, RangeWeights(4)(span));';
 
 describe('templates', () => {
-  beforeEach(() => skipWithout('zk'));
-
   it(`Poseidon, sums and multiples of points, and bits equal circomlibjs, poseidon-lite and noble on ${INPUTS} inputs`, async () => {
     const circomlib = createRequire(import.meta.url)('circomlibjs');
     const [theirHash, curve] = [await circomlib.buildPoseidon(), await circomlib.buildBabyjub()];

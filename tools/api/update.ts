@@ -1,4 +1,4 @@
-// `npm run api`: rewrites the API reports in api/ from the built package. Run `node tools/install.mjs api` first.
+// `npm run api`: rewrites the API reports in api/ from the built package.
 import { updateReports } from './report.js';
 
 const changed = updateReports(process.cwd());

@@ -2,7 +2,7 @@
 // creates their consortium with the resulting keys, and has four real nodes prove under them and seal an epoch with totals.
 // It takes over twenty minutes of processor time, so no test runs it.
 //
-//   node tools/install.mjs zk && npm run build && node tools/zk/real-ceremony.mjs FOLDER
+//   npm run build && node tools/zk/real-ceremony.mjs FOLDER
 //
 // FOLDER gets the banks' keystores, the ceremony in `setup/`, the nodes in `consortium/`, and `steps.json` with the processor time of
 // each step. A step that `steps.json` lists is not repeated, so an interrupted run resumes. To repeat only the second part, delete

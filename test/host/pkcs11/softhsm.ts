@@ -7,7 +7,7 @@ import type { Folder } from '../../cli/folder.js';
 export const MODULE = process.env.SOFTHSM2_MODULE ?? '/usr/lib/softhsm/libsofthsm2.so';
 export const PIN = '123456';
 
-/** Debian's softhsm2, and `npm install --no-save pkcs11js@2.1.6`. Naming the library forces the tests to run. */
+/** The tests need Debian's softhsm2 and `node tools/ci-packages/install.mjs`. Naming the library forces the tests to run. */
 export const hasSoftHsm =
   process.env.SOFTHSM2_MODULE !== undefined ||
   (existsSync(MODULE) && existsSync(join(ROOT, 'node_modules/pkcs11js')));

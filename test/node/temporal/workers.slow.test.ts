@@ -12,9 +12,9 @@ import { readPartitionedBank } from '../../../src/node/setup/partitions.js';
 import { runEpoch, runWorker } from '../../../src/node/temporal/index.js';
 import { taskQueueOf } from '../../../src/node/temporal/sdk.js';
 import { verifyPartitions } from '../../../src/verify.js';
+import { missingInstall } from '../../ci-packages.js';
 import { build, ROOT } from '../../cli/built.js';
 import { Folder } from '../../cli/folder.js';
-import { missingInstall } from '../../optional-packages.js';
 import { textOf } from '../../package/documents.js';
 import { reservePort } from '../../ports.js';
 import { BUNDLED_CLI, concurrently, startBundledPrograms } from '../../runner/bundled-cli.js';
@@ -44,7 +44,7 @@ const payments = (factor: number): string =>
 /** Returns a cut that follows all exports written so far. */
 const newCut = (): Date => new Date(1000 * Math.ceil(Date.now() / 1000));
 
-const missing = TEMPORAL_BIN ? missingInstall('temporal') : 'TEMPORAL_BIN';
+const missing = TEMPORAL_BIN ? missingInstall('@temporalio/worker') : 'TEMPORAL_BIN';
 const title = `partitions on Temporal${missing ? ` (needs ${missing})` : ''}`;
 
 describe.skipIf(missing)(title, { timeout: TIMEOUT_MS }, () => {

@@ -1,24 +1,7 @@
-// Loose types for optional packages, so that `typecheck` and `docs` work after `npm ci` alone. TypeScript uses a declaration
+// Loose types for Temporal's packages, so that `typecheck` and `docs` work after `npm ci` alone. TypeScript uses a declaration
 // with a wildcard only for a module that it cannot find, so an installed package is checked against its real types. CI checks
 // both ways. If you use another export of these packages, add it here.
 // biome-ignore-all lint/suspicious/noExplicitAny: the real types are not known here.
-
-declare module '@duckdb/*' {
-  export const DuckDBInstance: {
-    create(
-      path?: string,
-      options?: object,
-    ): Promise<{ connect(): Promise<DuckDBConnection>; closeSync(): void }>;
-  };
-  export const StatementType: any;
-  export interface DuckDBConnection {
-    [member: string]: any;
-    runAndReadAll(query: string): Promise<any>;
-    stream(
-      query: string,
-    ): Promise<AsyncIterable<{ rowCount: number; getColumnValues(column: number): unknown[] }>>;
-  }
-}
 
 declare module '@temporalio/*' {
   export const ActivityCancellationType: any;
@@ -52,15 +35,4 @@ declare module '@temporalio/*' {
   export function defineUpdate<Result, Args extends unknown[]>(name: string): (...args: Args) => Result;
   export function proxyActivities<Activities>(options: object): Activities;
   export function setHandler<Handler>(definition: Handler, handler: NoInfer<Handler>): void;
-}
-
-declare module '@microsoft/*' {
-  export const CompilerState: any;
-  export const ExtractorConfig: any;
-  export const ExtractorLogLevel: any;
-  export type CompilerState = any;
-  export type ExtractorConfig = any;
-  export const Extractor: {
-    invoke(config: unknown, options: { [name: string]: unknown; messageCallback(message: any): void }): any;
-  };
 }
