@@ -14,7 +14,8 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # Missing vectors or packages fail their tests instead of skipping them. A release runs this workflow too.
+  # A test that lacks its vectors, a package or the previous release fails, instead of being skipped.
+  # A release runs this workflow too.
   CONCORDAT_TEST_STRICT: 1
 
 jobs:
@@ -54,7 +55,6 @@ jobs:
       # The upgrade tests build the previous release from the history, so the job fails without it.
       # Git must be told to trust the checkout, which belongs to another user than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: git cat-file -t "$(cat test/upgrade/previous-release.txt)"
       # Real nodes run on these two versions, whose Unicode tables differ.
       - uses: actions/setup-node@v4
         with: { node-version: 22.13.0 }

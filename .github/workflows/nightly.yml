@@ -67,8 +67,6 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      # The test builds the previous release from the history, so the job fails without it.
-      - run: git cat-file -t "$(cat test/upgrade/previous-release.txt)"
       # Real nodes run on these two versions, whose Unicode tables differ.
       - uses: actions/setup-node@v4
         with: { node-version: 22.13.0 }
@@ -77,3 +75,6 @@ jobs:
         with: { node-version: 20.20.2, cache: npm }
       - run: npm ci
       - run: npx vitest run --project=long unicode-halt
+        env:
+          # The test fails, instead of being skipped, if the history lacks the previous release.
+          CONCORDAT_TEST_STRICT: 1
