@@ -112,7 +112,7 @@ class Consortium {
 
   /**
    * Kills the process when it has sent so many more messages, or after `patience` milliseconds, and waits until it is gone.
-   * The time does not run before the bank's first signature, because a slow start would leave nothing to contradict.
+   * Messages and time count only from the bank's first signature, because an earlier kill would leave nothing to contradict.
    */
   async kill(letters: number, patience = 300): Promise<void> {
     const child = this.#process!;
@@ -120,7 +120,7 @@ class Consortium {
     const gone = once(child, 'exit');
     const end = (): boolean => child.kill('SIGKILL');
     child.on('message', () => {
-      if (--letters < 0) end();
+      if (this.signatures > 0 && --letters < 0) end();
     });
     await vi.waitUntil(() => this.signatures > 0, { timeout: 60_000, interval: 5 });
     const late = setTimeout(end, patience);
