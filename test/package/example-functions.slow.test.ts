@@ -11,7 +11,7 @@ import type { Value } from '../../src/data/schema/value.js';
 import * as concordat from '../../src/index.js';
 import { ROOT } from '../cli/built.js';
 import { requestOf } from '../data/outcome/reconcile-fixture.js';
-import { blocksOf, docstringExamples, markdownFiles, textOf } from './documents.js';
+import { blocksOf, docstringExamples, markdownFiles, type Snippet, textOf } from './documents.js';
 
 type Table = readonly (readonly Value[])[];
 interface Example {
@@ -24,10 +24,10 @@ interface Example {
 const RUN = /[{,]\s*(?:\/\/.*\s*)*(?:async\s+)?\*?run\s*[:(,}]/g;
 /** Matches a helper that builds a function, the function's type, or the option that takes one. */
 const USE = /\b(perKey|perField|ReconcileFunction)\b(?!")|\breconcileFunction\s*[:}]/;
-/** Matches the literal name or version that a function has beside its `run`. */
-const IDENTITY = /\b(name\s*[:=]\s*['"`]|version\s*[:=]\s*\d)/;
-const hasFunction = (code: string): boolean =>
-  USE.test(code) || (IDENTITY.test(code) && code.search(RUN) >= 0);
+/** Matches the places that describe signed bytes, where a member `run` is the run of an epoch. */
+const SIGNED_BYTES = /^(docs\/reference\/signed-bytes\.md|examples\/verifier\b)/;
+const hasFunction = ({ place, code }: Snippet): boolean =>
+  USE.test(code) || (code.search(RUN) >= 0 && !SIGNED_BYTES.test(place));
 
 const found = [
   ...markdownFiles().flatMap((file) =>
@@ -38,7 +38,7 @@ const found = [
     .map((name) => `examples/${name}`)
     .filter((file) => /\.[cm]?[jt]s$/.test(file))
     .map((place) => ({ place, code: textOf(place) })),
-].filter(({ code }) => hasFunction(code));
+].filter(hasFunction);
 
 /** Runs a program up to its call of `reconcile`, and returns the options. A program of another form fails the test. */
 function exampleOf(code: string): Promise<Example> {
