@@ -15,7 +15,7 @@ export interface Area {
 }
 
 const REPORT_BUG = 'This is an internal check. Report a bug, with the message and the version.';
-const INSTALL = 'Run the `npm install` command in the message.';
+const INSTALL = 'Run the install command in the message.';
 const LOG_LOST = 'start once with [`--log lost`](../guides/runbook.md)';
 const REPLACE_REPLICA = `Stop the node, move \`replica.sqlite*\` out of the state folder, and ${LOG_LOST}.`;
 const DISTRUST =

@@ -207,7 +207,11 @@ export class Token {
   static async open(options: TokenOptions): Promise<Token> {
     const { module, label } = options;
     const { default: binding } = (await import(PACKAGE).catch((cause) =>
-      fail({ code: 'TOKEN_PACKAGE_MISSING', install: INSTALL }, `a token needs a package: ${INSTALL}`, cause),
+      fail(
+        { code: 'TOKEN_PACKAGE_MISSING', install: INSTALL },
+        `a token needs a package: ${INSTALL} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
+        cause,
+      ),
     )) as { default: { PKCS11: new () => Library; CK_PARAMS_AES_GCM_v240: number } };
     const load = () => loadLibrary(module, new binding.PKCS11());
     const library = tokenOperation('load its library', () => getOrInsert(libraries, module, load));

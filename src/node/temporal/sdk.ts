@@ -57,7 +57,7 @@ export async function withPackages<T>(loading: Promise<T>): Promise<T> {
     if ((cause as { code?: unknown }).code !== 'ERR_MODULE_NOT_FOUND') throw cause;
     throw new ConcordatError<TemporalError>(
       { code: 'TEMPORAL_PACKAGE_MISSING', install: INSTALL },
-      `partitions on Temporal need: ${INSTALL}`,
+      `partitions on Temporal need: ${INSTALL} (in a clone of Concordat: node tools/ci-packages/install.mjs)`,
       { cause },
     );
   }

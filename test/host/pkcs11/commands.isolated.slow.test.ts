@@ -77,7 +77,9 @@ it('a missing package is named in one line', async () => {
   world.secret('x.keystore.json', { ...keystore, module: world.at('vendor.so') });
   const run = start('token login x.keystore.json --pin-file pin', '', ['--import', './hide.mjs']);
   expect(await run.ended).toBe(2);
-  expect(run.output).toBe('concordat: a token needs a package: npm install pkcs11js@2.1.6\n');
+  expect(run.output).toBe(
+    'concordat: a token needs a package: npm install pkcs11js@2.1.6 (in a clone of Concordat: node tools/ci-packages/install.mjs)\n',
+  );
 });
 
 it.each(['absent.so', 'pin/absent.so'])(
