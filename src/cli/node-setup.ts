@@ -43,7 +43,6 @@ import type { NodeSetup } from '../node/service/job.js';
 import { REPLACE_ADVICE } from '../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
-  configurationsUpTo,
   latestConfiguration,
   nextConfiguration,
   reconfigurationEpochs,
@@ -73,7 +72,7 @@ import { attemptFiles, recoveryName } from '../node/setup/recovery.js';
 import { proposedTerms, readTableSchema } from '../node/setup/terms.js';
 import { expectNodeRuns, openStateFolder } from '../node/storage/state-version.js';
 import { BankStore } from '../node/storage/store.js';
-import { configurationAt } from '../protocol/seal/reconfiguration-document.js';
+import { configurationAt, configurationsUpTo } from '../protocol/seal/reconfiguration-document.js';
 import { consortiumLines, describeInheritance, showPrivacyNotice } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { jsonText } from '../report/text/formats.js';

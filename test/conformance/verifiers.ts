@@ -10,6 +10,7 @@ import {
 } from '../../src/protocol/index.js';
 import {
   claimedEpoch,
+  configurationsUpTo,
   extendHistory,
   followReconfiguration,
   SealChainVerifier,
@@ -74,8 +75,7 @@ async function verifyHistory(trusted: unknown, links: readonly unknown[], seals:
       ...followReconfiguration(previous, link, suite),
       previous,
     }));
-  const followed: Configuration[] = [];
-  for (let each = latest; each.previous; each = each.previous) followed.unshift(each);
+  const followed = configurationsUpTo(latest).slice(1);
 
   const verifier = new SealChainVerifier(latest, suite);
   for (const seal of seals) {

@@ -9,6 +9,7 @@ import { isTable } from '../../data/schema/schema.js';
 import { isMarkedDamaged } from '../../host/storage/base-store.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { CutSchedule } from '../../protocol/barrier/time.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { PostgresFeed } from '../feeds/postgres/postgres-feed.js';
 import { ProgramFeed, type TableChange } from '../feeds/program-feed.js';
 import type { MainPanel } from '../operator/panel.js';
@@ -22,11 +23,7 @@ import type {
   StopCondition,
   Tick,
 } from '../service/job.js';
-import {
-  type ConsortiumConfiguration,
-  configurationsUpTo,
-  tableEpochOf,
-} from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, tableEpochOf } from '../service/reconfiguration.js';
 import { cronSchedule } from '../service/schedule.js';
 import { basesPath, type LogState } from '../storage/store.js';
 import { logStateOf } from './connected-bank.js';

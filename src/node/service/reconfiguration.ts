@@ -27,6 +27,7 @@ import { MAX_RECONFIGURATION_BYTES } from '../../protocol/barrier/handshake.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
 import {
   claimsRecovery,
+  configurationsUpTo,
   extendHistory,
   RECOVERY_VERSION,
   reconfigurationDocument,
@@ -94,10 +95,6 @@ export function readManifestFile(file: string, suite: Suite): Manifest {
   const json = readJson(file);
   return asInput(file, () => readManifest(json, suite));
 }
-
-/** Returns all configurations up to this one, oldest first. */
-export const configurationsUpTo = (last: ConsortiumConfiguration): ConsortiumConfiguration[] =>
-  last.previous ? [...configurationsUpTo(last.previous), last] : [last];
 
 /**
  * Returns the first epoch of a configuration's table: that of the latest manifest with an empty start. All manifests

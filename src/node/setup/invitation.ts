@@ -12,6 +12,7 @@ import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { schemaCodec } from '../../data/schema/schema.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
@@ -29,7 +30,6 @@ import {
 import type { NodeSetup } from '../service/job.js';
 import {
   type ConsortiumConfiguration,
-  configurationsUpTo,
   nextConfiguration,
   reconfigurationFile,
 } from '../service/reconfiguration.js';

@@ -86,16 +86,16 @@ export function followReconfiguration(previous: Configuration, document: unknown
 /** Verifies that seal documents form one chain across the configurations that {@link followReconfiguration} returned. */
 export class SealChainVerifier {
   #history: ConfigurationHistory;
-  /** The configurations that are not yet in force, the earliest last. */
-  readonly #pending: Configuration[] = [];
+  /** The configurations that are not yet in force, oldest first. */
+  readonly #pending: Configuration[];
 
   /** Starts at the first of the configurations that led to `latest`. */
   constructor(
     latest: Configuration,
     private readonly suite: Suite,
   ) {
-    let first = latest;
-    for (; first.previous; first = first.previous) this.#pending.push(first);
+    this.#pending = configurationsUpTo(latest);
+    const first = this.#pending.shift()!;
     this.#history = new ConfigurationHistory(first.manifest, suite, first.chain);
   }
 
@@ -105,8 +105,8 @@ export class SealChainVerifier {
    * @throws `ReconfigurationError`
    */
   advanceTo(epoch: number): number {
-    while (this.#pending.length > 0 && this.#pending.at(-1)!.chain.epoch <= epoch) {
-      const { manifest, chain, link } = this.#pending.pop()!;
+    while (this.#pending.length > 0 && this.#pending[0]!.chain.epoch <= epoch) {
+      const { manifest, chain, link } = this.#pending.shift()!;
       if (link) this.#history.reconfigure(link);
       // A manifest without a table passes on no parent, so its successor begins a new chain.
       else this.#history = new ConfigurationHistory(manifest, this.suite, chain);
@@ -206,6 +206,10 @@ export function manifestInForce(
 /** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */
 export const configurationAt = <C extends Configuration>(latest: C, epoch: number): C =>
   latest.previous && latest.chain.epoch > epoch ? configurationAt(latest.previous, epoch) : latest;
+
+/** Returns `latest` and all its predecessors, oldest first. */
+export const configurationsUpTo = <C extends Configuration>(latest: C): C[] =>
+  latest.previous ? [...configurationsUpTo(latest.previous), latest] : [latest];
 
 /** Returns the epoch that the JSON of a seal or a receipt claims, or 0. */
 export function claimedEpoch(document: unknown): number {

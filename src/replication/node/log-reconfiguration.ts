@@ -14,10 +14,10 @@ import type { NodeSetup, OpenJobOptions } from '../../node/service/job.js';
 import { describePendingChange } from '../../node/service/pending-change.js';
 import {
   type ConsortiumConfiguration,
-  configurationsUpTo,
   recoveredAt,
   writeReconfiguration,
 } from '../../node/service/reconfiguration.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { lingerMs } from '../../protocol/sync/epoch-sync.js';
 import { monotonicTime } from '../../system/time.js';
 import { membershipFault, unfitSuccessor } from '../core/host/reconfiguration.js';

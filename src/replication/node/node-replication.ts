@@ -16,11 +16,11 @@ import type { NodeSetup, OpenJobOptions, ServiceCalls } from '../../node/service
 import { errorFields } from '../../node/service/logger.js';
 import {
   type ConsortiumConfiguration,
-  configurationsUpTo,
   reconfigurationEpochs,
   recoveredAt,
 } from '../../node/service/reconfiguration.js';
 import { clearLostLogs, readLostLogs } from '../../node/storage/lost-logs.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, moduleImporter, rmSync, statSync } from '../../system/files.js';
 import { expectPermissions, sizeOfInput } from '../../system/input.js';
