@@ -225,7 +225,7 @@ function followLink(old, { epoch, recovery, signers, ...link }) {
   const branch = seal ? seal.epoch + 1 : old.epoch;
   check(recovery ? epoch > branch : epoch === branch, '9.2.8, 9.2.9: the link has the wrong epoch');
   if (recovery) {
-    check(successor.protocol === 9 && successor.emptyStart, '9.2.9: protocol 9 and emptyStart are required');
+    check(successor.protocol >= 9 && successor.emptyStart, '9.2.9: it has protocol 8, or no emptyStart');
     check(old.schema.key.length > 0 && successor.schema.key.length > 0, '9.2.9: tables are required');
     check(!old.oprf || old.oprf.version !== successor.oprf.version, '9.2.9: the OPRF version is kept');
     check(countStaying(old.banks, successor) >= old.quorum, '9.2.9: too few banks stay');

@@ -21,7 +21,9 @@ import {
 } from '../../src/protocol/seal/reconfiguration-document.js';
 import { type Seal, sealCodec } from '../../src/protocol/seal/seal.js';
 import {
+  basic,
   four,
+  newer,
   older,
   pair,
   range,
@@ -37,7 +39,10 @@ import {
 import { type Input, isObject, type Question } from './vectors.js';
 
 const CONSORTIA = new Map(
-  [four, older, pair, solo, ten, typed].map((each) => [toHex(each.manifest.consortiumId), each]),
+  [basic, four, newer, older, pair, solo, ten, typed].map((each) => [
+    toHex(each.manifest.consortiumId),
+    each,
+  ]),
 );
 
 /** Returns the consortium of a manifest, seal or receipt, if its secret keys are known. */

@@ -16,7 +16,7 @@ const ERRORS: Record<OptionalCheck, RegExp> = {
 
 /** Returns the vectors that need none of these checks. */
 export const vectorsWithout = (omitted: readonly OptionalCheck[]): Vector[] =>
-  readVectors().filter(({ needs = [] }) => !needs.some((check) => omitted.includes(check)));
+  readVectors().filter(({ needs = [] }) => !omitted.some((check) => needs.includes(check)));
 
 interface Comparison {
   /** The documents on which the verifiers differ, or on which ours refuses a harmless change or throws an untyped error. */

@@ -73,7 +73,10 @@ export const consortiumOf = (
 const reconcileFunction = { name: 'prices', version: 1, timeLimitMs: 60_000 };
 
 export const four = consortiumOf('four', 'abcd', { parameters: { reconcileFunction } });
+/** The same banks as `four`, without a reconcile function. */
+export const basic = consortiumOf('basic', 'abcd');
 export const older = consortiumOf('older', 'abcd', { protocol: 8 });
+export const newer = consortiumOf('newer', 'abcd', { protocol: 10 });
 export const ten = consortiumOf('ten', 'abcdefghij');
 /** A single bank has the shortest documents, so it serves the rules that do not count banks. */
 export const solo = consortiumOf('solo', 'a');

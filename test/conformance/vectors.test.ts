@@ -6,11 +6,21 @@ import { isConcordatError } from '../../src/verify.js';
 import { concordat } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { generateFiles } from './generator/files.js';
-import { readVectors } from './vectors.js';
+import { type Input, readVectors } from './vectors.js';
 import { ours, verdictOf } from './verifiers.js';
 
 const vectors = readVectors();
 const invalid = vectors.filter(({ valid }) => !valid);
+
+/** Returns the protocol versions of the first manifest and of each successor, whether or not they are valid. */
+function protocolsOf({ manifest, links = [] }: Input): number[] {
+  // The version follows the predecessor's id, the epoch, and the lengths of the successor and of its body.
+  const start = 32 + 8 + 2 + 2;
+  const later = (links as { succession: string }[]).map(({ succession }) =>
+    Buffer.from(succession, 'hex').readUInt16BE(start),
+  );
+  return [(manifest as { protocol: number }).protocol, ...later];
+}
 
 describe('the conformance vectors', () => {
   it('are what the generator writes', async () => {
@@ -22,6 +32,15 @@ describe('the conformance vectors', () => {
     expect(new Set(vectors.map(({ name }) => name)).size).toBe(vectors.length);
     expect(new Set(vectors.map(({ input }) => JSON.stringify(input))).size).toBe(vectors.length);
   });
+
+  it.each([8, 10] as const)(
+    'say that they need protocol %d exactly if one of their manifests has it',
+    (protocol) => {
+      const marked = vectors.filter(({ needs }) => needs?.includes(`protocol-${protocol}`));
+      const found = vectors.filter(({ input }) => protocolsOf(input).includes(protocol));
+      expect(marked.map(({ name }) => name)).toEqual(found.map(({ name }) => name));
+    },
+  );
 
   it('include at least 100 that are well signed but invalid', () => {
     expect(invalid.filter(({ wellSigned }) => wellSigned).length).toBeGreaterThanOrEqual(100);

@@ -7,6 +7,9 @@ export type Kind = (typeof KINDS)[number];
 /** The checks that a verifier may leave out. */
 export type OptionalCheck = 'evidence' | 'leaders' | 'oprf' | 'spelling' | 'terms';
 
+/** An optional check, or a protocol version other than 9, that a vector needs. */
+export type Need = OptionalCheck | 'protocol-8' | 'protocol-10';
+
 /** The documents that a verifier is given. The kind decides which of them are present. */
 export interface Input {
   readonly manifest: unknown;
@@ -20,7 +23,7 @@ export interface Question {
   readonly name: string;
   readonly kind: Kind;
   readonly input: Input;
-  readonly needs?: readonly OptionalCheck[];
+  readonly needs?: readonly Need[];
 }
 
 export interface Vector extends Question {

@@ -11,9 +11,11 @@ import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { reconfigurationDocument } from '../../../src/protocol/seal/reconfiguration-document.js';
 import {
+  basic,
   bytesOf,
   consortiumOf,
   four,
+  newer,
   older,
   range,
   signLink,
@@ -22,7 +24,7 @@ import {
   suite,
 } from '../signing.js';
 import { vectorsOf } from './describe.js';
-import { released } from './samples.js';
+import { rc1 } from './samples.js';
 import { resolvedBy, sealOf } from './seals.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('history');
@@ -71,17 +73,23 @@ const historyOf = ({ manifest }: Consortium, ...steps: Step[]) => ({
 });
 const afterFirstSeal = (from: Consortium, ...steps: Step[]) => historyOf(from, sealed(from), ...steps);
 
+/** Returns a history with one seal before a link, and one after it. */
+function acrossLink(from: Consortium, to: Consortium, changes?: Partial<Reconfiguration>) {
+  const link = linked(from, to, changes);
+  return afterFirstSeal(from, link, sealed(to, {}, chainAfter(from, sealed(from), link)));
+}
+
 const other = bytesOf('other');
 const resolved = sealed(four, resolvedBy([0, 1, 3]));
 const second = sealed(four, { header: { slot: { view: 1, index: 0 } } }, chainAfter(four, resolved));
 const third = sealed(four, {}, chainAfter(four, resolved, second));
-const upgrade = linked(older, four);
-const upgradedChain = chainAfter(older, sealed(older), upgrade);
-const upgraded = sealed(four, {}, upgradedChain);
-const lateSeal = sealed(older, {}, chainAfter(older, sealed(older)));
+const change = linked(basic, four);
+const changedChain = chainAfter(basic, sealed(basic), change);
+const changed = sealed(four, {}, changedChain);
+const lateSeal = sealed(basic, {}, chainAfter(basic, sealed(basic)));
 const survivors = consortiumOf('survivors', 'abc', { emptyStart: true });
-const recovery = linked(older, survivors, recovering(older));
-const recovered = sealed(survivors, {}, chainAfter(older, sealed(older), recovery));
+const recovery = linked(basic, survivors, recovering(basic));
+const recovered = sealed(survivors, {}, chainAfter(basic, sealed(basic), recovery));
 const renamed = consortiumOf('renamed', 'a');
 const renaming = linked(solo, renamed);
 const fresh = consortiumOf('fresh', 'a', { emptyStart: true });
@@ -96,17 +104,36 @@ valid(
   'The first seal is resolved, and the second has a failed leader.',
   historyOf(four, resolved, second, third),
 );
-valid('upgrade', 'The manifest changes from protocol 8 to 9.', afterFirstSeal(older, upgrade, upgraded));
+valid('change', 'The successor adds a reconcile function.', afterFirstSeal(basic, change, changed));
+valid('upgrade', 'The manifest changes from protocol 8 to 9.', acrossLink(older, four), 'protocol-8');
+valid(
+  'upgrade-to-10',
+  'The manifest changes from protocol 9 to 10.',
+  acrossLink(basic, newer),
+  'protocol-10',
+);
 valid('link-at-end', 'The successor has not sealed yet.', afterFirstSeal(solo, renaming));
 valid(
   'recovery',
   'Three of four banks recover, and skip epoch 1.',
-  afterFirstSeal(older, recovery, recovered),
+  afterFirstSeal(basic, recovery, recovered),
+);
+valid(
+  'recovery-from-8',
+  'A recovery leads from protocol 8 to 9.',
+  acrossLink(older, survivors, recovering(older)),
+  'protocol-8',
+);
+valid(
+  'recovery-to-10',
+  'A recovery leads from protocol 9 to 10.',
+  acrossLink(solo, consortiumOf('higher', 'a', { protocol: 10, emptyStart: true }), recovering(solo)),
+  'protocol-10',
 );
 valid(
   'recovery-unseen-seal',
   'The skipped epoch has a seal, which the successor does not build on.',
-  afterFirstSeal(older, lateSeal, recovery, recovered),
+  afterFirstSeal(basic, lateSeal, recovery, recovered),
 );
 valid(
   'recovery-without-seal',
@@ -118,11 +145,16 @@ valid(
   'A recovery declares an unused successor void.',
   afterFirstSeal(solo, renaming, voiding(renamed)),
 );
-valid('rc1', 'Release 1.0.0-rc.1 made it, with a change of a private manifest.', {
-  manifest: released('private/manifest'),
-  links: [released('private/successors/1.succession')],
-  seals: [released('private/seal-0'), released('private/seal')],
-});
+valid(
+  'rc1',
+  'Release 1.0.0-rc.1 made it, with a change of a private manifest.',
+  {
+    manifest: rc1('private/manifest'),
+    links: [rc1('private/successors/1.succession')],
+    seals: [rc1('private/seal-0'), rc1('private/seal')],
+  },
+  'protocol-8',
+);
 
 const CHAIN = 'SEALED_EPOCH_INVALID';
 const resolvedParent = parentOf(0, resolved.seal.commit.value, resolved.seal.resolution!.claim.root);
@@ -151,16 +183,16 @@ wellSigned(
   CHAIN,
   'The successor starts from its own id instead of the last seal.',
   afterFirstSeal(
-    older,
-    upgrade,
-    sealed(four, { header: { parent: four.manifest.consortiumId } }, upgradedChain),
+    basic,
+    change,
+    sealed(four, { header: { parent: four.manifest.consortiumId } }, changedChain),
   ),
 );
 wellSigned(
   'rewritten-past',
   'RECONFIGURATION_OTHER_PREDECESSOR',
   'Retired keys have replaced the seal before the link. The link and the later seal are genuine.',
-  historyOf(older, sealed(older, { root: other }), upgrade, upgraded),
+  historyOf(basic, sealed(basic, { root: other }), change, changed),
 );
 wellSigned(
   'schedule',
@@ -180,13 +212,13 @@ wellSigned(
   'retired-keys',
   'SEAL_WRONG_CONSORTIUM',
   'The old manifest seals an epoch of its successor.',
-  afterFirstSeal(older, upgrade, lateSeal),
+  afterFirstSeal(basic, change, lateSeal),
 );
 wellSigned(
   'missing-link',
   'SEAL_WRONG_CONSORTIUM',
   'No link leads to the manifest of the second seal.',
-  afterFirstSeal(older, upgraded),
+  afterFirstSeal(basic, changed),
 );
 
 const FEW = 'RECONFIGURATION_TOO_FEW';
@@ -195,13 +227,13 @@ wellSigned(
   'few-old-banks',
   FEW,
   'Two of the four old banks signed the link.',
-  afterFirstSeal(older, linked(older, solo, {}, [0, 1])),
+  afterFirstSeal(basic, linked(basic, solo, {}, [0, 1])),
 );
 wellSigned(
   'repeated-signer',
   FEW,
   'The three signatures of the link are from two banks.',
-  afterFirstSeal(older, linked(older, solo, {}, [0, 1, 1])),
+  afterFirstSeal(basic, linked(basic, solo, {}, [0, 1, 1])),
 );
 wellSigned(
   'link-epoch',
@@ -226,6 +258,14 @@ wellSigned(
   'RECONFIGURATION_DOWNGRADE',
   'The protocol goes from 9 to 8.',
   afterFirstSeal(solo, linked(solo, consortiumOf('lower', 'a', { protocol: 8 }))),
+  'protocol-8',
+);
+wellSigned(
+  'downgrade-from-10',
+  'RECONFIGURATION_DOWNGRADE',
+  'The protocol goes from 10 to 9.',
+  afterFirstSeal(newer, linked(newer, solo)),
+  'protocol-10',
 );
 wellSigned(
   'dry-run',
@@ -275,7 +315,7 @@ wellSigned(
   'few-confirmers',
   FEW,
   'Two of the four old banks confirmed the recovery.',
-  afterFirstSeal(older, linked(older, survivors, recovering(older), [0, 1])),
+  afterFirstSeal(basic, linked(basic, survivors, recovering(basic), [0, 1])),
 );
 wellSigned(
   'unblocked-successor',
@@ -287,7 +327,7 @@ wellSigned(
   'recovery-few-stay',
   RECOVERY,
   'The successor keeps only one of the four old banks.',
-  afterFirstSeal(older, linked(older, fresh, recovering(older))),
+  afterFirstSeal(basic, linked(basic, fresh, recovering(basic))),
 );
 wellSigned(
   'recovery-keeps-table',
@@ -303,6 +343,7 @@ wellSigned(
     older,
     linked(older, consortiumOf('lower', 'abc', { protocol: 8, emptyStart: true }), recovering(older)),
   ),
+  'protocol-8',
 );
 wellSigned(
   'recovery-no-skip',

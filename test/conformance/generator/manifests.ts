@@ -4,9 +4,9 @@ import { bytesToNumberBE, bytesToNumberLE, numberToBytesBE, numberToBytesLE } fr
 import type { BankEntry, ManifestBody } from '../../../src/consortium/manifest/manifest.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
-import { bytesOf, four, older, pair, signManifest, solo, suite, ten, typed } from '../signing.js';
+import { bytesOf, four, newer, older, pair, signManifest, solo, suite, ten, typed } from '../signing.js';
 import { infinity, spliced, vectorsOf } from './describe.js';
-import { privateRun, released } from './samples.js';
+import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('manifest');
 export const manifestVectors = vectors;
@@ -27,7 +27,8 @@ const [a, b] = pair.manifest.banks as [BankEntry, BankEntry];
 valid('solo', 'One bank tolerates no fault.', withBody({}));
 valid('pair', 'Two banks have a quorum of two.', withBody({}, pair));
 valid('four', 'Four banks name a reconcile function.', withBody({}, four));
-valid('older', 'Four banks run protocol 8.', withBody({}, older));
+valid('older', 'Four banks run protocol 8.', withBody({}, older), 'protocol-8');
+valid('newer', 'Four banks run protocol 10.', withBody({}, newer), 'protocol-10');
 valid('ten', 'Ten banks with f = 1 have a quorum of six, not 2f + 1.', withBody({}, ten));
 valid('typed', 'The schema has every type of field, and a key of two fields.', withBody({}, typed));
 valid(
@@ -39,12 +40,22 @@ valid(
   }),
 );
 valid('private', 'It has protocol 9 and the private profile.', { manifest: privateRun.manifest });
-valid('rc1-shared', 'Release 1.0.0-rc.1 made it, with the shared profile.', {
-  manifest: released('shared/manifest'),
-});
-valid('rc1-private', 'Release 1.0.0-rc.1 made it, with the private profile.', {
-  manifest: released('private/manifest'),
-});
+valid(
+  'rc1-shared',
+  'Release 1.0.0-rc.1 made it, with the shared profile.',
+  {
+    manifest: rc1('shared/manifest'),
+  },
+  'protocol-8',
+);
+valid(
+  'rc1-private',
+  'Release 1.0.0-rc.1 made it, with the private profile.',
+  {
+    manifest: rc1('private/manifest'),
+  },
+  'protocol-8',
+);
 
 const { Point } = bls12_381.G1;
 const rogueKey = Point.fromBytes(b.bls).subtract(Point.fromBytes(a.bls)).toBytes();

@@ -13,9 +13,9 @@ import { manifestDocument, type Seal } from '../../../src/protocol/index.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { type CoseReceipt, encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { digestOfKey, parseCanonicalValue } from '../../../src/protocol/seal/receipts/receipt.js';
-import { ACCOUNTS, bytesOf, four, older, range, solo, suite, ten, typed } from '../signing.js';
+import { ACCOUNTS, basic, bytesOf, four, newer, range, solo, suite, ten, typed } from '../signing.js';
 import { vectorsOf } from './describe.js';
-import { privateRun, released } from './samples.js';
+import { privateRun, rc1 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('receipt');
 export const receiptVectors = vectors;
@@ -197,12 +197,9 @@ const typedClaim = (changes: object = {}) => ({
   claim: { state: 'present', row: { ...CELLS, ...changes } },
 });
 
-const privateReceipts = await Promise.all(
-  [1, 2, 3].map((id) => privateRun.receipt({ key: { id }, absence: true })),
-);
 const privately = (id: number, changes: object = {}) => ({
   manifest: privateRun.manifest,
-  receipt: { ...privateReceipts[id - 1], ...changes },
+  receipt: { ...privateRun.receipts[id - 1], ...changes },
 });
 
 valid('row', 'A leaf of the base has the whole row.', receipt(present(live), row(1)));
@@ -231,17 +228,28 @@ valid(
   inPart.receipt(typedClaim({ active: undefined }), inPart.listed(1)),
 );
 valid('four', 'Three of four banks signed, in no particular order.', signedBy(four, [3, 0, 2]));
+valid('newer', 'It has protocol 10.', signedBy(newer, [0, 1, 2]), 'protocol-10');
 valid('private-row', 'A run of protocol 9 made it, with an OPRF element.', privately(1));
 valid('private-undecided', 'A transcript proves the name of an unvouched key.', privately(2), 'oprf');
 valid('private-absent', 'A transcript proves the name of an absent key.', privately(3), 'oprf');
-valid('rc1-row', 'Release 1.0.0-rc.1 made it.', {
-  manifest: released('shared/manifest'),
-  receipt: released('shared/receipt'),
-});
-valid('rc1-absent', 'Release 1.0.0-rc.1 made it.', {
-  manifest: released('shared/manifest'),
-  receipt: released('shared/absence'),
-});
+valid(
+  'rc1-row',
+  'Release 1.0.0-rc.1 made it.',
+  {
+    manifest: rc1('shared/manifest'),
+    receipt: rc1('shared/receipt'),
+  },
+  'protocol-8',
+);
+valid(
+  'rc1-absent',
+  'Release 1.0.0-rc.1 made it.',
+  {
+    manifest: rc1('shared/manifest'),
+    receipt: rc1('shared/absence'),
+  },
+  'protocol-8',
+);
 
 const SIGNED = 'RECEIPT_NOT_SIGNED';
 const MALFORMED = 'RECEIPT_MALFORMED';
@@ -271,7 +279,7 @@ wellSigned(
   'other-consortium',
   'RECEIPT_WRONG_CONSORTIUM',
   'The same banks signed it under another manifest.',
-  { ...signedBy(four, [3, 0, 2]), manifest: manifestDocument(older.manifest) },
+  { ...signedBy(four, [3, 0, 2]), manifest: manifestDocument(basic.manifest) },
 );
 wellSigned(
   'other-epoch',
@@ -462,13 +470,13 @@ wellSigned(
   'private-other-witness',
   PROVEN,
   'The OPRF element is not that of the key.',
-  privately(1, { witness: privateRun.manifest.oprf!.publicKey }),
+  privately(1, { witness: privateRun.manifest.oprf.publicKey }),
 );
 wellSigned(
   'private-no-transcript',
   PROVEN,
   'An absent key has an unproven OPRF element.',
-  privately(3, { transcript: undefined, witness: privateReceipts[0]!.witness }),
+  privately(3, { transcript: undefined, witness: privateRun.receipts[0]!.witness }),
 );
 wellSigned(
   'private-other-transcript',
@@ -477,7 +485,7 @@ wellSigned(
   privately(3, { key: ['1'] }),
   'oprf',
 );
-const transcript = fromHex(privateReceipts[2]!.transcript!);
+const transcript = fromHex(privateRun.receipts[2]!.transcript!);
 wellSigned(
   'private-false-proof',
   'OPRF_NOT_PROVEN',

@@ -4,9 +4,21 @@ import { seedVrfInput } from '../../../src/protocol/draft/new-view.js';
 import { manifestDocument, sealDocument } from '../../../src/protocol/index.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { executorsOf, type Seal } from '../../../src/protocol/seal/seal.js';
-import { bytesOf, four, older, range, signSeal, solo, suite, ten, valueOfSeal } from '../signing.js';
+import {
+  basic,
+  bytesOf,
+  four,
+  newer,
+  older,
+  range,
+  signSeal,
+  solo,
+  suite,
+  ten,
+  valueOfSeal,
+} from '../signing.js';
 import { infinity, spliced, vectorsOf } from './describe.js';
-import { privateRun, released } from './samples.js';
+import { privateRun, rc1, rc2 } from './samples.js';
 
 const { vectors, valid, wellSigned, damaged } = vectorsOf('seal');
 export const sealVectors = vectors;
@@ -98,7 +110,8 @@ valid(
   inputOf(resolved),
 );
 valid('solo', 'One bank has signed it.', signed({}, solo));
-valid('older', 'It has protocol 8.', signed({}, older));
+valid('older', 'It has protocol 8.', signed({}, older), 'protocol-8');
+valid('newer', 'It has protocol 10.', signed({}, newer), 'protocol-10');
 valid(
   'run',
   'It names a run, and its epoch exceeds 32 bits.',
@@ -128,16 +141,28 @@ valid('private', 'A run of protocol 9 made it, with the private profile.', {
   manifest: privateRun.manifest,
   seal: privateRun.seal,
 });
-valid('rc1-private', 'Release 1.0.0-rc.1 made it.', {
-  manifest: released('private/manifest'),
-  seal: released('private/seal-0'),
-});
-const accusing = { manifest: released('shared/manifest'), seal: released('shared/seal') };
-valid('rc1-evidence', 'Release 1.0.0-rc.1 made it, with evidence against one bank.', accusing, 'evidence');
+valid(
+  'rc1-private',
+  'Release 1.0.0-rc.1 made it.',
+  {
+    manifest: rc1('private/manifest'),
+    seal: rc1('private/seal-0'),
+  },
+  'protocol-8',
+);
+valid(
+  'rc1-evidence',
+  'Release 1.0.0-rc.1 made it, with evidence against one bank.',
+  { manifest: rc1('shared/manifest'), seal: rc1('shared/seal') },
+  'evidence',
+  'protocol-8',
+);
+const accusing = { manifest: rc2('shared/manifest'), seal: rc2('shared/seal') };
+valid('rc2-evidence', 'Release 1.0.0-rc.2 made it, with evidence against one bank.', accusing, 'evidence');
 
 const HEADER = 'SEAL_HEADER_INVALID';
 wellSigned('other-consortium', 'SEAL_WRONG_CONSORTIUM', 'The same banks signed it under another manifest.', {
-  ...signed({}, older),
+  ...signed({}, basic),
   manifest,
 });
 wellSigned(
@@ -194,7 +219,7 @@ damaged(
   'relabelled',
   COMMIT,
   'The consortium id was replaced after signing.',
-  inputOf({ ...sealOf(older), consortiumId: plain.consortiumId }),
+  inputOf({ ...sealOf(basic), consortiumId: plain.consortiumId }),
 );
 damaged(
   'added-voter',
@@ -248,7 +273,7 @@ wellSigned(
   'resolution-no-function',
   RESOLUTION,
   'It has a resolution, but the manifest names no function.',
-  signed(resolvedBy([0, 1, 2]), older),
+  signed(resolvedBy([0, 1, 2]), basic),
 );
 wellSigned(
   'resolution-no-dispute',
