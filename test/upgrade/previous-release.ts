@@ -16,7 +16,7 @@ const FOLDER = join(ROOT, 'node_modules/.cache', `release-${COMMIT}`);
 const BUNDLED = ['@hono/node-server', 'hono', 'prom-client'].map((name) => `node_modules/${name}`);
 
 /** The version of the previous release's package. */
-export const PREVIOUS_VERSION = '1.0.0-rc.1';
+export const PREVIOUS_VERSION = '1.0.0-rc.2';
 
 /** The previous release's built files. */
 export const PREVIOUS_DIST = join(FOLDER, 'dist/');

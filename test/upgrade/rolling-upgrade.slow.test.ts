@@ -8,7 +8,7 @@ import type { SealDocument } from '../../src/protocol/seal/documents.js';
 import { ROOT } from '../cli/built.js';
 import { Api, COUNTING_MACHINE } from '../node/service/ledger-api.js';
 import { Submitters } from '../node/service/node-processes.js';
-import { freeAddresses } from '../node/service/world.js';
+import { freeAddresses, until } from '../node/service/world.js';
 import { PREVIOUS_DIST } from './previous-release.js';
 import {
   awaitEvent,
@@ -23,7 +23,6 @@ import {
   OLD,
   outputOf,
   type Release,
-  type Run,
   recover,
   replaceText,
   resultOf,
@@ -33,7 +32,6 @@ import {
   start,
   startNode,
   stopNode,
-  until,
   useStory,
 } from './story.js';
 
@@ -120,8 +118,8 @@ async function awaitOperations(): Promise<void> {
  * @param releases the release of each bank, in the order of `BANKS`, or null if it is stopped
  */
 async function expectService(...releases: (Release | null)[]): Promise<void> {
-  const softwareOf = (node?: Run) => node && logged('listening', [node]).at(-1)!.software;
-  expect(BANKS.map((bank) => softwareOf(nodes.get(bank)))).toEqual(releases.map((each) => each?.version));
+  const labels = BANKS.map((bank) => (nodes.has(bank) ? folder.json(`${bank}/state/version.json`) : null));
+  expect(labels.map((label) => label?.newestProtocol)).toEqual(releases.map((each) => each?.newestProtocol));
   for (const bank of nodes.keys())
     await until(async () => (await apis.get(bank)!.request('/ready')).status === 200);
   await awaitOperations();
@@ -177,9 +175,8 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   useScheduledStory();
 
   it('is between two releases that name their versions', async () => {
-    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8)\n`);
+    expect(await outputOf(start(OLD, versionLine!))).toBe(`${OLD.version} (protocol 8 and 9)\n`);
     expect(await outputOf(start(NEW, versionLine!))).toBe(`${versionOutput}\n`);
-    expect(NEW.version).not.toBe(OLD.version);
   });
 
   it('begins with a consortium that the old release has created', async () => {
@@ -190,7 +187,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   it('refuses to start the new release while the old one runs on the folder', async () => {
     expect(await outputOf(start(NEW, startLine!, 'north'), 1)).toContain('a second copy of the bank');
     // `node change` relies on this label to know which release runs.
-    expect(folder.json('north/state/version.json').software).toBe(OLD.version);
+    expect(folder.json('north/state/version.json').newestProtocol).toBe(OLD.newestProtocol);
   });
 
   it('continues with one new bank, also while the next one is stopped', async () => {
@@ -223,20 +220,20 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   it('lets a bank roll back and sign at once, but not sign for the new protocol', async () => {
     await switchRelease(OLD, 'north');
     expect(await outputOf(start(NEW, raiseLine!, 'north'), 2)).toContain(
-      `node runs Concordat ${OLD.version}, which lacks protocol 9`,
+      `node runs Concordat ${OLD.version}, which lacks protocol 10`,
     );
     await stopNode('west');
     await expectService(OLD, NEW, NEW, null);
   });
 
-  it('reaches all banks, which still run protocol 8', async () => {
+  it('reaches all banks, which still run protocol 9', async () => {
     await startNode(NEW, 'west');
     await expectService(OLD, NEW, NEW, NEW);
     await switchRelease(NEW, 'north');
     await expectService(NEW, NEW, NEW, NEW);
   });
 
-  it('leaves seals of protocol 8 that both releases verify', async () => {
+  it('leaves seals of protocol 9 that both releases verify', async () => {
     const manifest = folder.json('north/manifest.json');
     const seals = scheduled.map((_, epoch) => sealOf('north', epoch));
     // One process checks all seals, because a command for each would take longer than the epochs did.
@@ -253,16 +250,16 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
   it('raises the protocol version, and keeps the table and the OPRF key', async () => {
     const first = scheduled.length;
     await Promise.all(BANKS.map((bank) => outputOf(start(NEW, raiseLine!, bank))));
-    await until(() => logged('listening').filter(({ protocol }) => protocol === 9).length === BANKS.length);
+    await until(() => logged('listening').filter(({ protocol }) => protocol === 10).length === BANKS.length);
     await expectService(NEW, NEW, NEW, NEW);
     const before = folder.json('north/manifest.json');
     const after = folder.json(SUCCESSOR);
-    expect([before.protocol, after.protocol]).toEqual([8, 9]);
+    expect([before.protocol, after.protocol]).toEqual([9, 10]);
     expect(after).toMatchObject({ profile: 'private', oprf: before.oprf });
     // A successor that started empty would have a store of bases of its own.
     expect(readdirSync(folder.at(`north/state/from-${first}`))).not.toContain('bases');
     expect(await outputOf(start(NEW, checkLine!, 'north'))).toContain(checkOutput);
-    expect(await outputOf(start(NEW, raiseLine!.replace('9', '8'), 'north'), 2)).toContain('cannot go back');
+    expect(await outputOf(start(NEW, raiseLine!.replace('10', '9'), 'north'), 2)).toContain('cannot go back');
   });
 
   it('has lost no scheduled epoch and no operation, and nobody is accused', async () => {
@@ -302,7 +299,7 @@ describe('a rolling upgrade under the private profile', { timeout: 300_000 }, ()
     for (const bank of BANKS)
       expect(await outputOf(start(NEW, historyLine!, bank))).toContain(`${scheduled.length} seals`);
     const newest = `verify --manifest ${SUCCESSOR} ${resultOf('north', scheduled.length - 1)}/seal.json`;
-    expect(await outputOf(start(OLD, newest), 2)).toMatch(/protocol version 9.*upgrade Concordat/);
+    expect(await outputOf(start(OLD, newest), 2)).toMatch(/protocol version 10.*upgrade Concordat/);
   });
 
   it('has run every command of the guide', () => {
@@ -321,7 +318,7 @@ describe('a consortium that has halted under the old release', { timeout: 300_00
     for (const bank of ['east', 'west']) {
       await stopNode(bank);
       for (const lost of ['state', 'shares']) rmSync(folder.at(`${bank}/${lost}`), { recursive: true });
-      await startNode(OLD, bank, { line: `${startLine} --log lost` });
+      await startNode(OLD, bank, `${startLine} --log lost`);
     }
     // Two of four banks have no OPRF share and may not sign. They fetch the old seal, but the next epoch has no quorum.
     beginEpoch();
@@ -331,11 +328,10 @@ describe('a consortium that has halted under the old release', { timeout: 300_00
     expect.soft(await recover()).toMatch(/Last seal +epoch 0\s+First epoch +2 or later/);
     const [, code] = /Code\s+([0-9a-f]{64})/.exec(await recover('--from 2 --end-log'))!;
     await recover(`--confirm ${code}`);
-    expect.soft(await outputOf(start(OLD, startLine!, 'north'), 2)).toContain('upgrade Concordat');
 
     // The nodes may begin the missed epoch as soon as they start, so its records must be there already.
     writeExports(2);
-    await Promise.all(BANKS.map((bank) => startNode(NEW, bank, { protocol: 9 })));
+    await Promise.all(BANKS.map((bank) => startNode(NEW, bank)));
     await awaitResults(beginEpoch());
     for (const bank of ['north', 'west']) {
       const history = await outputOf(start(NEW, `${historyLine} --json`, bank));

@@ -8,11 +8,11 @@ import { once } from 'node:events';
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import { epochFolder } from '../../src/node/ledger/files.js';
 import type { SealDocument } from '../../src/protocol/seal/documents.js';
 import { Folder } from '../cli/folder.js';
-import { PASSWORD } from '../node/service/world.js';
+import { PASSWORD, until } from '../node/service/world.js';
 import { blocksOf, textOf } from '../package/documents.js';
 import { PACKAGE } from '../package/installed.js';
 import { BUNDLED_CLI, bundle } from '../runner/bundled-cli.js';
@@ -21,14 +21,19 @@ import { PREVIOUS_DIST, PREVIOUS_VERSION, usePreviousRelease } from './previous-
 export interface Release {
   readonly cli: string;
   readonly version: string;
+  /** This tells the releases apart, because the package keeps its last version until the next release. */
+  readonly newestProtocol: number;
 }
 
 const OLD_BUNDLE = join(process.env.CONCORDAT_TEST_RUN!, 'previous-cli');
-export const OLD: Release = { cli: join(OLD_BUNDLE, 'main.mjs'), version: PREVIOUS_VERSION };
-export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version };
+export const OLD: Release = {
+  cli: join(OLD_BUNDLE, 'main.mjs'),
+  version: PREVIOUS_VERSION,
+  newestProtocol: 9,
+};
+export const NEW: Release = { cli: BUNDLED_CLI, version: PACKAGE.version, newestProtocol: 10 };
 export const BANKS = ['north', 'south', 'east', 'west'];
 export const HOUR_MS = 3_600_000;
-const PATIENCE_MS = 120_000;
 /** Shifts a process's wall clock by the number in a file. Epochs are hourly, so each is due exactly when the test says. */
 const CLOCK = `
 const { readFileSync } = require('node:fs');
@@ -47,7 +52,7 @@ const [, startLine] = guideLines('sh');
 // biome-ignore lint/suspicious/noExplicitAny: the tests check the shape.
 type LogLine = Record<string, any>;
 
-export interface Run {
+interface Run {
   readonly line: string;
   readonly child: ChildProcess;
   readonly lines: LogLine[];
@@ -59,19 +64,14 @@ export interface Run {
 export let folder: Folder;
 export const runs: Run[] = [];
 export const nodes = new Map<string, Run>();
-/** The Node.js programs of the banks that do not use the one of the tests. */
-export const runtimes = new Map<string, string>();
 export const firstHour = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
 
-export const until = (holds: () => unknown, timeout = PATIENCE_MS) =>
-  vi.waitUntil(holds, { timeout, interval: 20 });
 export const logged = (msg: string, from: Iterable<Run> = runs): LogLine[] =>
   [...from].flatMap(({ lines }) => lines.filter((line) => line.msg === msg));
 const wordsOf = (line: string, bank: string): string[] => line.replaceAll('$BANK', bank).split(' ');
 
 export function start({ cli }: Release, line: string, bank = ''): Run {
-  const runtime = runtimes.get(bank) ?? process.execPath;
-  const child = spawn(runtime, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
+  const child = spawn(process.execPath, ['-r', folder.at('clock.cjs'), cli, ...wordsOf(line, bank)], {
     cwd: folder.path,
     env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD },
   });
@@ -91,16 +91,12 @@ export async function outputOf(run: Run, code = 0): Promise<string> {
   return run.output;
 }
 
-export async function startNode(
-  release: Release,
-  bank: string,
-  { line = startLine!, protocol = 8 } = {},
-): Promise<void> {
+export async function startNode(release: Release, bank: string, line = startLine!): Promise<void> {
   const node = start(release, line, bank);
   nodes.set(bank, node);
   await until(() => logged('in service', [node]).length > 0 || node.child.exitCode !== null);
   expect(node.child.exitCode, node.output).toBeNull();
-  expect(logged('listening', [node])).toMatchObject([{ protocol, software: release.version }]);
+  expect(logged('listening', [node])).toMatchObject([{ protocol: 9, software: release.version }]);
 }
 
 export async function stopNode(bank: string): Promise<void> {
@@ -120,11 +116,8 @@ export const sealOf = (bank: string, epoch: number): SealDocument =>
   JSON.parse(folder.text(`${resultOf(bank, epoch)}/seal.json`));
 
 /** Waits until every running node has logged an event of an epoch. */
-export const awaitEvent = (msg: string, epoch: number, timeout?: number) =>
-  until(
-    () => [...nodes.values()].every((node) => logged(msg, [node]).some((line) => line.epoch === epoch)),
-    timeout,
-  );
+export const awaitEvent = (msg: string, epoch: number) =>
+  until(() => [...nodes.values()].every((node) => logged(msg, [node]).some((line) => line.epoch === epoch)));
 
 /** Runs one step of the recovery at all banks, and returns what the first one prints. */
 export async function recover(...options: string[]) {
@@ -139,7 +132,7 @@ export function useStory(): void {
 
   beforeEach(async () => {
     if (!existsSync(OLD_BUNDLE)) await bundle({ folder: OLD_BUNDLE, dist: PREVIOUS_DIST });
-  }, PATIENCE_MS);
+  });
 
   let hasFailed = false;
   beforeEach(({ skip }) => skip(hasFailed, 'an earlier step has failed'));
@@ -160,7 +153,6 @@ export function useStory(): void {
     folder = new Folder();
     runs.length = 0;
     nodes.clear();
-    runtimes.clear();
     folder.write('clock.cjs', CLOCK);
     setClock(firstHour + 1000);
   });
