@@ -50,7 +50,7 @@ function buildRelease(): void {
   execFileSync('git', ['archive', '--output', archive, COMMIT], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: work });
   checkPackages(work);
-  execFileSync(process.execPath, ['tools/build.mjs'], { cwd: work });
+  execFileSync(process.execPath, ['tools/build.mjs', '--no-types'], { cwd: work });
   try {
     renameSync(work, FOLDER);
   } catch (error) {
