@@ -1,14 +1,24 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { unzipSync } from 'fflate';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
 import { openBank } from '../../src/node/index.js';
-import { withChecksum } from '../../src/node/ledger/files.js';
+import { epochFolder, withChecksum } from '../../src/node/ledger/files.js';
 import { OWN_LABEL, readStateLabel } from '../../src/node/storage/state-version.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { memoryTransports } from '../host/transport/memory-streams.js';
-import { openBanks, PASSWORD, runEpoch, TABLE_BANKS, unpackFolders } from './banks.js';
+import {
+  PREVIOUS_CLI,
+  PREVIOUS_DIST,
+  PREVIOUS_VERSION,
+  usePreviousRelease,
+} from '../upgrade/previous-release.js';
+import { openBanks, PASSWORD, packFolders, runEpoch, TABLE_BANKS, unpackFolders } from './banks.js';
 import { RELEASES } from './releases.js';
 
 beforeAll(() => build());
@@ -27,32 +37,104 @@ async function open(...args: Parameters<typeof openBanks>) {
   return banks;
 }
 
-describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) => {
-  it('resume their table, log, decisions and ledger, and export the result', async () => {
-    const { folder, run } = nodesOf(release);
-    const rows = ['12.50', '7.00', '1.00'].map((balance, i) => ({ account: `${i + 1}`, balance }));
-    const banks = await open(folder.path, TABLE_BANKS, () => rows);
-    const north = banks[0]!;
-    await runEpoch(banks, 2);
-    expect(folder.text('north/results/000002/changes.csv')).toBe('change,account,balance\nadded,3,1.00\n');
-    expect(await north.log.outcomeOf('first')).toMatchObject({ status: 'executed' });
-    await banks[1]!.log.submit([{ kind: 'note', payload: Uint8Array.of(8) }]);
-    expect([...(await banks[1]!.log.get('north'))!]).toEqual([7]);
-    expect(await north.decisions.decided('fee')).toMatchObject({ outcome: 'approved' });
-    await Promise.all(banks.map((bank) => bank.close()));
+/** Checks that a release's nodes seal their next epoch, and still have their table, log, decisions and ledger. */
+async function expectResumed(release: string, { folder, run }: ReturnType<typeof nodesOf>, epoch: number) {
+  const rows = ['12.50', '7.00', '1.00'].map((balance, i) => ({ account: `${i + 1}`, balance }));
+  const banks = await open(folder.path, TABLE_BANKS, () => rows);
+  const north = banks[0]!;
+  await runEpoch(banks, epoch);
+  expect(folder.text(`${epochFolder('north/results', epoch)}/changes.csv`)).toBe(
+    'change,account,balance\nadded,3,1.00\n',
+  );
+  expect(await north.log.outcomeOf('first')).toMatchObject({ status: 'executed' });
+  await banks[1]!.log.submit([{ kind: 'note', payload: Uint8Array.of(8) }]);
+  expect([...(await banks[1]!.log.get('north'))!]).toEqual([7]);
+  expect(await north.decisions.decided('fee')).toMatchObject({ outcome: 'approved' });
+  await Promise.all(banks.map((bank) => bank.close()));
 
-    expect((await run('export --config north/node.json --epoch 1 --out old')).code).toBe(0);
-    expect(folder.text('old/reconciled.csv')).toBe(
-      readFileSync(join(release, 'private/reconciled.csv'), 'utf8'),
+  expect((await run('export --config north/node.json --epoch 1 --out old')).code).toBe(0);
+  expect(folder.text('old/reconciled.csv')).toBe(
+    readFileSync(join(release, 'private/reconciled.csv'), 'utf8'),
+  );
+  expect((await run('export --config north/node.json --out new')).code).toBe(0);
+  const verify = 'verify --manifest north/manifest.json --successors north/successors new/seal.json';
+  expect((await run(`${verify} --result new/reconciled.csv`)).stdout).toContain('3 rows');
+  expect((await run('breaks verify --config west/node.json')).code).toBe(0);
+  const listed = await run('breaks list --status cleared --config west/node.json --json');
+  expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ owner: 'nora', first: 0, cleared: epoch }]);
+}
+
+describe('the nodes of 1.0.0-rc.1, which have protocol 8', () => {
+  const { folder: release } = RELEASES[0]!;
+  const RAISE = 'node change --protocol 9';
+
+  it('are refused with a remedy, and left as they are', async () => {
+    const { folder, run } = nodesOf(release);
+    const files = () =>
+      Object.entries(unzipSync(packFolders(folder.path, ['north']))).map(([name, bytes]) => [
+        name,
+        Buffer.from(bytes).toString('base64'),
+      ]);
+    const before = files();
+    const remedy = new RegExp(
+      `not protocol 8: start the node with Concordat ${PREVIOUS_VERSION}, .*${RAISE}`,
     );
-    expect((await run('export --config north/node.json --out new')).code).toBe(0);
-    const verify = 'verify --manifest north/manifest.json --successors north/successors new/seal.json';
-    expect((await run(`${verify} --result new/reconciled.csv`)).stdout).toContain('3 rows');
-    expect((await run('breaks verify --config west/node.json')).code).toBe(0);
-    const listed = await run('breaks list --status cleared --config west/node.json --json');
-    expect(JSON.parse(listed.stdout).breaks).toMatchObject([{ owner: 'nora', first: 0, cleared: 2 }]);
+    await expect(openBanks(folder.path, ['north'], () => [])).rejects.toThrow(remedy);
+    for (const command of ['node', 'node --log lost', 'node check', RAISE])
+      expect(await run(`${command} --config north/node.json`), command).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(remedy),
+      });
+    for (const command of ['node recover', 'node recover --from 3 --end-log --protocol 9'])
+      expect(refusal(await run(`${command} --config north/node.json`), 2)).toContain(
+        `not protocol 8: recover with Concordat ${PREVIOUS_VERSION}`,
+      );
+    expect(files()).toEqual(before);
   });
 
+  describe('after that remedy', () => {
+    usePreviousRelease();
+
+    it('resume with protocol 8 in their history', { timeout: 300_000 }, async () => {
+      const nodes = nodesOf(release);
+      const { folder, run } = nodes;
+      const recordedRows = (bank: string) => [
+        { account: '1', balance: '12.50' },
+        { account: '2', balance: bank === 'west' ? '9000.00' : '7.00' },
+      ];
+      // Vitest would transform an imported build.
+      const previous = createRequire(import.meta.url)(join(PREVIOUS_DIST, 'node/index.js'));
+      const banks = await open(folder.path, TABLE_BANKS, recordedRows, previous);
+      const options = { cwd: folder.path, env: { ...process.env, CONCORDAT_PASSWORD: PASSWORD } };
+      const raise = (bank: string) =>
+        promisify(execFile)(
+          process.execPath,
+          [PREVIOUS_CLI, ...RAISE.split(' '), '--config', `${bank}/node.json`],
+          options,
+        );
+      await Promise.all(TABLE_BANKS.map(raise));
+      await runEpoch(banks, 2);
+      await Promise.all(banks.map((bank) => bank.close()));
+
+      await expectResumed(release, nodes, 3);
+      const history =
+        'verify --history north/results --manifest north/manifest.json --successors north/successors';
+      expect((await run(history)).stdout).toContain('4 seals');
+
+      // A node without the successor's store may still have to close its replicated log under protocol 8.
+      rmSync(folder.at('south/state/from-2'), { recursive: true });
+      await expect(openBanks(folder.path, ['south'], () => [])).rejects.toThrow(
+        /not protocol 8: .* until it has switched/,
+      );
+    });
+  });
+});
+
+it.each(RELEASES.slice(1))('the nodes of release $version resume, and export the result', ({ folder }) =>
+  expectResumed(folder, nodesOf(folder), 2),
+);
+
+describe.each(RELEASES)('the nodes of release $version', ({ folder: release }) => {
   it('are migrated only by a release with a new protocol version', () => {
     const { version, newestProtocol } = readStateLabel(nodesOf(release).folder.at('north/state'))!;
     expect(version === OWN_LABEL.version || newestProtocol < OWN_LABEL.newestProtocol).toBe(true);
@@ -66,7 +148,7 @@ function raiseLayout(file: string): void {
 }
 
 describe('a node’s file of a newer version', () => {
-  const { folder: release } = RELEASES[0]!;
+  const { folder: release } = RELEASES.at(-1)!;
   const NEWER = /version 99, and this release reads .*: upgrade Concordat/;
 
   it.each(['north.keystore.json', 'shares'])('keeps the node from starting: %s', async (name) => {

@@ -4,7 +4,11 @@
  */
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
-import { protocolFault } from '../../consortium/manifest/protocol-version.js';
+import {
+  OLDEST_RUNNING_PROTOCOL,
+  protocolFault,
+  RAISING_RELEASE,
+} from '../../consortium/manifest/protocol-version.js';
 import { expectCompatibleSuccessor } from '../../consortium/reconfiguration/reconfiguration.js';
 import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
@@ -154,9 +158,16 @@ function checkProtocol(checked: CheckedConfig, { manifest, chain, previous }: Co
   const { directory, replication } = checked.valid;
   const isUnfinished =
     directory && replication && previous && isBeforeSwitch(directory, previous.chain.epoch, chain.epoch);
-  const fault =
-    protocolFault(manifest.protocol) ?? (isUnfinished && protocolFault(previous.manifest.protocol));
-  if (fault) checked.report('manifest', `${fault}: raise the version with a release that runs both`);
+  const inForceFault = protocolFault(manifest.protocol);
+  const fault = inForceFault ?? (isUnfinished && protocolFault(previous.manifest.protocol));
+  if (!fault) return;
+  const remedy = inForceFault
+    ? `have every bank run \`concordat node change --protocol ${OLDEST_RUNNING_PROTOCOL}\``
+    : 'wait until it has switched to the new manifest';
+  checked.report(
+    'manifest',
+    `${fault}: start the node with Concordat ${RAISING_RELEASE}, and ${remedy}; see docs/guides/upgrade.md`,
+  );
 }
 
 /** Checks the version of the state folder, and migrates it if nothing else is wrong. No later check opens a refused folder. */
