@@ -2,9 +2,12 @@ import { cpSync, existsSync, rmSync } from 'node:fs';
 import { readSheet } from 'read-excel-file/node';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { exportBreaks } from '../../../src/node/ledger/export.js';
+import { Ledger } from '../../../src/node/ledger/ledger.js';
 import { loadPersonKey } from '../../../src/node/ledger/person-keys.js';
 import { signStatement } from '../../../src/node/ledger/statements.js';
+import { breakDialog } from '../../../src/node/operator/breaks-panel.js';
 import { serveOperator } from '../../../src/node/operator/server.js';
+import { createTestManifest } from '../../../src/sim/simulate/test-manifest.js';
 import { until, World } from '../../node/service/world.js';
 import { build, concordat } from '../built.js';
 import { Folder } from '../folder.js';
@@ -51,6 +54,39 @@ describe('ten epochs, three teams, 40 breaks', () => {
     const copy = copyOf(bank);
     tamper(copy);
     expect(await verified(copy.path)).toMatchObject({ code: 1, stderr: expect.stringContaining(said) });
+  });
+
+  it('show no sensitive value in the commands or on the page', async () => {
+    const ledger = await ledgerAt(folder.at('o/north/node.json'));
+    const { id } = ledger.breaks().find(({ sides }) => sides.some(({ value }) => value === '***'))!;
+    const shown = [breakDialog(ledger, id).markup];
+    for (const line of [`show ${id}`, 'list --status cleared --json'])
+      shown.push((await concordat(folder.at('o/north'), 'breaks', ...line.split(' '))).stdout);
+    for (const text of shown) {
+      expect(text).toContain('***');
+      expect(text).not.toContain('Customer');
+    }
+  });
+
+  it('take no unsigned action or policy', async () => {
+    const ledger = await ledgerAt(copyOf('north').at('node.json'));
+    const unsigned = () => new Uint8Array();
+    const comment = { type: 'comment', by: 'nora', break: ledger.breaks()[0]!.id } as const;
+    expect(() => ledger.act(comment, unsigned)).toThrow('not that of nora');
+    expect(() => ledger.act({ type: 'policy', people: [] }, unsigned)).toThrow('not that of north');
+  });
+
+  it('take a policy under a successor, but not under a manifest that is not in force', async () => {
+    const { manifest, options } = await ledgerAt(copyOf('north').at('node.json'));
+    const next = await createTestManifest({ banks: ['north', 'south'], schema: manifest.schema, seed: 2 });
+    const withSuccessorFrom = (first: number) =>
+      new Ledger({ ...options, manifestAt: (epoch) => (epoch < first ? manifest : next.manifest) }).refresh();
+    const ledger = await withSuccessorFrom(10);
+    ledger.act({ type: 'policy', people: [] }, (message) =>
+      next.secrets[0]!.sign(message, options.suite.identity),
+    );
+    expect((await withSuccessorFrom(10)).verify()).toMatchObject({ seals: 10, statements: 44 });
+    await expect(withSuccessorFrom(11)).rejects.toThrow('of another consortium');
   });
 
   it('are exported without a sensitive value or a formula', async () => {
