@@ -112,6 +112,6 @@ it('builds, outvotes a wrong record, and verifies the result', () => {
     'verify out/seal.json --manifest out/manifest.json --result out/reconciled.csv --json',
   );
   expect(JSON.parse(verified)).toMatchObject({ valid: true, result: { rows: 1 } });
-  expect(concordat('--help')).not.toMatch(/^ {2}(match|decide|compare)\b/m);
+  expect(concordat('--help')).not.toMatch(/^ {2}(decide|compare)\b/m);
   node('dist/node/index.js');
 }, 240_000);

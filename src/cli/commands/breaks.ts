@@ -144,7 +144,7 @@ const list: Action = async (flags) => {
   }
   printLines(flags, { version: 1, epoch, unnamed, breaks }, [
     epoch < 0
-      ? `No epoch is sealed yet.`
+      ? 'No epoch is sealed yet.'
       : `After epoch ${epoch}: ${breaks.length} listed, and ${unnamed} more on keys that this bank may not know.`,
   ]);
 };

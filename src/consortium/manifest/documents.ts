@@ -182,12 +182,12 @@ export function canonicalBytes(document: DocumentKind, json: unknown): Uint8Arra
 }
 
 /**
- * Whether canonical bytes begin with a consortium id that none of the manifests has. Readers check this before they decode
+ * Whether canonical bytes begin with another consortium id than the manifest's. Readers check this before they decode
  * the rest, because the bytes of another protocol version would look damaged.
  */
-export function namesOtherManifest(canonical: Uint8Array, manifests: readonly Manifest[]): boolean {
+export function namesOtherManifest(canonical: Uint8Array, manifest: Manifest): boolean {
   const id = canonical.subarray(0, 32);
-  return id.length === 32 && !manifests.some((each) => equalBytes(each.consortiumId, id));
+  return id.length === 32 && !equalBytes(manifest.consortiumId, id);
 }
 
 /**

@@ -29,7 +29,7 @@ import { ledgerOptionsOf } from '../reconciliation/result-writer.js';
 import { MAX_SIGNATURE_WAIT_MS } from '../reconciliation/root-signature-collector.js';
 import { bankError } from '../service/bank-error.js';
 import { formatProblem, parseHostPort, storeFolder } from '../service/config.js';
-import { expectNumberOf, type HandleContext } from '../service/handle.js';
+import type { HandleContext } from '../service/handle.js';
 import type { Job, NodeSetup } from '../service/job.js';
 import { errorFields, NodeLog } from '../service/logger.js';
 import { NodeService, type ServiceOptions } from '../service/service.js';
@@ -45,13 +45,17 @@ interface CommandOptions extends Pick<ServiceOptions, 'once' | 'until' | 'cut' |
 
 type Argument<Method extends 'results' | 'receipt'> = Parameters<BankHandle[Method]>[0];
 
+/** Checks an argument that names an epoch. */
+function expectEpoch(name: string, value: number, min: number): void {
+  if (!Number.isSafeInteger(value) || value < min) usageError(`${name} must be the number of an epoch`);
+}
+
 /** The implementation of {@link BankHandle}. */
 export class RunningBank implements BankHandle {
   /** Settles when the bank has stopped, with the result of `NodeService.run`. */
   outcome!: Promise<boolean>;
   closed!: Promise<void>;
   readonly #context: HandleContext = {
-    setup: () => this.setup,
     job: <T extends Job>(name: string) => this.#service.jobs.find((job): job is T => job.name === name),
     expectOpen: () => this.#expectOpen(),
   };
@@ -139,7 +143,7 @@ export class RunningBank implements BankHandle {
   }
 
   results({ after, signal }: NonNullable<Argument<'results'>> = {}): AsyncGenerator<EpochResult, void> {
-    if (after !== undefined) expectNumberOf('after', after, -1, 'an epoch');
+    if (after !== undefined) expectEpoch('after', after, -1);
     return this.#resultsAfter(after, signal);
   }
 
@@ -168,7 +172,7 @@ export class RunningBank implements BankHandle {
 
   async receipt({ epoch, key, absence = false, signal }: Argument<'receipt'>): Promise<ReceiptDocument> {
     const job = this.#reconciliation;
-    expectNumberOf('epoch', epoch, 0, 'an epoch');
+    expectEpoch('epoch', epoch, 0);
     signal?.throwIfAborted();
     const keyTexts = this.#results.keyTexts(epoch, key);
     const giveUpAt = monotonicTime() + MAX_SIGNATURE_WAIT_MS;

@@ -34,7 +34,7 @@ export type TableShortcut = (
  * @param onProgress called with a line of progress for each file
  * @throws `USAGE_INVALID` if two arguments are the same file
  */
-export function readTableFiles(
+export async function readTableFiles(
   schema: Schema,
   files: readonly TableFile[],
   onProgress: (text: string) => void,
@@ -42,7 +42,7 @@ export function readTableFiles(
   shortcut: TableShortcut = (_file, readWhole) => readWhole(),
 ): Promise<TableReadResult[]> {
   const cache = files.length > 1 ? new DigestCache() : undefined;
-  return readEach(files, onProgress, (each) =>
+  const read = (each: TableFile): Promise<ReadTable> =>
     shortcut(each, async (cachesDigests = true) => {
       const source = await openSource(each.file, { dialect: each.dialect, schema });
       return readDataset(schema, source, {
@@ -50,15 +50,7 @@ export function readTableFiles(
         skipBadRows: true,
         cache: cachesDigests ? cache : undefined,
       });
-    }),
-  );
-}
-
-async function readEach(
-  files: readonly TableFile[],
-  onProgress: (text: string) => void,
-  read: (file: TableFile) => Promise<ReadTable>,
-): Promise<TableReadResult[]> {
+    });
   expectDistinct(files.map(({ file }) => file));
   const results: TableReadResult[] = [];
   for (const each of files) {

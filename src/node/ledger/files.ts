@@ -86,10 +86,11 @@ export const readJsonAs = <S extends v.GenericSchema>(shape: S, file: string): v
 export const withChecksum = (json: string): string => `{"checksum":${crc32(json.slice(1))},${json.slice(1)}`;
 
 /**
- * Like {@link parseJsonAs}, for a text that {@link withChecksum} made. The text is the file's, unless it is given.
+ * Like {@link readJsonAs}, for a file whose text {@link withChecksum} made.
  * @throws `INPUT_UNREADABLE`
  */
-export function readChecksummed<S extends v.GenericSchema>(shape: S, file: string, text = textOf(file)) {
+export function readChecksummed<S extends v.GenericSchema>(shape: S, file: string) {
+  const text = textOf(file);
   if (text === withChecksum(text.slice(text.indexOf(',')))) return parseJsonAs(shape, text, file);
   return inputError(file, 'it is damaged, or not of this version of concordat');
 }

@@ -13,8 +13,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { getOrInsert } from '../../data/maps.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
-import type { Seal } from '../../protocol/seal/seal.js';
-import { resultRootOf } from '../../protocol/seal/seal.js';
+import { resultRootOf, type Seal } from '../../protocol/seal/seal.js';
 import { compareKeyText, URGENCY } from '../../report/model/break-order.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { jsonText } from '../../report/text/formats.js';
@@ -272,7 +271,7 @@ export class Ledger {
 
   /** Returns the members with which every new statement begins. */
   statementHeader() {
-    const root = this.#rootOf(this.epoch) ?? ledgerError(`no epoch is sealed yet`);
+    const root = this.#rootOf(this.epoch) ?? ledgerError('no epoch is sealed yet');
     return {
       consortium: toHex(this.manifest.consortiumId),
       bank: this.options.bank,
@@ -308,7 +307,7 @@ export class Ledger {
   append(signed: SignedStatementText): void {
     const action = parseJsonAs(actionShape, signed.text, 'the statement');
     if (action.epoch !== this.epoch || action.consortium !== toHex(this.manifest.consortiumId))
-      ledgerError(`the statement is not of the last epoch`);
+      ledgerError('the statement is not of the last epoch');
     if (action.type !== 'policy') {
       const row = this.row(action.break);
       if (row.facts !== action.facts || (action.type === 'approve' && row.proposal !== action.proposal))

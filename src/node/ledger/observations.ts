@@ -30,7 +30,7 @@ export const sha256Hex = (text: string): string => createHash('sha256').update(t
 export const hex32 = v.pipe(v.string(), v.regex(/^[\da-f]{64}$/));
 export const naturalNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 
-export const observationShape = v.object({
+const observationShape = v.object({
   /**
    * The digests that identify the break. They are never shown, because guesses at redacted values could be
    * tested against them.

@@ -3,7 +3,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 import { isConcordatError } from '../../crypto/encoding/error.js';
-import type { Schema } from '../../data/schema/schema-types.js';
 import type { Html } from '../../report/html/html.js';
 import type { Section } from '../../report/html/page-shell.js';
 import { failureLine } from '../../report/terminal/failure.js';
@@ -113,8 +112,8 @@ export interface Panel {
 
 /** The panel of the job that writes the results. */
 export interface MainPanel extends Panel {
-  /** Returns the names of the files of a result that are served. */
-  files(schema: Schema): readonly string[];
+  /** The names of the files of a result that are served. */
+  readonly files: readonly string[];
   /** Renders the job's part of the page. */
   render(listing: Listing, query: URLSearchParams): PageContent | Promise<PageContent>;
 }

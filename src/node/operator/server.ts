@@ -121,7 +121,7 @@ function operatorRoutes(options: OperatorOptions, access: AccessControl): HttpRo
     (call) => {
       const name = call.parameters.name!;
       const { schema } = monitor.status().manifest;
-      if (!main.files(schema).includes(name)) return NOT_FOUND;
+      if (!main.files.includes(name)) return NOT_FOUND;
       if (ROW_FILES.includes(name) && hasSensitive(schema))
         return json(403, {
           error: 'the table has sensitive fields, so it is not served: use concordat export',

@@ -42,7 +42,7 @@ export function epochsPanel(monitor: Monitor, job: PanelSource): MainPanel {
     json(200, { transcript: toHex(await job.transcript(fromHex(parameters.digest!))) });
   return {
     routes: [['POST', '/oprf/:digest{[0-9a-f]{64}}', 'token', orConflict(transcript)]],
-    files: () => RESULT_FILES,
+    files: RESULT_FILES,
     render: (listing, query) => epochsContent(monitor, status(), listing, parseEpoch(query.get('breaks'))),
     measure: async (metrics, results) => measureEpochs(metrics, monitor, status(), await results.latest()),
   };

@@ -55,8 +55,6 @@ export interface ConsortiumRules {
   /** Returns whether a consortium with this schema is of this kind. */
   isFor(schema: Schema): boolean;
   readonly succession: Succession;
-  /** The profile of a manifest that states none, if it is not that of its predecessor or `private`. */
-  readonly defaultProfile?: Profile;
   /** Whether a node can be given records. */
   readonly takesRecords: boolean;
   /** Returns whether a node with these terms cannot run without records. */

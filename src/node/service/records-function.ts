@@ -42,12 +42,12 @@ export interface RecordsFunction {
  * Calls a program's function, and passes its rows to `load`.
  * @throws `SCHEMA_MISMATCH`; `RECORDS_FAILED` if either of the two fails
  */
-export async function callRecords<T>(
+export async function callRecords(
   { read, schema }: RecordsFunction,
   request: RecordsRequest,
   manifest: Manifest,
-  load: (records: Records<object>) => Promise<T>,
-): Promise<T> {
+  load: (records: Records<object>) => Promise<Dataset>,
+): Promise<Dataset> {
   const { epoch } = request;
   expectSignedSchema(schema, manifest, epoch);
   try {

@@ -100,14 +100,11 @@ interface StatusMessage extends BarrierStatus {
 }
 
 const successorCodec = fixed(32, 'successor');
-const givenConsentCodec = struct<ReconfigurationConsent>({
+const consentCodec = struct<ReconfigurationConsent>({
   successor: successorCodec,
   signature: nullable(fixed(64, 'signature')),
   done: bool,
 });
-
-/** The codec of a consent, or of its absence. */
-export const consentCodec = nullable(givenConsentCodec);
 
 /** The members of a status that `stop-agreement.ts` reads and writes. They must be durable before they are sent. */
 export type Votes = Pick<BarrierStatus, 'rounds' | 'decision'>;
@@ -154,7 +151,7 @@ const lossesCodec = struct<Losses>({ log: bool, result: bool, share: bool });
 /** The codec in which the members that are rarely set take no bytes otherwise. */
 const sparseCodec = withOptionalMember<StatusMessage, 'consent'>(
   'consent',
-  givenConsentCodec,
+  consentCodec,
   withOptionalMember(
     'pending',
     successorCodec,

@@ -21,7 +21,6 @@ import { type AuditAnchor, anchorCodec, checkpointOf } from '../core/state/layou
  */
 export const LOG_RULES: ConsortiumRules = {
   isFor: (schema) => !isTable(schema),
-  defaultProfile: 'shared',
   takesRecords: false,
   needsRecords: () => false,
   expectSettings({ name, profile, oprfAllowances }, { spell }) {

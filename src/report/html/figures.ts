@@ -17,11 +17,11 @@ export interface Figure {
   readonly table: Html;
 }
 
-/** Renders a figure: its legend, its canvas and its table, which is folded away unless `isOpen`. */
-export function figureMarkup({ name, finding, legend, table }: Figure, isOpen = false): Html {
+/** Renders a figure: its legend, its canvas and its table, which is folded away. */
+export function figureMarkup({ name, finding, legend, table }: Figure): Html {
   return html`${legend}<div class="chart"><canvas data-figure="${name}" role="img" aria-label="${finding}"></canvas></div>
 <noscript><p class="soft">${finding}</p></noscript>
-<details${isOpen ? ' open' : ''}><summary>The figures as a table</summary>${table}</details>`;
+<details><summary>The figures as a table</summary>${table}</details>`;
 }
 
 /** Renders one entry of a legend: a coloured mark and a text. */

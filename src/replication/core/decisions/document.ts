@@ -100,7 +100,7 @@ export function verifyDecision(
   options: { readonly allowWeakRule?: boolean } = {},
 ): VerifiedDecision {
   const canonical = canonicalBytes('decision', document);
-  if (namesOtherManifest(canonical, [manifest]))
+  if (namesOtherManifest(canonical, manifest))
     decisionError('DECISION_NOT_PROVEN', 'the decision belongs to another manifest');
   const record = decode(recordCodec, canonical);
   const { terms, certificate, proofs } = record;
