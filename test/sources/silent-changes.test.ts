@@ -239,3 +239,9 @@ describe('MT940', () => {
     expect((await inCurrency('KWD')).rows).toMatchObject([{ amount: '1.500' }]);
   });
 });
+
+it('advises footerRows only for a format that has footers', async () => {
+  const schema = schemaOf({ id: { type: 'integer' } });
+  await expect(read(schema, 'last.csv', 'id\n1\nx\n')).rejects.toThrow('footerRows');
+  await expect(read(schema, 'last.jsonl', '{"id":"1"}\n{"id":"x"}\n')).rejects.toThrow(/not an integer$/m);
+});

@@ -88,7 +88,8 @@ export async function openSandboxed(
     notices.push(...reply.notices!);
     for (const row of reply.footer!) footer.push(row);
   }
-  return { name: path, header, notices, footer, dialect, batches, close: () => decoder.close() };
+  const source = { name: path, header, notices, dialect, batches, close: () => decoder.close() };
+  return kind === 'xlsx' ? { ...source, footer } : source;
 }
 
 function errorOf(end: SubprocessEnd, timeoutMs: number, memoryMiB: number): Omit<SourceError, 'source'> {

@@ -8,7 +8,7 @@ import { hasSensitive, REDACTED, redactedReason, redactKey } from '../../data/sc
 import type { Schema } from '../../data/schema/schema.js';
 import { formatValue, type Value, type ValueError } from '../../data/schema/value.js';
 import type { Dialect } from '../dialects/dialect.js';
-import type { SourceRow } from '../source-row.js';
+import type { SourceRow, TableInfo } from '../source-row.js';
 import { type BadCell, type BadRow, tableError } from '../table-error.js';
 import { readCellAt } from './cell.js';
 import { ColumnSummariser, type ColumnSummary } from './column-summary.js';
@@ -62,7 +62,7 @@ export class RowLoader {
   constructor(
     private readonly schema: Schema,
     private readonly header: ColumnMapping,
-    private readonly file: string,
+    private readonly table: Pick<TableInfo, 'name' | 'footer'>,
     private readonly dialect: Dialect,
     private readonly target: DatasetBuilder | SorterInput,
   ) {
@@ -211,7 +211,13 @@ export class RowLoader {
   ): void {
     if (numberer.size === MAX_NUMBERED_ROWS) {
       const field = this.schema.fields[this.header.numbered]!.name;
-      tableError({ code: 'CSV_TOO_MANY_TO_NUMBER', file: this.file, line, field, limit: MAX_NUMBERED_ROWS });
+      tableError({
+        code: 'CSV_TOO_MANY_TO_NUMBER',
+        file: this.table.name,
+        line,
+        field,
+        limit: MAX_NUMBERED_ROWS,
+      });
     }
     if (first) this.#refuse(line, first.reason, first, more, member);
     if (values) numberer.add(line, values);
@@ -252,8 +258,8 @@ export class RowLoader {
 
   /** Runs the checks that need all rows, and finishes the dataset. It drops records whose key also has a bad row. */
   endDataset(): Dataset {
-    for (const amount of this.#signed) amount?.expectClearSigns(this.file);
-    this.#hintAtFooter();
+    for (const amount of this.#signed) amount?.expectClearSigns(this.table.name);
+    if (this.table.footer) this.#hintAtFooter();
     if (this.#numberer) this.#addNumbered(this.#numberer);
     if (this.target instanceof SorterInput) {
       const unreadableRows = this.#unreadable.map(({ values, line }) => ({
@@ -391,7 +397,7 @@ export class RowLoader {
     more: readonly BadCell[] = [],
     member?: string,
   ): void {
-    const file = member === undefined ? this.file : `${this.file}/${member}`;
+    const file = member === undefined ? this.table.name : `${this.table.name}/${member}`;
     if (this.#bad.length === MAX_BAD_ROWS)
       tableError({ code: 'CSV_TOO_MANY_BAD_ROWS', file, line, limit: MAX_BAD_ROWS });
     this.#bad.push({ file, line, column: cell?.column ?? null, cell: cell?.cell ?? null, reason, more });

@@ -82,7 +82,7 @@ export class TableLoader<S extends Schema = Schema> {
       : Dataset.builder(schema);
     // `readCell` has a fast path for the object `PLAIN_DIALECT`.
     const ofCells = onlyFilters(dialect) ? PLAIN_DIALECT : dialect;
-    this.#rows = new RowLoader(schema, this.#header, info.name, ofCells, target);
+    this.#rows = new RowLoader(schema, this.#header, info, ofCells, target);
     this.#filter = new RowFilter(schema, this.#header, info.name, dialect, this.#peekField.bind(this));
   }
 
