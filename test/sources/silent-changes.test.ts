@@ -240,8 +240,12 @@ describe('MT940', () => {
   });
 });
 
-it('advises footerRows only for a format that has footers', async () => {
+it.each([
+  ['last.csv', 'id\n1\nx\n', true],
+  ['last.jsonl', '{"id":"1"}\n{"id":"x"}\n', false],
+])('a bad last row is called a footer only if its format can have one: %s', async (name, text, isAdvised) => {
   const schema = schemaOf({ id: { type: 'integer' } });
-  await expect(read(schema, 'last.csv', 'id\n1\nx\n')).rejects.toThrow('footerRows');
-  await expect(read(schema, 'last.jsonl', '{"id":"1"}\n{"id":"x"}\n')).rejects.toThrow(/not an integer$/m);
+  writeFileSync(join(folder, name), text);
+  const { badRows } = await readSource(schema, await openSource(join(folder, name)), { skipBadRows: true });
+  expect(badRows.map(({ reason }) => reason.includes('footerRows'))).toEqual([isAdvised]);
 });
