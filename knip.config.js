@@ -35,6 +35,8 @@ export default {
     'circomlibjs',
     // Loaded by a computed name.
     '@photostructure/sqlite',
+    'circom2',
+    'snarkjs',
     'zengin-code-.*',
     // merkletreejs imports it without declaring it, and a browser has none built in.
     'buffer',
