@@ -226,7 +226,7 @@ describe('in an SQLite file', () => {
     let store = new SqliteFile(path, 'bases', { onDamage });
     const set = (keys: string, value: string) =>
       store.transaction(() => {
-        for (const key of keys) store.set(key, Buffer.from(value.repeat(3000)));
+        for (const key of keys) store.set(BigInt(key.charCodeAt(0)), Buffer.from(value.repeat(1500)));
       });
     set('xy', '0');
     // After this, the log has earlier pages of x, but none of y.
