@@ -2,7 +2,7 @@
 // bounded reads, atomic writes, positions in JSON files, stop signals, and the typed errors in this file. It
 // depends only on `crypto`.
 import { ConcordatError, isConcordatError, isError } from '../crypto/encoding/error.js';
-import { isUnsupportedFormat } from '../crypto/encoding/versions.js';
+import type { MatchingRemovedError, VersionError } from '../crypto/encoding/versions.js';
 
 /** A failure caused by an argument, an input file or an output path. Lines and columns count from 1. */
 export type InputOutputError =
@@ -46,6 +46,12 @@ export function outputError(path: string, reason: string, options?: ErrorOptions
   const detail: InputOutputError = { code: 'OUTPUT_FAILED', path, reason };
   throw new ConcordatError(detail, `${path}: ${reason}`, options);
 }
+
+/** Returns whether an error says that this release does not read a format, which suggests neither damage nor forgery. */
+export const isUnsupportedFormat = (
+  error: unknown,
+): error is ConcordatError<VersionError | MatchingRemovedError> =>
+  isConcordatError(error, 'VERSION_UNSUPPORTED') || isConcordatError(error, 'MATCHING_REMOVED');
 
 /** Rethrows the error of an unsupported format with the member `file`, so that it is not reported as damage or forgery. Ignores other errors. */
 export function rethrowUnsupportedFormat(file: string, error: unknown): void {

@@ -5,7 +5,6 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { ConcordatError, isConcordatError } from '../../crypto/encoding/error.js';
-import { isUnsupportedFormat } from '../../crypto/encoding/versions.js';
 import { checkOprfEvidence } from '../../node/oprf/evidence-file.js';
 import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/setup/complaint.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
@@ -27,7 +26,7 @@ import {
   sealLines,
   successionFacts,
 } from '../../report/text/seal.js';
-import { type InputOutputError, usageError } from '../../system/errors.js';
+import { type InputOutputError, isUnsupportedFormat, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { printJson, printPage } from '../output.js';
 import { progressOn } from '../progress.js';

@@ -3,7 +3,7 @@
  * version before the shape, because another version may have other members. `docs/reference/formats.md` lists all formats.
  */
 
-import { ConcordatError, isConcordatError } from './error.js';
+import { ConcordatError } from './error.js';
 
 /**
  * A document or file is of a version that this release does not read. It is not valid, but nothing shows that it is
@@ -51,12 +51,6 @@ export function refuseMatching(): never {
     'it is for bilateral matching, which was removed after Concordat 1.0.0-rc.2: use that release, or compare files that share a key with `concordat reconcile`',
   );
 }
-
-/** Returns whether an error says that this release does not read a format, which suggests neither damage nor forgery. */
-export const isUnsupportedFormat = (
-  error: unknown,
-): error is ConcordatError<VersionError | MatchingRemovedError> =>
-  isConcordatError(error, 'VERSION_UNSUPPORTED') || isConcordatError(error, 'MATCHING_REMOVED');
 
 const MATCHING_FORMAT = /^concordat-(match-proofs|match-receipt|pair-result)$/;
 
