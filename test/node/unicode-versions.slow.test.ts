@@ -1,7 +1,7 @@
 // Four real nodes with the default terms, on two versions of Node.js whose Unicode tables differ. `.ci/run` names both
 // programs, or fails.
 
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
@@ -10,7 +10,28 @@ import { epochFolder } from '../../src/node/ledger/files.js';
 import { Folder } from '../cli/folder.js';
 import { BUNDLED_CLI } from '../runner/bundled-cli.js';
 import { freeAddresses, PASSWORD } from './service/world.js';
-import { expectDifferentTables, NAME, NEWER, OLDER, RUNTIMES, SCHEMA } from './unicode-runtimes.js';
+
+const OLDER = process.env.OLDER_UNICODE_NODE!;
+const NEWER = process.env.NEWER_UNICODE_NODE ?? process.execPath;
+const RUNTIMES: Record<string, string> = { north: NEWER, south: NEWER, east: OLDER, west: OLDER };
+/** Unicode 17 assigns the first mark, and orders it after the second. */
+const NAME = 'Zo\u1acf\u0316';
+const REORDERED = 'Zo\u0316\u1acf';
+const SCHEMA = {
+  name: 'names',
+  version: 1,
+  absence: 'abstain',
+  key: ['account'],
+  fields: { account: { type: 'string' }, name: { type: 'string' } },
+};
+
+/** Checks that only the newer runtime reorders the marks of the name. */
+function expectDifferentTables(): void {
+  const normaliseOn = (runtime: string) =>
+    String(execFileSync(runtime, ['-p', `'${NAME}'.normalize('NFC')`])).trim();
+  expect(normaliseOn(OLDER), 'OLDER_UNICODE_NODE must lack Unicode 17').toBe(NAME);
+  expect(normaliseOn(NEWER), 'NEWER_UNICODE_NODE must have Unicode 17').toBe(REORDERED);
+}
 
 const BANKS = Object.keys(RUNTIMES);
 
