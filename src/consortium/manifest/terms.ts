@@ -12,9 +12,9 @@ import { trustedBanks } from '../../data/schema/field.js';
 import { labelProblem } from '../../data/schema/field-check.js';
 import { isNfc } from '../../data/schema/normalise.js';
 import { expectSchemaTexts, isTable, type Schema, schemaError } from '../../data/schema/schema.js';
-import { type Profile, type ProtocolParameters, parameterFault } from './parameters.js';
+import { PROFILE_RULES, type Profile, type ProtocolParameters, parameterFault } from './parameters.js';
 import { expectProfileFits } from './profile.js';
-import { downgradeFault, NEWEST_PROTOCOL, protocolFault } from './protocol-version.js';
+import { downgradeFault, NEWEST_PROTOCOL, protocolFault, protocolRules } from './protocol-version.js';
 import { expectTolerance } from './quorum.js';
 
 /** The error for terms that no consortium can have. */
@@ -24,6 +24,8 @@ export type TermsError =
 
 /** The terms that {@link expectTerms} checks, with their defaults applied. */
 interface Terms {
+  /** The protocol version; the newest by default. */
+  readonly protocol?: number | undefined;
   readonly name: string;
   readonly faults: number;
   readonly schema: Schema;
@@ -67,7 +69,10 @@ export function expectSignedTerms(
   if (fault) refuse(fault);
   if (parameters.reconcileFunction && !isTable(schema)) refuse('reconcileFunction needs a schema with a key');
   expectProfileFits(profile, faults, schema);
-  if (oprfAllowances && profile !== 'private') refuse('OPRF allowances require the private profile');
+  if (profile === 'guarded' && !protocolRules(terms.protocol ?? NEWEST_PROTOCOL).hasGuardedProfile)
+    refuse(`the guarded profile needs protocol 10 or later, not protocol ${terms.protocol}`);
+  if (oprfAllowances && !PROFILE_RULES[profile].hasOprf)
+    refuse('OPRF allowances require the private profile');
   for (const bank of Object.keys(oprfAllowances ?? {}))
     if (!banks.includes(bank)) refuse(`the OPRF allowances name ${bank}, which is not one of the banks`);
   // An unknown authority would never hold a record, so the next in its list or the majority would silently decide.

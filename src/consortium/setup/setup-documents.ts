@@ -11,7 +11,13 @@ import { OFFER_LENGTH } from '../dkg/offer.js';
 import { header, hex, hexUpTo, integerIn } from '../manifest/document-shapes.js';
 import { MAX_BANKS } from '../manifest/manifest.js';
 import { MAX_ALLOWANCE } from '../manifest/oprf-terms.js';
-import { functionTermsFault, MIN_DIFFERENCES, PROFILES, STATISTICS_MODES } from '../manifest/parameters.js';
+import {
+  functionTermsFault,
+  MIN_DIFFERENCES,
+  PROFILE_RULES,
+  PROFILES,
+  STATISTICS_MODES,
+} from '../manifest/parameters.js';
 import { profileOf } from '../manifest/profile.js';
 import { MAX_PROVEN_ROWS } from '../manifest/proof-terms.js';
 import { NEWEST_PROTOCOL, OLDEST_VERIFIED_PROTOCOL } from '../manifest/protocol-version.js';
@@ -216,8 +222,10 @@ function readProposal(json: unknown): ManifestProposal {
     throw error;
   }
   // The digest covers the OPRF terms, and so the profile only if the two agree.
-  if (proposal.profile !== profileOf(proposal))
-    return malformed(`"profile" is ${proposal.profile}, but the terms are those of ${profileOf(proposal)}`);
+  if (PROFILE_RULES[proposal.profile].hasOprf !== Boolean(proposal.oprf))
+    return malformed(
+      `"profile" is ${proposal.profile}, but the terms are those of ${profileOf({ oprf: proposal.oprf })}`,
+    );
   if (rest.oprf && rest.oprf.allowances.length !== rest.banks.length)
     return malformed('"oprf.allowances" does not have one number for each bank');
   // People compare this digest out of band, so it must be the digest of what they sign.

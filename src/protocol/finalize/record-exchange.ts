@@ -169,7 +169,12 @@ export class RecordExchange {
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
-      sender.send(to, { type: 'records', epoch: chain.epoch, isCompressed: !manifest.oprf, records });
+      sender.send(to, {
+        type: 'records',
+        epoch: chain.epoch,
+        isCompressed: !manifest.profileRules.padsRecords,
+        records,
+      });
       records = [];
       size = 0;
     }

@@ -23,8 +23,8 @@ export const LOG_RULES: ConsortiumRules = {
   isFor: (schema) => !isTable(schema),
   takesRecords: false,
   needsRecords: () => false,
-  expectSettings({ name, profile, oprfAllowances }, { spell }) {
-    if (name === undefined || profile === 'private' || oprfAllowances !== undefined)
+  expectSettings({ name, profile = 'shared', oprfAllowances }, { spell }) {
+    if (name === undefined || profile !== 'shared' || oprfAllowances !== undefined)
       usageError(
         `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
       );
