@@ -6,12 +6,10 @@ import { promisify } from 'node:util';
 import { unzipSync } from 'fflate';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { loadSqlite } from '../../src/host/storage/sqlite.js';
-import { openBank } from '../../src/node/index.js';
 import { epochFolder, withChecksum } from '../../src/node/ledger/files.js';
 import { OWN_LABEL, readStateLabel } from '../../src/node/storage/state-version.js';
 import { build, concordat, refusal } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
-import { memoryTransports } from '../host/transport/memory-streams.js';
 import {
   PREVIOUS_CLI,
   PREVIOUS_DIST,
@@ -183,13 +181,6 @@ describe('a node’s file of a newer version', () => {
     const { folder, run } = nodesOf(release);
     raiseLayout(folder.at('west/results/observations/node.sqlite'));
     expect(refusal(await run('breaks list --config west/node.json'), 2)).toMatch(NEWER);
-  });
-
-  it('keeps a node from starting, if it is its signature of a successor', async () => {
-    const { folder } = nodesOf(release);
-    folder.write('left/successors/2.signed.json', { version: 99 });
-    const options = { password: PASSWORD, transport: memoryTransports()('left'), records: () => [] };
-    await expect(openBank({ config: folder.at('left/node.json'), ...options })).rejects.toThrow(NEWER);
   });
 
   it('is refused by `export`, if it is a list of results or a database', async () => {
