@@ -138,7 +138,11 @@ export const Body = struct({
     maxDifferences: u32,
     disclosureRateLimit: option(u32),
   }),
-  flags: map(atMost(u8, 3), (bits) => ({ dryRun: (bits & 1) > 0, emptyStart: (bits & 2) > 0 })),
+  flags: map(atMost(u8, 7), (bits) => ({
+    dryRun: (bits & 1) > 0,
+    emptyStart: (bits & 2) > 0,
+    guarded: (bits & 4) > 0,
+  })),
   banks: list(Bank, 256),
   roles: option(set(Role, 256, (role) => role.name)),
   proofs: option(unsupported('proofs')),

@@ -80,6 +80,7 @@ function readManifestBytes(hex) {
   const { banks, faults, raw } = body;
   const signedBanks = concat(banks.map((bank) => concat({ ...bank.raw, possession: '' })));
   const id = hash('manifest', concat({ ...raw, banks: varint(banks.length) + signedBanks }));
+  check(!body.flags.guarded || (body.protocol >= 10 && !body.oprf), '5.3.1: guarded is not allowed');
   check(banks.length >= 3 * faults + 1, '5.3.2: too few banks');
   // A BLS key and its negation would cancel out, so the sign bit is ignored.
   const ignoreSign = (key) => BigInt(`0x${key}`) | (0x20n << 376n);
@@ -113,7 +114,7 @@ function readManifest(document) {
     name: manifest.name,
     faults: manifest.faults,
     quorum: manifest.quorum,
-    profile: oprf ? 'private' : 'shared',
+    profile: oprf ? 'private' : manifest.guarded ? 'guarded' : 'shared',
     schema: { name: schema.name, version: schema.version, digest: manifest.schemaDigest },
     parameters: { ...manifest.parameters, reconcileFunction, functionTimeLimit: reconcile?.timeLimit },
     dryRun: manifest.dryRun,
@@ -210,6 +211,7 @@ function followLink(old, { epoch, recovery, signers, ...link }) {
   check(successor.protocol >= old.protocol, '9.2.3: the protocol is lowered');
   check(successor.dryRun === old.dryRun, '9.2.3: dryRun changes');
   check(successor.oprf || !old.oprf, '9.2.4: the successor leaves the private profile');
+  check(successor.oprf || successor.guarded || !old.guarded, '9.2.4: the successor is shared');
   const message = recovery
     ? hash('recovery', old.id, u64(epoch), successor.id, concat(recovery.raw))
     : statement(old, 'succession', epoch, successor.id);

@@ -132,3 +132,6 @@ export function signLink(
     signatures: banks.map((bank) => ({ bank, signature: secrets[bank]!.sign(digest, suite.identity) })),
   };
 }
+
+/** Four banks under the `guarded` profile. */
+export const guarded = consortiumOf('guarded', 'abcd', { protocol: 10, profile: 'guarded' });

@@ -15,6 +15,7 @@ import {
   bytesOf,
   consortiumOf,
   four,
+  guarded,
   newer,
   older,
   range,
@@ -403,4 +404,39 @@ wellSigned(
     }),
   ),
   'terms',
+);
+
+const newerWithOprf = consortiumOf('with-oprf', 'abcd', { protocol: 10, oprf: {} });
+valid('to-guarded', 'The profile goes from shared to guarded.', acrossLink(basic, guarded), 'protocol-10');
+valid(
+  'guarded-to-oprf',
+  'The profile goes from guarded to private.',
+  afterFirstSeal(guarded, linked(guarded, newerWithOprf)),
+  'protocol-10',
+);
+wellSigned(
+  'guarded-dropped',
+  'RECONFIGURATION_OPRF_KEY',
+  'The profile goes from guarded to shared.',
+  afterFirstSeal(guarded, linked(guarded, newer)),
+  'protocol-10',
+);
+wellSigned(
+  'oprf-to-guarded',
+  'RECONFIGURATION_OPRF_KEY',
+  'The profile goes from private to guarded.',
+  afterFirstSeal(withOprf, linked(withOprf, guarded)),
+  'protocol-10',
+);
+wellSigned(
+  'guarded-with-oprf',
+  'PROFILE_INVALID',
+  'The successor has both the flag of the guarded profile and an OPRF key.',
+  afterFirstSeal(
+    guarded,
+    linked(guarded, {
+      manifest: signManifest(newerWithOprf, { ...newerWithOprf.manifest.body, profile: 'guarded' }),
+    }),
+  ),
+  'protocol-10',
 );

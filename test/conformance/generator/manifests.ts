@@ -4,7 +4,19 @@ import { bytesToNumberBE, bytesToNumberLE, numberToBytesBE, numberToBytesLE } fr
 import type { BankEntry, ManifestBody } from '../../../src/consortium/manifest/manifest.js';
 import { concatBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { manifestDocument } from '../../../src/protocol/index.js';
-import { bytesOf, four, newer, older, pair, signManifest, solo, suite, ten, typed } from '../signing.js';
+import {
+  bytesOf,
+  four,
+  guarded,
+  newer,
+  older,
+  pair,
+  signManifest,
+  solo,
+  suite,
+  ten,
+  typed,
+} from '../signing.js';
 import { infinity, spliced, vectorsOf } from './describe.js';
 import { privateRun, rc1 } from './samples.js';
 
@@ -198,3 +210,26 @@ for (const [member, value] of Object.entries({
     `The summary misstates "${member}".`,
     withSummary({ [member]: value }),
   );
+
+valid('guarded', 'It has the guarded profile.', withBody({}, guarded), 'protocol-10');
+wellSigned(
+  'guarded-protocol-9',
+  'TERMS_INVALID',
+  'Protocol 9 has no guarded profile.',
+  withBody({ protocol: 9 }, guarded),
+);
+wellSigned(
+  'guarded-no-faults',
+  'PROFILE_PROTECTS_NOTHING',
+  'The profile is guarded, and f is 0.',
+  withBody({ faults: 0 }, guarded),
+  'terms',
+  'protocol-10',
+);
+damaged(
+  'guarded-cleared',
+  'MANIFEST_SIGNATURE_INVALID',
+  'The flag of the guarded profile was removed after signing.',
+  withBody({ profile: 'shared' }, guarded, [...guarded.manifest.signatures]),
+  'protocol-10',
+);

@@ -13,7 +13,19 @@ import { manifestDocument, type Seal } from '../../../src/protocol/index.js';
 import type { Consortium } from '../../../src/protocol/local/consortium.js';
 import { type CoseReceipt, encodeCose, signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { digestOfKey, parseCanonicalValue } from '../../../src/protocol/seal/receipts/receipt.js';
-import { ACCOUNTS, basic, bytesOf, four, newer, range, solo, suite, ten, typed } from '../signing.js';
+import {
+  ACCOUNTS,
+  basic,
+  bytesOf,
+  four,
+  guarded,
+  newer,
+  range,
+  solo,
+  suite,
+  ten,
+  typed,
+} from '../signing.js';
 import { vectorsOf } from './describe.js';
 import { privateRun, rc1 } from './samples.js';
 
@@ -229,6 +241,12 @@ valid(
 );
 valid('four', 'Three of four banks signed, in no particular order.', signedBy(four, [3, 0, 2]));
 valid('newer', 'It has protocol 10.', signedBy(newer, [0, 1, 2]), 'protocol-10');
+valid(
+  'guarded',
+  'It has the guarded profile, and so no witness.',
+  signedBy(guarded, [0, 1, 2]),
+  'protocol-10',
+);
 valid('private-row', 'A run of protocol 9 made it, with an OPRF element.', privately(1));
 valid('private-undecided', 'A transcript proves the name of an unvouched key.', privately(2), 'oprf');
 valid('private-absent', 'A transcript proves the name of an absent key.', privately(3), 'oprf');
