@@ -96,3 +96,11 @@ it('the server gives one page and nothing else, on loopback', async () => {
   await expect(servePage('LICENSE', Number(new URL(url).port))).rejects.toThrow('cannot listen');
   await expect(servePage('absent.html', 0)).rejects.toThrow('npm run build');
 });
+
+it('deals the totals as secret slices under guarded, but not under shared', () => {
+  for (const profile of ['shared', 'guarded']) {
+    const [trace] = play(read(`records=10&errors=0&statistics=on&profile=${profile}`), bls);
+    expect(trace!.sound).toBe(true);
+    expect(storyOf(trace!).includes('hand out slices')).toBe(profile === 'guarded');
+  }
+});

@@ -20,6 +20,14 @@ export const OFFERED: Readonly<Record<Choice, readonly Option[]>> = {
     ['first', 'first'],
     ['last', 'last'],
   ],
+  profile: [
+    ['shared', 'shared', 'Byzantine banks can obtain any record.'],
+    [
+      'guarded',
+      'guarded',
+      'Byzantine banks cannot take a record that only one bank holds. It does not stop guessing.',
+    ],
+  ],
   statistics: [
     ['none', 'no'],
     ['on', 'yes'],
@@ -112,7 +120,7 @@ and some may cheat. A bank that lies, or breaks the rules in any other way, is c
 <form><div class="fields">
 <fieldset><legend>Banks</legend>${number('banks', 'Banks')}${number('byzantine', 'Byzantine banks')}<p class="hint" id="tolerated"></p>${choice('lead', 'Byzantine banks lead')}</fieldset>
 <fieldset><legend>Attack</legend>${choice('strategy', 'Strategy')}${choice('second', 'Every second Byzantine bank')}${choice('fault', 'In PBFT and Raft')}</fieldset>
-<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}<p class="hint">Runs use the profile “shared”, in which Byzantine banks can obtain any record.</p></fieldset>
+<fieldset><legend>Data</legend>${number('records', 'Payments per bank')}${number('errors', '% with one slip')}${number('disputes', '% in dispute')}${choice('statistics', 'Secret totals')}${choice('profile', 'Privacy profile')}</fieldset>
 <fieldset><legend>Network</legend>${choice('network', 'Links')}${number('latency', 'Delay in ms')}${number('seed', 'Seed of chance')}</fieldset>
 </div><div class="controls"><button class="primary">Run</button><button type="button" id="share">Copy link</button><span id="shared" class="hint" role="status"></span></div></form>
 </section>

@@ -42,7 +42,7 @@ export function* play(
   bls: Bls,
   onProgress: (text: string) => void = () => {},
 ): Generator<RecordedTrace> {
-  const { banks, records, seed, strategy, second, statistics } = scenario;
+  const { banks, records, seed, strategy, second, profile, statistics } = scenario;
   const all = Array.from({ length: banks }, (_, bank) => bank);
   const keys = all.map((bank) => {
     onProgress(`making the keys of bank ${bank + 1}`);
@@ -61,7 +61,11 @@ export function* play(
     random,
     keys,
   };
-  const consortium = createConsortium({ ...setup, parameters: { delta: network.deltaMs, statistics } });
+  const consortium = createConsortium({
+    ...setup,
+    profile,
+    parameters: { delta: network.deltaMs, statistics },
+  });
   const { schedule } = genesisChain(consortium.manifest);
   const byzantine = (scenario.lead === 'first' ? schedule : schedule.toReversed()).slice(
     0,

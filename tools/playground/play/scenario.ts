@@ -23,6 +23,7 @@ export interface Scenario extends Readonly<Record<keyof typeof BOUNDS, number>> 
   readonly second: string;
   /** The position of the Byzantine banks in the leader schedule. */
   readonly lead: 'first' | 'last';
+  readonly profile: 'shared' | 'guarded';
   readonly statistics: 'none' | 'on';
   readonly network: NetworkPreset;
   /** The fault under which PBFT and Raft run. */
@@ -42,6 +43,7 @@ export const DEFAULT_SCENARIO: Scenario = {
   records: 200,
   errors: 2,
   disputes: 0,
+  profile: 'shared',
   statistics: 'none',
   network: 'synchronous',
   latency: 50,
