@@ -116,7 +116,7 @@ describe('reconcile with a reconcile function', () => {
   const prudent: Run = perField('balance', (values, { faults }) => values[faults]);
   const never = () => new Promise<never>(() => {});
 
-  it.each(['shared', 'private'] as const)(
+  it.each(['shared', 'guarded', 'private'] as const)(
     'awaits one call, and certifies its output under %s',
     async (profile) => {
       const run = vi.fn<Run>(async (input) => {
@@ -237,7 +237,7 @@ describe('reconcile with plain rows', () => {
   });
 });
 
-describe.each(['shared', 'private'] as const)(
+describe.each(['shared', 'guarded', 'private'] as const)(
   'a receipt from reconcile under the %s profile',
   async (profile) => {
     // Only two banks hold key 11, so they can neither vote it in nor be outvoted.

@@ -102,8 +102,9 @@ Writes this bank's public files into the exchange folder and waits there for the
 other banks' files, in three rounds. You can stop it and run it again. Before
 you start the node, compare the id that it prints with every other bank.
 
-The default profile is private. Otherwise write "profile": "shared" in
-consortium.json. That file takes every setting of \`concordat manifest\`:
+The default profile is private. Otherwise write "profile": "shared" or "guarded"
+in consortium.json. Neither stops guessing: see docs/guides/choose-a-profile.md.
+consortium.json takes every setting of \`concordat manifest\`:
 --max-differences is "maxDifferences", and so on.
 
 With "partitions", a fourth round makes the manifests of all partitions, and

@@ -59,7 +59,7 @@ export interface ClusterOptions {
   /** Returns a bank's reconcile function, which `terms` must name. */
   readonly functionOf?: ((bank: string) => ReconcileFunction) | undefined;
   readonly banks: readonly string[];
-  readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'oprf' | 'protocol'>;
+  readonly terms: Pick<ConsortiumOptions, 'schema' | 'parameters' | 'profile' | 'oprf' | 'protocol'>;
   /** Makes each manifest with its secrets. By default it is that of a dry run. */
   readonly deal?: typeof createConsortium | undefined;
   readonly suite: Suite;
@@ -310,7 +310,7 @@ export class SimulatedNode {
       accomplices: manifest.banks.flatMap(({ id }, bank) => (cluster.nodes.get(id)?.adversary ? [bank] : [])),
       random: random.fork(`records ${request.epoch} ${name}`),
       sharedRandom: random.fork(`accomplices ${request.epoch}`),
-      isPrivate: manifest.profile === 'private',
+      isPrivate: manifest.profileRules.hasOprf,
     });
     return checkedRecords(adversary, altered);
   }

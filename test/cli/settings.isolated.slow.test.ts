@@ -153,7 +153,12 @@ describe('creation never falls back to shared', () => {
   it.each([
     ['with three banks', {}, ['a', 'b', 'c'], /protects nothing.*the shared profile/],
     ['with f = 0', { faults: 0 }, BANKS, /protects nothing/],
-    ['with an unknown profile', { profile: 'open' }, BANKS, /profile.*must be one of shared, private/],
+    [
+      'with an unknown profile',
+      { profile: 'open' },
+      BANKS,
+      /profile.*must be one of shared, guarded, private/,
+    ],
     [
       'with an allowance of 0',
       { oprfAllowances: { a: 0 } },
@@ -203,7 +208,8 @@ describe('every parameter of a manifest', () => {
     provenRows: 15,
     roles: 'roles.json',
   } satisfies Record<SettingName, unknown>;
-  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun' | 'emptyStart'>;
+  // A body states the private profile by `oprf`.
+  type Chosen = Exclude<keyof ManifestBody, 'schema' | 'banks' | 'dryRun' | 'emptyStart' | 'profile'>;
   type FromCeremony = 'circuit' | 'key' | 'transcript' | 'contributors';
   const expected = {
     protocol: 9,

@@ -131,18 +131,21 @@ describe('faults', () => {
   });
 });
 
-it.each(['shared', 'private'] as const)('a new member gets the table under %s', async (profile) => {
-  const records = rowsWith('1.00');
-  const consortium = await create({ profile, records });
-  await consortium.runEpoch();
-  await consortium.changeManifest({ add: ['central'] });
-  records.push({ account: 2n, balance: '2.00' });
-  expect(await all((await consortium.runEpoch()).changes)).toEqual([
-    { type: 'complete', before: null, after: records[1] },
-  ]);
-  const { value } = await consortium.banks.central.results().next();
-  expect(await all(value!.rows)).toHaveLength(2);
-});
+it.each(['shared', 'guarded', 'private'] as const)(
+  'a new member gets the table under %s',
+  async (profile) => {
+    const records = rowsWith('1.00');
+    const consortium = await create({ profile, records });
+    await consortium.runEpoch();
+    await consortium.changeManifest({ add: ['central'] });
+    records.push({ account: 2n, balance: '2.00' });
+    expect(await all((await consortium.runEpoch()).changes)).toEqual([
+      { type: 'complete', before: null, after: records[1] },
+    ]);
+    const { value } = await consortium.banks.central.results().next();
+    expect(await all(value!.rows)).toHaveLength(2);
+  },
+);
 
 it('has the profile, the order of banks and the allowances of node init and node join', async () => {
   const many = (length: number) => Array.from({ length }, (_, account) => ({ account, balance: '1.00' }));

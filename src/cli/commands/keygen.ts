@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
-import type { Profile } from '../../consortium/manifest/parameters.js';
-import { DEFAULT_PROFILE } from '../../consortium/manifest/profile.js';
+import { PROFILE_RULES, type Profile } from '../../consortium/manifest/parameters.js';
+import { DEFAULT_PROFILE, storedProfile } from '../../consortium/manifest/profile.js';
 import { type SetupKeys, setupKeys } from '../../consortium/setup/setup.js';
 import { keysDocument, readSetupDocument } from '../../consortium/setup/setup-documents.js';
 import type { Bls } from '../../crypto/bls/bls.js';
@@ -13,6 +13,7 @@ import type { UnlockOptions } from '../../host/keys/keystore.js';
 import { sharesBeside } from '../../node/oprf/share-file.js';
 import { bankFiles } from '../../node/setup/bank-files.js';
 import { ShareFolder } from '../../node/setup/share-folder.js';
+import { profileInWords } from '../../report/text/bank-words.js';
 import type { Fact } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { usageError } from '../../system/errors.js';
@@ -62,7 +63,8 @@ banks need new public-key files: write one with --keystore.
 
 The default profile is private, for which these steps also generate an OPRF key
 (docs/guides/oprf-key.md). If every member may see all records, and always with
-fewer than 4 banks, give --profile shared in steps 1 and 2.
+fewer than 4 banks, give --profile shared in steps 1 and 2. The profile guarded
+stops the theft of records, but not guessing (docs/guides/choose-a-profile.md).
 
 The keystore has the format of EIP-2335. A new mnemonic is shown once, on the
 terminal. Without a terminal it is not shown, and the keystore is the only copy.
@@ -113,11 +115,11 @@ async function run(flags: KeygenFlags): Promise<void> {
   const secrets = created?.secrets ?? (await openKeystore(files.keystore, flags, bls));
 
   const shares = new ShareFolder(sharesBeside(keystore), id, secrets);
-  const offer = profile === 'private' && {
+  const offer = PROFILE_RULES[profile].hasOprf && {
     keyOffer: shares.offer(null),
     allowance: proposedAllowance(flags.rows ?? 0, flags.dailyChanges),
   };
-  const keys = keysDocument({ ...publicKeysOf(bls, secrets, id), ...offer });
+  const keys = keysDocument({ ...publicKeysOf(bls, secrets, id), ...storedProfile(profile), ...offer });
   // Parse the document as the other banks will, before anything is written.
   readSetupDocument(keys);
   writeNewFiles([
@@ -130,7 +132,7 @@ async function run(flags: KeygenFlags): Promise<void> {
     ['Bank', id],
     [
       'Profile',
-      profile === 'private' ? 'private; keep the folder of shares, which has a one-time secret' : profile,
+      offer ? 'private; keep the folder of shares, which has a one-time secret' : profileInWords(profile),
     ],
     ...['bls', 'identity', 'vrf', 'x25519'].map((name): Fact => [name, hex[name]]),
     ['Written', `${created ? `${files.keystore} (encrypted, never send it); ` : ''}${files.keys} (public)`],

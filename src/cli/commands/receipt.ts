@@ -43,7 +43,7 @@ export function define(command: Command): void {
     .option('--manifest <file>', 'the manifest (default: manifest.json in the folder)')
     .option(
       '--absent',
-      'allow a proof of absence; under the shared profile it lets its reader guess up to six neighbouring keys',
+      'allow a proof of absence; unless the profile is private, it lets its reader guess up to six neighbouring keys',
     )
     .option(
       '--node <config>',

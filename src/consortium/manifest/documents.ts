@@ -69,7 +69,7 @@ export interface ManifestDocument {
   readonly proofs?: ProofTermsSummary;
   /**
    * The OPRF terms: `version`, the `allowances` in the order of `banks`, and the hexadecimal `publicKey`. Omitted under
-   * the `shared` profile.
+   * `shared` and `guarded`.
    */
   readonly oprf?: Readonly<Record<string, number | string | readonly number[]>>;
   /** The names of the banks that have each role for replicated operations. Omitted if there are no roles. */

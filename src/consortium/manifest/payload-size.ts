@@ -37,7 +37,7 @@ export const statisticsWidth = (schema: Schema): number => 3 * statisticsFields(
 
 /**
  * Returns the default disclosure rate limit: the number of records of this schema that always fit into one
- * payload, under either profile. It is about 240 for the longest records and 9,000
+ * payload, under any profile. It is about 240 for the longest records and 9,000
  * for short ones.
  * @param recordLength the most bytes in a record, if that is known. A manifest without a limit assumes the schema's maximum.
  */

@@ -28,7 +28,7 @@ export type ReconfigurationError =
   | { readonly code: 'RECONFIGURATION_OTHER_PREDECESSOR' }
   /** Only one of the two manifests is that of a dry run; `dryRun` says which. */
   | { readonly code: 'RECONFIGURATION_DRY_RUN'; readonly dryRun: 'predecessor' | 'successor' }
-  /** The successor's OPRF terms cannot follow those in force. */
+  /** The successor's profile or OPRF terms cannot follow those in force. */
   | { readonly code: 'RECONFIGURATION_OPRF_KEY'; readonly reason: string }
   /** The successor has an older protocol version than the manifest in force. */
   | { readonly code: 'RECONFIGURATION_DOWNGRADE'; readonly from: number; readonly to: number }
@@ -130,7 +130,7 @@ export function assembleReconfiguration(
 
 /**
  * Checks that one manifest may follow another. A dry run and a real consortium cannot share a chain, because
- * the seals of one would pass for those of the other. A successor also cannot go from `private` to `shared`,
+ * the seals of one would pass for those of the other. A successor also cannot have a weaker profile,
  * keep an OPRF key that must be replaced, or lower the protocol version.
  * @throws {@link ReconfigurationError} `RECONFIGURATION_DOWNGRADE`, `RECONFIGURATION_DRY_RUN` or `RECONFIGURATION_OPRF_KEY`
  */

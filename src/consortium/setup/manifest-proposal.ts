@@ -61,7 +61,7 @@ export interface ManifestProposalOptions
   readonly schema?: Schema | undefined;
   /** The privacy profile; `private` by default. Without a table it is `shared`: all members read every operation. */
   readonly profile?: Profile | undefined;
-  /** The parameters that differ from their defaults. `statistics` defaults to `none` under `private`, else to `on`. */
+  /** The parameters that differ from their defaults. `statistics` defaults to `on` under `shared`, else to `none`. */
   readonly parameters?: Partial<ProtocolParameters> | undefined;
 }
 
@@ -99,7 +99,7 @@ export function proposalDigest({ oprf, ...proposal }: ManifestProposal): Uint8Ar
 }
 
 /**
- * Returns the DKG that a proposal plans, or null under the `shared` profile.
+ * Returns the DKG that a proposal plans, or null unless the profile is `private`.
  * @throws `DkgError`
  */
 export function dkgOf(proposal: ManifestProposal): Dkg | null {
@@ -109,7 +109,7 @@ export function dkgOf(proposal: ManifestProposal): Dkg | null {
     if (bank === undefined) return null;
     dkgError(
       { code: 'OPRF_KEY_PLAN_INVALID' },
-      `${bank} made its keys for the private profile, and the proposal has the shared one`,
+      `${bank} made its keys for the private profile, and the proposal has the ${proposal.profile} one`,
     );
   }
   const fault = oprfNumbersFault(oprf, banks.length);
@@ -126,7 +126,7 @@ const offersOf = (banks: readonly ProposedBank[]): Uint8Array[] =>
 
 /**
  * Combines the dealings in all banks' reveals into the sharing of the OPRF key, from which each bank receives
- * its share. Returns null under the `shared` profile. If a bank has two reveals, the first counts.
+ * its share. Returns null unless the profile is `private`. If a bank has two reveals, the first counts.
  * @throws {@link DkgError}
  */
 export function keySharingOf(

@@ -65,6 +65,7 @@ const shapes = {
     ...header(SETUP_FORMATS.keys),
     ...bank,
     genesisNonce: hex(32),
+    profile: v.optional(v.literal('guarded')),
     allowance: v.optional(integerIn(1, MAX_ALLOWANCE)),
     recordLength: v.optional(integerIn(1, 2 ** 32 - 1)),
   }),

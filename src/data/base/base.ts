@@ -96,7 +96,7 @@ export interface Base {
   readonly suspended: readonly number[];
   /** @internal Returns the row with this number, or null for the sentinel, a tombstone or a number beyond the tree. */
   row(number: number): BaseRow | null;
-  /** @internal Returns the row of a key, given the plain digest of that key under either profile. */
+  /** @internal Returns the row of a key, given the plain digest of that key under any profile. */
   find(plainKeyDigest: Uint8Array): BaseRow | null;
   /** @internal Returns the row with this `keyDigest`, which under the `private` profile is an OPRF output. */
   findByDigest(keyDigest: Uint8Array): BaseRow | null;

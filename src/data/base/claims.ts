@@ -261,7 +261,7 @@ export function hasNumber(numbers: Uint32Array | Float64Array, number: number): 
 const plainKeyDigest = (schema: Schema, bytes: Uint8Array): Uint8Array =>
   keyDigest(schema, decodeRecord(schema, bytes));
 
-/** Returns the plain digest of the key of a base's row, under either profile. */
+/** Returns the plain digest of the key of a base's row, under any profile. */
 const plainKeyDigestOf = ({ format }: Base, row: BaseRow): Uint8Array =>
   format.oprf ? plainKeyDigest(format.schema, row.bytes) : row.keyDigest;
 

@@ -120,7 +120,7 @@ export function* resultRows(result: Result): Generator<OutcomeRow> {
 export const sortedRows = (result: Result): OutcomeRow[] =>
   [...resultRows(result)].sort((a, b) => compareBytes(a.keyDigest, b.keyDigest));
 
-/** Returns the row of a key, or null if it has none, given the plain digest of that key under either profile. */
+/** Returns the row of a key, or null if it has none, given the plain digest of that key under any profile. */
 export function findRow(result: Result, plainKeyDigest: Uint8Array): OutcomeRow | null {
   const row = result.base.find(plainKeyDigest);
   if (row && !row.isSuspended) return decodeRow(result, row);

@@ -353,7 +353,7 @@ export function expectPlain(dataset: Dataset): Dataset {
  * Checks that a dataset has OPRF outputs under the given key, or that it is plain if there is no key. Under
  * the `private` profile, plain digests would let everybody test guesses, and outputs under another key would
  * match no other bank's.
- * @param publicKey the manifest's OPRF public key; undefined under the `shared` profile
+ * @param publicKey the manifest's OPRF public key; undefined unless the profile is `private`
  * @throws `DATASET_OPRF_REQUIRED`, `DATASET_NOT_PLAIN`
  */
 export function expectOprfKey(publicKey: Uint8Array | undefined, dataset: Dataset): void {

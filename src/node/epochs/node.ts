@@ -78,7 +78,7 @@ export class Node {
     private readonly store: BankStore,
     /** The bases that the bank holds. They are readable until the node is closed. */
     readonly bases: StoredBases,
-    /** The files and threads of the OPRF; null under the `shared` profile. */
+    /** The files and threads of the OPRF; null unless the profile is `private`. */
     readonly oprf: OprfFolder | null,
     bank: Bank,
     suite: Suite,
@@ -183,10 +183,11 @@ export class Node {
   /**
    * Returns the publicly verifiable transcript of the OPRF evaluation of a plain 32-byte key digest, which a receipt of
    * absence needs. It costs one evaluation, and another if the evaluations for an epoch interrupt it.
-   * @throws `OPRF_MISCONFIGURED` under the `shared` profile, `OPRF_UNAVAILABLE`, or the error that stopped the node
+   * @throws `OPRF_MISCONFIGURED` unless the profile is `private`, `OPRF_UNAVAILABLE`, or the error that stopped the node
    */
   async transcript(keyDigest: Uint8Array): Promise<Uint8Array> {
-    if (!this.oprf) throw oprfHostError('OPRF_MISCONFIGURED', 'the manifest has the shared profile');
+    if (!this.oprf)
+      throw oprfHostError('OPRF_MISCONFIGURED', 'the manifest does not have the private profile');
     if (this.#failure) throw this.#failure;
     const id = this.#nextTranscript++;
     this.add({ type: 'transcript-request', id, digest: expectBytes(keyDigest, 32, 'key digest') });

@@ -5,7 +5,7 @@ import { fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { hasSensitive } from '../../data/schema/redaction.js';
 import { evidenceName } from '../../protocol/evidence/format.js';
 import { type Html, html } from '../../report/html/html.js';
-import { evidenceInWords } from '../../report/text/bank-words.js';
+import { evidenceInWords, profileInWords } from '../../report/text/bank-words.js';
 import { counted, duration, grouped } from '../../report/text/numbers.js';
 import { clipped } from '../../report/text/printable.js';
 import { badge, fileButton, remark, table, time } from '../operator/components.js';
@@ -69,7 +69,7 @@ async function epochsContent(
   const faults = faultsOf(status, listed);
   const faulty = new Set(faults.map(({ accused }) => accused));
   return {
-    kind: `profile ${status.manifest.profile}`,
+    kind: `profile ${profileInWords(status.manifest.profile)}`,
     sections: [
       { id: 'now', title: 'Now', content: progressSection(monitor, status) },
       { id: 'peers', title: 'Peers', content: peersSection(monitor, last?.inputs, faulty) },

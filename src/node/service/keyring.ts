@@ -53,7 +53,7 @@ export class Keyring {
   }
 
   /**
-   * Returns the bank's share of the OPRF key, or null under the shared profile. The caller must overwrite it
+   * Returns the bank's share of the OPRF key, or null unless the profile is `private`. The caller must overwrite it
    * after use.
    * @param onMissing called if the share's file is missing; without it, that is an error
    * @throws the errors of {@link secretsOf}

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type DkgContribution, dkgPredecessorOf } from '../../consortium/dkg/offer.js';
 import { nextKeyVersion } from '../../consortium/dkg/resharing-rules.js';
 import { type Manifest, type ManifestBody, manifestDigest } from '../../consortium/manifest/manifest.js';
-import { allowanceNotice } from '../../consortium/manifest/profile.js';
+import { allowanceNotice, storedProfile } from '../../consortium/manifest/profile.js';
 import { dkgOf, keySharingOf } from '../../consortium/setup/manifest-proposal.js';
 import {
   assembleManifest,
@@ -99,6 +99,7 @@ export async function runSetupExchange(
   const keys = setupKeys(bls, secrets, bank, earlier?.genesisNonce ?? new Uint8Array(randomBytes(32)));
   const own = {
     ...keys,
+    ...storedProfile(agreed.profile),
     recordLength: (earlier ?? among).recordLength,
     ...(oprf && {
       keyOffer: earlier?.keyOffer ?? shares.offer(predecessor, among.lostShare),

@@ -54,7 +54,7 @@ export interface BarrierTick {
   readonly losses?: BarrierStatus['losses'];
   /** Whether the export has changed since the last `records` input. */
   readonly isExportChanged: boolean;
-  /** The state of the OPRF outputs for those records. It is `ready` under the shared profile. */
+  /** The state of the OPRF outputs for those records. It is `ready` unless the profile is `private`. */
   readonly evaluation: 'ready' | 'evaluating' | 'out-of-budget';
   /** The time that the OPRF evaluations of other banks may take, or 0 if there are none. */
   readonly allowedWaitMs: number;

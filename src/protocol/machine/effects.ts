@@ -29,7 +29,7 @@ export interface HostFacts extends Pick<BarrierTick, 'linked' | 'mayEnter' | 'is
 export interface MachineParts {
   readonly manifest: Manifest;
   readonly bank: Bank;
-  /** The OPRF client and server, or null under the `shared` profile. */
+  /** The OPRF client and server, or null unless the profile is `private`. */
   readonly oprf: OprfParticipant | null;
   /**
    * The start barrier. Without one, the machine reads nothing by itself, and begins a run as soon as the host has passed

@@ -58,7 +58,7 @@ export interface OprfParty {
  * @throws `OPRF_MISUSED` under the `shared` profile
  */
 export const oprfTermsOf = (manifest: Manifest): OprfTerms =>
-  manifest.oprf ?? oprfProtocolError('OPRF_MISUSED', 'the manifest has the shared profile');
+  manifest.oprf ?? oprfProtocolError('OPRF_MISUSED', 'the manifest does not have the private profile');
 
 /** Returns `now` after checking that it is a whole number of milliseconds from 0. */
 export const expectTime = (now: number): number =>

@@ -7,7 +7,7 @@ import { MAX_WIRE_RECORD_BYTES } from '../../data/oprf/wire-record.js';
 
 /** Records on their way to another bank. */
 export interface RecordList {
-  /** Whether they are deflated on the wire. Never under `private`, where no length may depend on their contents. */
+  /** Whether they are deflated on the wire. Only under `shared`: otherwise no length may depend on their contents. */
   readonly isCompressed: boolean;
   /** The canonical bytes of each record, followed by its OPRF elements under `private`. */
   readonly records: readonly Uint8Array[];

@@ -76,8 +76,8 @@ export const requiresProving = (manifest: Manifest, read: DecodedDraft): boolean
  * Returns what a dealer's proof is bound to, and the columns that it covers. The draft's digest binds the
  * epoch, slot, conflict table and the dealer's commitment.
  *
- * Anyone who can check a proof can test a guess of the statistics of the common records. Under the `private`
- * profile the binding therefore includes the unsalted root of those records, which only their holders know.
+ * Anyone who can check a proof can test a guess of the statistics of the common records. Under `guarded` and
+ * `private` the binding therefore includes the unsalted root of those records, which only their holders know.
  * @param own the records of any input bank
  */
 export function proofSubjectOf(
@@ -86,7 +86,9 @@ export function proofSubjectOf(
   dealer: number,
   own: OwnData,
 ): ProofSubject {
-  const held = manifest.oprf ? [own.common(read.newView.sketchKey, new Set(read.rows.keys())).root] : [];
+  const held = manifest.profileRules.hidesStatistics
+    ? [own.common(read.newView.sketchKey, new Set(read.rows.keys())).root]
+    : [];
   return {
     binding: hash('proving', utf8('binding'), manifest.consortiumId, read.digest, uint64(dealer), ...held),
     columns: provenColumns(manifest.schema),

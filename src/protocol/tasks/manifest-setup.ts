@@ -12,7 +12,7 @@ import { loadSuite } from '../../consortium/manifest/load-suite.js';
 import type { Manifest, ManifestBody } from '../../consortium/manifest/manifest.js';
 import { proposedAllowance } from '../../consortium/manifest/oprf-terms.js';
 import type { Profile, ProtocolParameters } from '../../consortium/manifest/parameters.js';
-import { privacyNotice } from '../../consortium/manifest/profile.js';
+import { privacyNotice, storedProfile } from '../../consortium/manifest/profile.js';
 import { maxFaults } from '../../consortium/manifest/quorum.js';
 import { chooseProtocol, expectTerms } from '../../consortium/manifest/terms.js';
 import {
@@ -152,6 +152,7 @@ export class ManifestSetup {
       createDkgOffer(bank, this.#contribution, this.#predecessor, secrets, suite.identity);
     this.#keys = {
       ...setupKeys(suite.bls, secrets, bank, freshBytes()),
+      ...storedProfile(this.#terms.profile),
       ...(keyOffer && { keyOffer, allowance: proposedAllowance(options.rows ?? 0) }),
     };
   }
@@ -185,7 +186,7 @@ export class ManifestSetup {
     return this.#oprfShare;
   }
 
-  /** @internal Returns the share with everything that storing it needs, or null under the `shared` profile. */
+  /** @internal Returns the share with everything that storing it needs, or null unless the profile is `private`. */
   heldShare() {
     const { bank, secrets } = this.#options;
     const terms = (this.#signed ?? tooEarly('saveOprfShare', 'sign')).body.oprf;

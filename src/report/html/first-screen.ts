@@ -1,7 +1,7 @@
 import { quotedName } from '../../data/resolve/bank-names.js';
 import type { BankTotal } from '../model/differences.js';
 import type { Report } from '../model/report.js';
-import { excessInWords, toleranceInWords } from '../text/bank-words.js';
+import { excessInWords, profileInWords, toleranceInWords } from '../text/bank-words.js';
 import {
   type Findings,
   fewNames,
@@ -56,7 +56,7 @@ export function pageHeading({ title, summary, findings, overview, origin, assura
   const suffix = isAssured ? `${tone === 'odd' ? ';' : ','} ${assurance}` : '';
   return html`<div class="title"><h1>${title}</h1>
 <p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p></div>
-<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profile}</p>
+<p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profileInWords(profile)}</p>
 ${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}
 ${overviewCards(overview)}
 ${origin === null ? [] : html`<p class="soft origin">${origin}</p>`}`;

@@ -1,3 +1,4 @@
+import { PROFILE_RULES } from '../../consortium/manifest/parameters.js';
 import { groupBy } from '../../data/maps.js';
 import {
   cumulative,
@@ -18,7 +19,7 @@ import {
   epochFindings,
   failureInWords,
   gridInWords,
-  OPRF_NOTE,
+  profileNotes,
   settingsInWords,
   settingValue,
   varyingAxes,
@@ -65,7 +66,7 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
     ...(hasLaterEpochs(rows)
       ? ['', ...paragraph(`changes: every bank broadcasts only its changed rows. ${CHANGES_NOTE}`)]
       : []),
-    ...(rows.some(({ oprfBytes }) => oprfBytes > 0) ? ['', ...paragraph(OPRF_NOTE)] : []),
+    ...profileNotes(rows).flatMap((note) => ['', ...paragraph(note)]),
     '',
     ...findings,
     '',
@@ -117,7 +118,7 @@ const headingLines = (heading: string, paint: Paint): string[] => [
 ];
 
 const oprfColumns = (rows: readonly SweepRow[]): Column[] =>
-  rows[0]!.profile === 'private' ? [['OPRF', (row) => size(row.oprfBytes)]] : [];
+  PROFILE_RULES[rows[0]!.profile].hasOprf ? [['OPRF', (row) => size(row.oprfBytes)]] : [];
 
 function table(columns: readonly Column[], rows: readonly SweepRow[], paint: Paint): string[] {
   const cells = [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];

@@ -26,7 +26,7 @@ import {
   epochFindings,
   failureInWords,
   gridInWords,
-  OPRF_NOTE,
+  profileNotes,
   settingsInWords,
   settingValue,
   varyingAxes,
@@ -102,7 +102,7 @@ export function sweepPage(result: SweepResult, command: string): string {
     ({ summary, breakEvens }) =>
       html`<p>${summary}</p>${breakEvens.length > 0 ? bulletList(breakEvens) : ''}`,
   );
-  const note = rows.some(({ oprfBytes }) => oprfBytes > 0) ? html`<p>${OPRF_NOTE}</p>` : '';
+  const note = profileNotes(rows).map((text) => html`<p>${text}</p>`);
   return pageShell({
     title: 'Message sizes compared',
     first: html`<h1>Message sizes compared</h1><p class="soft">${gridInWords(result)}</p>${verdict}${note}${tiles(totals)}`,

@@ -30,8 +30,17 @@ export const BASELINE_NAMES: Readonly<Record<Baseline, string>> = {
 };
 
 /** The caveat for a sweep that has runs under the private profile. */
-export const OPRF_NOTE =
+const OPRF_NOTE =
   'Under the private profile, banks evaluate an oblivious pseudorandom function (OPRF) on every record before the first epoch. Concordat’s bytes include this traffic, and the column OPRF shows it alone. Later epochs need it only for changed records.';
+
+const GUARDED_NOTE =
+  'The guarded profile does not stop guessing: members can test guesses of keys and values without limit.';
+
+/** Returns the caveats for the profiles that a sweep has run. */
+export const profileNotes = (rows: readonly SweepRow[]): string[] => [
+  ...(rows.some(({ profile }) => profile === 'guarded') ? [GUARDED_NOTE] : []),
+  ...(rows.some(({ oprfBytes }) => oprfBytes > 0) ? [OPRF_NOTE] : []),
+];
 
 /** The caveat for a sweep that compares with a broadcast of changed rows. */
 export const CHANGES_NOTE =

@@ -1,6 +1,7 @@
 // The wording of banks' states, evidence and suspicions, shared by the terminal, the report page and the
 // operator page.
 
+import type { Profile } from '../../consortium/manifest/parameters.js';
 import type { BreakPattern } from '../../data/diagnostics/patterns.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { BankReport, BankState, DifferenceReport, Report, SuspicionReport } from '../model/report.js';
@@ -142,3 +143,7 @@ export function evidenceOf(bank: BankReport): string {
  */
 export const patternInWords = ({ bank, field, words, rows, of }: BreakPattern): string =>
   `${bank}: ${field} ${words} in ${counted(rows, 'row')}${of > rows ? ` (of ${grouped(of)} known to differ)` : ''}`;
+
+/** Names a privacy profile. `guarded` always comes with its limit, because the name alone promises too much. */
+export const profileInWords = (profile: Profile): string =>
+  profile === 'guarded' ? 'guarded, which does not stop guessing' : profile;

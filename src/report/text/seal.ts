@@ -8,7 +8,7 @@ import { listedNames } from '../../data/resolve/bank-names.js';
 import { partitionBodies, type VerifiedPartitions } from '../../protocol/seal/partitions.js';
 import type { VerifiedSeal } from '../../protocol/seal/seal.js';
 import { resolutionInWords } from '../model/resolution-words.js';
-import { evidenceInWords, toleranceInWords } from './bank-words.js';
+import { evidenceInWords, profileInWords, toleranceInWords } from './bank-words.js';
 import { type Fact, labelledLines } from './facts.js';
 import { counted, grouped } from './numbers.js';
 import type { Paint } from './paint.js';
@@ -34,7 +34,7 @@ export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, p
   );
   const facts: [string, string][] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
-    ['Profile', manifest.profile],
+    ['Profile', profileInWords(manifest.profile)],
     ['Partitions', `${grouped(whole.seals.length)}, complete and disjoint`],
     ['Epoch', grouped(whole.epoch)],
     ['Cut', runInWords(whole.cut)],
@@ -118,7 +118,7 @@ export function sealLines(
   const evidence = seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)}`);
   const facts: Fact[] = [
     ['Consortium', `${manifest.body.name}, ${toleranceInWords(manifest.size, manifest.faults)}`],
-    ['Profile', manifest.profile],
+    ['Profile', profileInWords(manifest.profile)],
     ['Epoch', grouped(seal.epoch)],
     ['Run', seal.run ? runInWords(seal.run, seal.dryRun) : undefined],
     ['Result', seal.resultRoot],

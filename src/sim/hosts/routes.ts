@@ -12,7 +12,7 @@ export function withVoteRoute(manifest: Manifest, route: VoteRoute = manifest.vo
 
 /**
  * Returns the same manifest, but with any statistics secret-shared, so that every input deals. Real consortia do that
- * only under `private` or with proofs; this lets tests of dispersal run without the cost of an OPRF or a prover.
+ * only under `guarded` and `private`, or with proofs; this lets tests of dispersal run without the cost of an OPRF or a prover.
  */
 export function withSecretSharing(manifest: Manifest): Manifest {
   return manifest.totalsRoute === 'leader'

@@ -1,9 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { createDkgOffer } from '../../../src/consortium/dkg/offer.js';
+import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { bucketCapacity } from '../../../src/consortium/manifest/oprf-terms.js';
 import { privacyNotice } from '../../../src/consortium/manifest/profile.js';
+import { emptyStartReason } from '../../../src/consortium/reconfiguration/inheritance.js';
+import { KeyRotation, rotationRequest } from '../../../src/consortium/reconfiguration/key-rotation.js';
 import type { ManifestProposalOptions } from '../../../src/consortium/setup/manifest-proposal.js';
-import { proposeManifest, setupKeys } from '../../../src/consortium/setup/setup.js';
+import {
+  buildManifestBody,
+  proposeManifest,
+  revealShare,
+  setupKeys,
+} from '../../../src/consortium/setup/setup.js';
 import { proposalDocument, readSetupDocument } from '../../../src/consortium/setup/setup-documents.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
@@ -142,5 +150,62 @@ describe('the privacy notice', () => {
       /single changed balance exactly.*isolate a bank.*shift the sum at will/,
     );
     expect(privacyNotice({ ...terms, oprf: undefined })[3]).toMatch(/each bank's own.*leader can set them/);
+  });
+});
+
+describe('the guarded profile', () => {
+  const keys = withoutOffers.map((bank) => ({ ...bank, profile: 'guarded' as const }));
+  const guarded = { profile: 'guarded', banks: keys } as const;
+  const terms = { name: 'x', ids: [...'abcd'], faults: 1, schema, suite, random: new Random(1) };
+  const { manifest, secrets } = createConsortium({ ...terms, profile: 'guarded' });
+
+  it('opens no statistics by default, and is covered by the digest of a proposal', () => {
+    const document = proposalDocument(propose(guarded));
+    expect(readSetupDocument(document)).toMatchObject({
+      proposal: { profile: 'guarded', parameters: { statistics: 'none' } },
+    });
+    expect(() => readSetupDocument({ ...document, profile: 'shared' })).toThrow('digest');
+  });
+
+  it.each([
+    ['TERMS_INVALID', { protocol: 9 }],
+    ['PROFILE_PROTECTS_NOTHING', { faults: 0 }],
+    ['PROFILE_INVALID', { schema: undefined }],
+    ['PROFILE_INVALID', { oprf: { version: 1 } }],
+  ])('is refused with %s (%#)', (code, options) =>
+    expect(() => propose({ ...guarded, ...options })).toThrow(expect.objectContaining({ code })),
+  );
+
+  it('has keys that neither reveal nor sign for a shared proposal', () => {
+    const proposal = propose(guarded);
+    const weaker = { ...proposal, profile: 'shared' as const };
+    expect(() => revealShare(weaker, keys[0]!, suite.bls, dryRunSecrets(filled(0)))).toThrow(
+      'a made its keys for the guarded profile',
+    );
+    const reveals = keys.map((own, i) => revealShare(proposal, own, suite.bls, dryRunSecrets(filled(i))));
+    expect(buildManifestBody(proposal, reveals).profile).toBe('guarded');
+    expect(() => buildManifestBody(weaker, reveals)).toThrow('for another proposal');
+  });
+
+  it('cannot be renamed private without OPRF terms', () => {
+    expect(() => Manifest.ofDryRun({ ...manifest.body, profile: 'private' }, secrets, suite)).toThrow(
+      'needs OPRF terms',
+    );
+    expect(() => createConsortium({ ...terms, profile: 'private' })).toThrow('needs OPRF terms');
+  });
+
+  it('is kept by a rotation of keys', () => {
+    const renewed = dryRunSecrets(filled(9));
+    const request = rotationRequest(manifest, 'a', renewed, secrets[0]!, suite);
+    const rotation = new KeyRotation(manifest, request, suite);
+    const approvals = secrets.with(0, renewed).map((own) => rotation.approve(own));
+    expect(rotation.successor(approvals).profile).toBe('guarded');
+  });
+
+  it('starts from an empty table after shared, or if f grows', () => {
+    const { body } = manifest;
+    expect(emptyStartReason(body, body)).toBeNull();
+    expect(emptyStartReason({ ...body, profile: 'shared' }, body)).toContain('the profile');
+    expect(emptyStartReason(body, { ...body, faults: 2 })).toContain('f grows');
   });
 });

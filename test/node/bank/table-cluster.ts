@@ -20,7 +20,7 @@ const POLL_MS = 20;
 const PATIENCE_MS = 60_000;
 
 interface Options
-  extends Pick<ClusterOptions['terms'], 'oprf'>,
+  extends Pick<ClusterOptions['terms'], 'profile' | 'oprf'>,
     Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
   readonly config?: Partial<BankConfig>;
 }
@@ -31,13 +31,13 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ config, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
+  constructor({ config, profile, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...BANKS],
       deal,
       machine,
-      terms: { schema, oprf, parameters: { delta: 200, statistics: 'none' } },
+      terms: { schema, profile, oprf, parameters: { delta: 200, statistics: 'none' } },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
       configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { asOption } from '../../../src/cli/settings.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { PROFILE_RULES } from '../../../src/consortium/manifest/parameters.js';
+import { profileOf } from '../../../src/consortium/manifest/profile.js';
 import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import { parseSchema } from '../../../src/data/definition/schema-json.js';
 import { NO_TABLE } from '../../../src/data/schema/schema.js';
@@ -23,7 +25,8 @@ function manifestWith(changes: Partial<Manifest['body']>): Manifest {
     size: body.banks.length,
     quorum: quorum(body.banks.length, body.faults),
     indexOf: (bank: string) => body.banks.findIndex(({ id }) => id === bank),
-    profile: body.oprf ? 'private' : 'shared',
+    profile: profileOf(body),
+    profileRules: PROFILE_RULES[profileOf(body)],
   } as unknown as Manifest;
 }
 
@@ -130,8 +133,25 @@ describe('a change of terms', () => {
 
   it('closes the statistics on the way to private, and refuses the way back', () => {
     expect(successorTerms(shared, change({ profile: 'private' })).agreed.parameters.statistics).toBe('none');
-    expect(() => successorTerms(secret, change({ profile: 'shared' }))).toThrow('and so are its successors');
+    expect(() => successorTerms(secret, change({ profile: 'shared' }))).toThrow(
+      'a successor cannot be weaker',
+    );
     expect(() => successorTerms(secret, change({ faults: 0 }))).toThrow('private protects nothing');
+  });
+
+  it('reaches guarded only from shared and with protocol 10, and then keeps four banks', () => {
+    const toGuarded = change({ profile: 'guarded' });
+    const older = manifestWith({ protocol: 9 });
+    expect(() => successorTerms(older, toGuarded)).toThrow('needs protocol 10');
+    expect(successorTerms(older, change({ profile: 'guarded', protocol: 10 })).agreed).toMatchObject({
+      profile: 'guarded',
+      parameters: { statistics: 'none' },
+    });
+    expect(() => successorTerms(secret, toGuarded)).toThrow('cannot be weaker');
+    const guarded = manifestWith({ profile: 'guarded', banks: banksNamed('abcd') });
+    expect(successorTerms(guarded, add('e')).agreed.profile).toBe('guarded');
+    expect(() => successorTerms(guarded, change({ profile: 'shared' }))).toThrow('cannot be weaker');
+    expect(() => successorTerms(guarded, changeOf({ remove: ['d'] }))).toThrow('needs four banks');
   });
 
   it('has the same folder exactly if it has the same result', () => {

@@ -49,6 +49,14 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
     expect(refusal(await concordat(...init('north')), 2)).toContain('has a manifest and no log');
   });
 
+  it('creates hash partitions under guarded, and warns of guessing', async () => {
+    const { folder, init } = consortium({ profile: 'guarded', partitions: 2 });
+    for (const { stderr } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
+      expect(stderr).toMatch(/balances by IBAN are not protected.*choose-a-profile\.md/s);
+    const { setup, problems } = await inspectNode(folder.at('north/partitions/1/node.json'), {});
+    expect([problems, setup!.consortium.manifest.profile]).toEqual([[], 'guarded']);
+  });
+
   it('refuses hash partitions under the private profile before it writes anything, and says why', async () => {
     const { folder, init } = consortium({ partitions: 8 });
     expect(refusal(await concordat(...init('north')), 2)).toContain('rule out all but 1 in 8 guesses');

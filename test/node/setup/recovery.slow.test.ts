@@ -112,6 +112,17 @@ describe('a recovery lets the banks seal again', () => {
     expect(await auditLedger(cluster, cluster.node('a'))).toMatchObject({ seals: 3, missing: 0 });
   });
 
+  it('under guarded, and keeps that profile', async () => {
+    const cluster = await running(1, { profile: 'guarded' });
+    const from = await recover(cluster);
+    await expectSeal(cluster, from);
+    const { value } = await cluster
+      .node('a')
+      .handle!.results({ after: from - 1 })
+      .next();
+    expect(value).toMatchObject({ epoch: from, manifest: { profile: 'guarded' } });
+  });
+
   it('before any seal, and twice in a row', async () => {
     const cluster = await running(0, PRIVATE);
     expect([await recover(cluster), await recover(cluster)]).toEqual([1, 2]);

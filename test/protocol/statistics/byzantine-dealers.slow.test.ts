@@ -33,7 +33,7 @@ it.each([
   expect(proofsTable(report).markup).toContain('no true proof, not summed');
 });
 
-it.each(['shared', 'private'] as const)(
+it.each(['shared', 'guarded', 'private'] as const)(
   'statistics are proven against a base under the %s profile',
   async (profile) => {
     const report = await simulationReport({

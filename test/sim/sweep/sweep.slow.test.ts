@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { sweepPage } from '../../../src/report/sweep/page.js';
 import { ChangesCounter } from '../../../src/sim/baseline/changes-counter.js';
 import {
   type AdversaryName,
@@ -103,4 +104,18 @@ describe('sweep', () => {
       [1, 1],
     ]);
   });
+});
+
+it('measures guarded with its padding and without an OPRF, and says that it does not stop guessing', async () => {
+  const result = await sweep({
+    banks: [4],
+    records: [20],
+    disputed: [0.5],
+    statistics: ['none'],
+    profile: ['shared', 'guarded'],
+  });
+  const [shared, guarded] = result.rows;
+  expect(guarded).toMatchObject({ profile: 'guarded', agreement: true, violations: [], oprfBytes: 0 });
+  expect(guarded!.bytes).toBeGreaterThan(shared!.bytes);
+  expect(sweepPage(result, '')).toContain('does not stop guessing');
 });

@@ -17,7 +17,7 @@ const adversary = createTrackedAdversary({ strategies, trigger }, acted);
 // The attacker needs no store. With `log: 'init'`, `inspectNode` does not require one, and nothing opens it.
 const { setup, problems } = await inspectNode('node.json', { log: 'init' });
 if (!setup) throw new Error(problems.map(formatProblem).join('; '));
-if (setup.consortium.manifest.oprf) throw new Error('the attacker supports only the shared profile');
+if (setup.consortium.manifest.oprf) throw new Error('the attacker does not support the private profile');
 
 const stopping = new AbortController();
 process.on('SIGTERM', () => stopping.abort());
