@@ -14,11 +14,11 @@ import {
   smallerDecisionScenarios,
 } from './decisions/run.js';
 import { type BaseSituation, MIN_BASE_COVERAGE } from './epochs/base-coverage.js';
-import { drawScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
+import { drawEpochScenario, VARIANTS, variantOf } from './epochs/draw-scenario.js';
 import { EpochCampaign } from './epochs/run.js';
 import type { Scenario } from './epochs/scenario.js';
 import { loadCryptography, speedUpKeyGeneration } from './nodes/cryptography.js';
-import { drawFullScenario, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
+import { drawFullScenario, MIN_GUARDED_COVERAGE, MIN_NODE_COVERAGE, runNodes } from './nodes/run.js';
 import { type NodeScenario, smallerNodeScenarios } from './nodes/scenario.js';
 import { ENGINES } from './replication/engines.js';
 import { runReconfiguration } from './replication/reconfiguration/run.js';
@@ -30,9 +30,12 @@ import { withStoreLoss } from './replication/store-loss.js';
 import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
 
-/** Creates each campaign, by the name that `npm run campaign` takes. Only `epochs` and `nodes` take a number of banks. */
+/**
+ * Creates each campaign, by the name that `npm run campaign` takes. Only `epochs` and `nodes` take a number of banks, and
+ * can be restricted to the `guarded` profile.
+ */
 export const CAMPAIGNS: Readonly<
-  Record<string, (banks?: number) => Campaign<unknown> | Promise<Campaign<unknown>>>
+  Record<string, (banks?: number, isGuarded?: boolean) => Campaign<unknown> | Promise<Campaign<unknown>>>
 > = {
   epochs,
   resolution: resolutionCampaign,
@@ -45,10 +48,10 @@ export const CAMPAIGNS: Readonly<
 };
 
 /** Whole epochs in every protocol variant, with real cryptography. */
-async function epochs(banks?: number): Promise<Campaign<Scenario>> {
+async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scenario>> {
   const campaign = new EpochCampaign(defaultSuite(await loadBls(), await loadRistretto()));
   return {
-    draw: (seed) => drawScenario(seed, banks),
+    draw: (seed) => drawEpochScenario(seed, banks, isGuarded),
     run(scenario) {
       const verdict = campaign.run(scenario);
       const { oprf } = verdict;
@@ -64,6 +67,8 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
       const baseCoverage = Object.fromEntries(situations.map((name) => [name, verdict.situations.has(name)]));
       const coverage = {
         'the private profile': Boolean(scenario.oprf),
+        'the guarded profile': Boolean(scenario.guarded),
+        'a change of profile': verdict.reconfigured && Boolean(scenario.reconfiguration!.profile),
         'protocol 9': scenario.protocol === 9,
         'the private profile under protocol 9': Boolean(scenario.oprf) && scenario.protocol === 9,
         'a view change': verdict.viewChanged,
@@ -74,9 +79,10 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
         'disputed keys': verdict.disputed,
         'a seal of a later run': verdict.laterRun,
         'a locked value of an earlier run': verdict.earlierRun,
-        ...(oprf.length > 0 && privateCoverage),
+        ...(scenario.oprf && oprf.length > 0 && privateCoverage),
         ...(scenario.history && baseCoverage),
         ...(verdict.reconfigured &&
+          !scenario.reconfiguration!.profile &&
           scenario.absence !== 'abstain' && {
             'a kept table': verdict.keptTable,
             'a kept table and a new bank': verdict.keptTable && scenario.reconfiguration!.joining > 0,
@@ -87,8 +93,9 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
     smaller: smallerScenarios,
     maxShrinkRuns: 60,
     minCoverage: {
-      'the private profile': 0.15,
-      'protocol 9': 0.1,
+      ...(!isGuarded && { 'the private profile': 0.15, 'protocol 9': 0.1 }),
+      'the guarded profile': 0.1,
+      'a change of profile': 0.005,
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'disputed keys': 0.2,
@@ -102,20 +109,20 @@ async function epochs(banks?: number): Promise<Campaign<Scenario>> {
       'a kept table and a new bank': 0.1,
       ...MIN_BASE_COVERAGE,
     },
-    variants: { names: VARIANTS, of: variantOf },
+    variants: { names: VARIANTS.filter((name) => !isGuarded || name.startsWith('guarded/')), of: variantOf },
   };
 }
 
 /** Whole nodes on simulated computers, with simulated signatures. */
-async function nodes(banks?: number): Promise<Campaign<NodeScenario>> {
+async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeScenario>> {
   await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawFullScenario(seed, banks),
+    draw: (seed) => drawFullScenario(seed, banks, isGuarded),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,
-    minCoverage: MIN_NODE_COVERAGE,
+    minCoverage: isGuarded ? MIN_GUARDED_COVERAGE : MIN_NODE_COVERAGE,
   };
 }
 

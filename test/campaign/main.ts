@@ -1,8 +1,9 @@
 // Runs a campaign: simulated scenarios with Byzantine banks, crashes, torn logs, losses and partitions, each drawn from a seed.
 //
-//   npm run campaign -- [NAME] [--seeds A..B] [--banks N] [--minutes M]
+//   npm run campaign -- [NAME] [--seeds A..B] [--banks N] [--profile guarded] [--minutes M]
 //   npm run campaign -- [NAME] --scenario '{…}'
 //
+// With --profile, every scenario runs under that profile, some of them before or after a change of profile.
 // For each failure it prints one command that repeats it, and one that runs the smallest similar scenario.
 // It exits with 1 if a run failed, or if a long campaign covered too little.
 import { parseArgs } from 'node:util';
@@ -13,7 +14,7 @@ function usage(reason: string): never {
   const names = Object.keys(CAMPAIGNS).join('|');
   console.error(`campaign: ${reason}`);
   console.error(
-    `usage: npm run campaign -- [${names}] [--seeds A..B] [--banks N] [--minutes M] [--scenario JSON]`,
+    `usage: npm run campaign -- [${names}] [--seeds A..B] [--banks N] [--profile guarded] [--minutes M] [--scenario JSON]`,
   );
   process.exit(2);
 }
@@ -24,6 +25,7 @@ function readOptions() {
     options: {
       seeds: { type: 'string', default: '1..20' },
       banks: { type: 'string' },
+      profile: { type: 'string' },
       minutes: { type: 'string', default: 'Infinity' },
       scenario: { type: 'string' },
     },
@@ -41,8 +43,11 @@ function readOptions() {
   const banks = values.banks === undefined ? undefined : Number(values.banks);
   if (banks !== undefined && !(['epochs', 'nodes'].includes(name) && Number.isInteger(banks) && banks >= 5))
     usage('--banks takes a number from 5, and applies to epochs and nodes');
+  const isGuarded = values.profile !== undefined;
+  if (isGuarded && !(['epochs', 'nodes'].includes(name) && values.profile === 'guarded'))
+    usage('--profile takes guarded, and applies to epochs and nodes');
   const scenario: unknown = values.scenario === undefined ? null : JSON.parse(values.scenario);
-  return { name, first, last, banks, minutes, scenario };
+  return { name, first, last, banks, isGuarded, minutes, scenario };
 }
 
 let options: ReturnType<typeof readOptions>;
@@ -51,9 +56,9 @@ try {
 } catch (error) {
   usage((error as Error).message);
 }
-const { name, first, last, banks, minutes, scenario } = options;
-const command = `npm run campaign -- ${name}${banks ? ` --banks ${banks}` : ''}`;
-const runner = new CampaignRunner(await CAMPAIGNS[name]!(banks), command, console.log);
+const { name, first, last, banks, isGuarded, minutes, scenario } = options;
+const command = `npm run campaign -- ${name}${banks ? ` --banks ${banks}` : ''}${isGuarded ? ' --profile guarded' : ''}`;
+const runner = new CampaignRunner(await CAMPAIGNS[name]!(banks, isGuarded), command, console.log);
 const started = performance.now();
 
 if (scenario) await runner.runScenario(scenario);

@@ -47,6 +47,7 @@ export function* smallerScenarios(scenario: Scenario): Generator<Scenario> {
   else if (scenario.epochs > 1) yield { ...scenario, epochs: 1 };
   if (!scenario.outages && scenario.epochs > 2) yield { ...scenario, epochs: scenario.epochs - 1 };
   if (scenario.firstLeader !== undefined) yield without(scenario, 'firstLeader');
+  if (scenario.guarded) yield without(scenario, 'guarded');
   if (scenario.oprf) yield without(scenario, 'oprf');
   if (scenario.oprf?.crashes?.length) yield { ...scenario, oprf: { ...scenario.oprf, crashes: [] } };
   if (scenario.farLinks) yield without(scenario, 'farLinks');
@@ -103,6 +104,7 @@ function without(
     | 'farLinks'
     | 'compared'
     | 'differenceMargin'
+    | 'guarded'
     | 'oprf'
     | 'provenRows'
     | 'initialSymbols',
@@ -127,8 +129,8 @@ function* withFewerFaults<S extends Faults>(scenario: S): Generator<S> {
 function* withFewerBanks<S extends Faults>(scenario: S): Generator<S> {
   const banks = scenario.banks - 1;
   const faults = Math.min(scenario.faults, maxFaults(banks));
-  // The private profile cannot have f = 0.
-  if ('oprf' in scenario && faults === 0) return;
+  // Only the shared profile can have f = 0.
+  if (('oprf' in scenario || 'guarded' in scenario) && faults === 0) return;
   const byzantine = scenario.byzantine.filter(({ bank }) => bank < banks);
   const isTooMany = byzantine.length > faults && scenario.byzantine.length <= scenario.faults;
   if (banks < 4 || isTooMany) return;

@@ -15,21 +15,28 @@ import {
 } from '../consensus/scenario.js';
 import { guaranteeOf, shrink, smallerConsensusScenarios, smallerScenarios } from '../shrink.js';
 import { calm } from './calm-scenario.js';
-import { drawScenario, networkOf, ON_RESOLUTIONS, VARIANTS, variantOf } from './draw-scenario.js';
+import {
+  drawEpochScenario,
+  drawScenario,
+  networkOf,
+  ON_RESOLUTIONS,
+  VARIANTS,
+  variantOf,
+} from './draw-scenario.js';
 import { datasetsOf } from './inputs.js';
 import { EpochCampaign } from './run.js';
-import type { Scenario } from './scenario.js';
+import { profileIn, type Scenario } from './scenario.js';
 
 const seeds = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 const share = <T>(of: readonly T[], has: (each: T) => boolean): number => of.filter(has).length / of.length;
 
 describe('scenarios generated from seeds', () => {
-  const drawn = seeds(1, 1000).map((seed) => drawScenario(seed));
+  const drawn = seeds(1, 1000).map((seed) => drawEpochScenario(seed));
 
   it('are plain data, the same for the same seed', () => {
     for (const scenario of drawn.slice(0, 100)) {
-      expect(drawScenario(scenario.seed)).toEqual(scenario);
+      expect(drawEpochScenario(scenario.seed)).toEqual(scenario);
       expect(JSON.parse(JSON.stringify(scenario))).toEqual(scenario);
     }
   });
@@ -46,10 +53,21 @@ describe('scenarios generated from seeds', () => {
     }
   });
 
-  it('cover all 12 protocol variants, each over several epochs', () => {
-    expect(VARIANTS).toHaveLength(12);
+  it('cover all 18 protocol variants, each over several epochs', () => {
+    expect(VARIANTS).toHaveLength(18);
     expect(new Set(drawn.map(variantOf))).toEqual(new Set(VARIANTS));
     expect(Math.min(...drawn.map(({ epochs }) => epochs))).toBe(2);
+  });
+
+  it('change from each profile to every stronger one, and can all be made to use guarded', () => {
+    const profilesOf = (scenario: Scenario) =>
+      `${profileIn(scenario)} ${scenario.reconfiguration?.profile ?? 'only'}`;
+    const withGuarded = ['guarded only', 'guarded private', 'shared guarded'];
+    expect(new Set(drawn.map(profilesOf))).toEqual(
+      new Set([...withGuarded, 'shared only', 'shared private', 'private only']),
+    );
+    const forced = seeds(1, 300).map((seed) => drawEpochScenario(seed, undefined, true));
+    expect(new Set(forced.map(profilesOf))).toEqual(new Set(withGuarded));
   });
 
   it('have keys with every number of holders, and other holders in the next epoch', () => {

@@ -1,4 +1,4 @@
-import { PROFILES, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
+import { PROFILES, type Profile, STATISTICS_MODES } from '../../../src/consortium/manifest/parameters.js';
 import { OLDEST_RUNNING_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { Random } from '../../../src/protocol/local/random.js';
@@ -10,10 +10,10 @@ import { drawInstability } from '../instability.js';
 import { farNetwork } from '../worst-case-networks.js';
 import { BASE_STRATEGIES, withHistory } from './history.js';
 import { idsOf } from './inputs.js';
-import { withPrivateProfile } from './private-profile.js';
+import { withChangeTo, withGuardedProfile, withPrivateProfile } from './profiles.js';
 import { drawCrashes, drawRecovery } from './recovery.js';
 import { withRuns } from './runs.js';
-import { type ByzantineBank, honestOf, type Scenario } from './scenario.js';
+import { type ByzantineBank, honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** Small consortia more often: they run faster, and f = 1 has its own corners. */
 const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
@@ -21,6 +21,8 @@ const SIZES = [4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 7, 7, 7, 7, 10];
 const PRIVATE_SIZES = [4, 4, 4, 4, 4, 4, 4, 5, 5, 7];
 /** The share of scenarios under the `private` profile. */
 const PRIVATE_SHARE = 1 / 3;
+/** The share of the other scenarios that are under the `guarded` profile. */
+const GUARDED_SHARE = 0.4;
 /** The share of scenarios that require proofs of statistics. */
 const PROOFS_SHARE = 0.1;
 /** The share of scenarios whose epochs have several runs. Those with a reconfiguration have none. */
@@ -101,12 +103,32 @@ export const VARIANTS: readonly string[] = PROFILES.flatMap((profile) =>
 );
 
 /** Names the protocol variant of a scenario: its profile, its statistics (`proven` is `on` with proofs) and its absence rule. */
-export const variantOf = ({ oprf, statistics, provenRows, absence = 'vote' }: Scenario): string =>
-  `${oprf ? 'private' : 'shared'}/${provenRows ? 'proven' : statistics}/${absence}`;
+export function variantOf(scenario: Scenario): string {
+  const { statistics, provenRows, absence = 'vote' } = scenario;
+  return `${profileIn(scenario)}/${provenRows ? 'proven' : statistics}/${absence}`;
+}
+
+/**
+ * Draws a scenario of the campaign, under any profile. Some reconfigurations change to a stronger one.
+ * @param isGuarded whether the first manifest or its successor must be `guarded`
+ */
+export function drawEpochScenario(seed: number, banks?: number, isGuarded = false): Scenario {
+  if (!isGuarded && defaultProfile(seed) === 'private') return drawScenario(seed, banks);
+  const random = new Random(seed).fork('profiles');
+  const profile = random.chance(GUARDED_SHARE) || isGuarded ? 'guarded' : 'shared';
+  const scenario = drawScenario(seed, banks, profile);
+  const next = random.pick(['guarded', 'private', null, null] as const);
+  if (!next) return scenario;
+  return withChangeTo(next, next === 'guarded' ? drawScenario(seed, banks, 'shared') : scenario) ?? scenario;
+}
+
+/** Returns the profile with which the regression tests pin a seed. */
+const defaultProfile = (seed: number): Profile =>
+  new Random(seed).fork('profile').chance(PRIVATE_SHARE) ? 'private' : 'shared';
 
 /** Draws the scenario of a seed: protocol variant, size, Byzantine banks, network, crashes, datasets and parameters. */
-export function drawScenario(seed: number, banks?: number): Scenario {
-  const drawn = withProtocol(withAttackOnNotices(drawWithoutRuns(seed, banks)));
+export function drawScenario(seed: number, banks?: number, profile?: Profile): Scenario {
+  const drawn = withProtocol(withAttackOnNotices(drawWithoutRuns(seed, banks, profile)));
   const history = new Random(seed).fork('history');
   const hasHistory = history.chance(HISTORY_SHARES[drawn.absence ?? 'vote']);
   const scenario = withAuthority(hasHistory ? withHistory(drawn, 2 * drawn.latencyMs + 1, history) : drawn);
@@ -115,10 +137,10 @@ export function drawScenario(seed: number, banks?: number): Scenario {
   return hasRuns ? withRuns(scenario, 2 * scenario.latencyMs + 1, random) : scenario;
 }
 
-/** Makes a quarter of the scenarios use the older of the two protocols that this release runs. */
+/** Makes a quarter of the scenarios use the older of the two protocols that this release runs. It lacks `guarded`. */
 function withProtocol(scenario: Scenario): Scenario {
   const isOlder = new Random(scenario.seed).fork('protocol').chance(0.25);
-  return isOlder ? { ...scenario, protocol: OLDEST_RUNNING_PROTOCOL } : scenario;
+  return isOlder && !scenario.guarded ? { ...scenario, protocol: OLDEST_RUNNING_PROTOCOL } : scenario;
 }
 
 /** Makes a quarter of the schemas trust one or two banks. A manifest must have them, so they are not among those that leave. */
@@ -132,10 +154,11 @@ function withAuthority(scenario: Scenario): Scenario {
 }
 
 /** Draws the scenario of a seed as it is before a history and runs are added. */
-export function drawWithoutRuns(seed: number, banks?: number): Scenario {
-  const isPrivate = new Random(seed).fork('profile').chance(PRIVATE_SHARE);
-  const drawn = drawAmong(banks ? [banks] : isPrivate ? PRIVATE_SIZES : SIZES, seed);
-  return withAttackOnReveals(withAttackOnTotals(isPrivate ? withPrivateProfile(drawn) : drawn));
+export function drawWithoutRuns(seed: number, banks?: number, profile = defaultProfile(seed)): Scenario {
+  let drawn = drawAmong(banks ? [banks] : profile === 'private' ? PRIVATE_SIZES : SIZES, seed);
+  if (profile === 'guarded') drawn = withGuardedProfile(drawn);
+  if (profile === 'private') drawn = withPrivateProfile(drawn);
+  return withAttackOnReveals(withAttackOnTotals(drawn));
 }
 
 /** In some scenarios with disputed keys and no outage, gives each Byzantine bank one more strategy, against its reveal. */
@@ -151,11 +174,14 @@ function withAttackOnReveals(scenario: Scenario): Scenario {
 
 /** In some scenarios with statistics, gives all Byzantine banks one more strategy, against the totals. */
 function withAttackOnTotals(scenario: Scenario): Scenario {
-  const { seed, statistics, outages, oprf, provenRows } = scenario;
+  const { seed, statistics, outages, provenRows } = scenario;
   const random = new Random(seed).fork('totals');
   // While an honest bank is down, an extra Byzantine bank must not withhold anything.
   if (statistics === 'none' || outages?.length || !random.chance(TOTALS_SHARE)) return scenario;
-  return withStrategy(scenario, random.pick(oprf || provenRows ? ON_SHARES : ON_OPENINGS));
+  return withStrategy(
+    scenario,
+    random.pick(profileIn(scenario) !== 'shared' || provenRows ? ON_SHARES : ON_OPENINGS),
+  );
 }
 
 /** In some scenarios without an outage, gives all Byzantine banks one more strategy, against the notices to omitted banks. */

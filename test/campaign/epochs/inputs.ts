@@ -6,7 +6,7 @@ import type { Dataset } from '../../../src/data/records/dataset.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { type GeneratedDatasets, generate, generateEpochs } from '../../../src/sim/datasets/generate.js';
 import { applyHistory } from './history.js';
-import { honestOf, type Scenario } from './scenario.js';
+import { honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** The number of records that only an outlier has. It is more than a sketch within `maxDifferences` can decode. */
 const OUTLIER_RECORDS = 400;
@@ -16,9 +16,11 @@ export const idsOf = (banks: number): string[] => Array.from({ length: banks }, 
 
 /** Returns the manifest parameters in which a scenario differs from the defaults. */
 export const parametersOf = (scenario: Scenario): Partial<ProtocolParameters> => ({
-  // Under `private`, 'none' is the default. It is left to the protocol so that the invariant checker tests
+  // Outside `shared`, 'none' is the default. It is left to the protocol so that the invariant checker tests
   // that.
-  ...(!(scenario.oprf && scenario.statistics === 'none') && { statistics: scenario.statistics }),
+  ...((profileIn(scenario) === 'shared' || scenario.statistics !== 'none') && {
+    statistics: scenario.statistics,
+  }),
   ...(scenario.reconcileFunction && {
     reconcileFunction: { name: 'campaign', version: 1, timeLimitMs: scenario.reconcileFunction.timeLimitMs },
   }),

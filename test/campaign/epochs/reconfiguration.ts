@@ -1,5 +1,6 @@
 import { type ChainState, chainCodec } from '../../../src/consortium/manifest/chain.js';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import {
   assembleReconfiguration,
@@ -20,7 +21,7 @@ import { sealedEpochCodec } from '../../../src/protocol/seal/sealed-epoch.js';
 import type { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkOf } from './draw-scenario.js';
 import { parametersOf } from './inputs.js';
-import { honestOf, type Scenario } from './scenario.js';
+import { honestOf, profileIn, type Scenario } from './scenario.js';
 
 /** The banks of one manifest, with the scenario that they run. */
 export interface Configuration {
@@ -143,14 +144,15 @@ export class ReconfigurationRun {
       .map((id) => `confidentiality: ${id} offers a base from before the inherited one`);
   }
 
-  /** Restates the rule of inheritance from the plan. The schema and the profile never change in a scenario. */
+  /** Restates the rule of inheritance from the plan. The schema never changes in a scenario. */
   #mustKeepTable(): boolean {
-    const { emptyStart, leaving } = this.scenario.reconfiguration!;
+    const { emptyStart, leaving, profile } = this.scenario.reconfiguration!;
     const { oprf, faults } = this.#old;
-    if (emptyStart || leaving.length > faults) return false;
-    if (!oprf) return true;
+    if (emptyStart || profile || leaving.length > faults) return false;
+    if (profileIn(this.scenario) === 'shared') return true;
     const successor = this.#successor;
-    return successor.faults <= faults && equalBytes(oprf.commitments[0]!, successor.oprf!.commitments[0]!);
+    if (successor.faults > faults) return false;
+    return !oprf || equalBytes(oprf.commitments[0]!, successor.oprf!.commitments[0]!);
   }
 
   get #successor(): Manifest {
@@ -159,7 +161,7 @@ export class ReconfigurationRun {
 
   #nextConfiguration(): Configuration & { readonly consortium: Consortium } {
     const { scenario } = this;
-    const { joining, leaving, rekeyed } = scenario.reconfiguration!;
+    const { joining, leaving, rekeyed, profile } = scenario.reconfiguration!;
     const staying = [...Array(scenario.banks).keys()].filter((bank) => !leaving.includes(bank));
     const spare = this.spare(joining + rekeyed.length);
     const added = Array.from({ length: joining }, (_, i) => scenario.banks + i);
@@ -174,7 +176,17 @@ export class ReconfigurationRun {
     const { outages, reconfiguration, ...rest } = scenario;
     const banks = ids.length;
     const calm = { partitions: [], unstable: null, crashes: [], healsAtMs: 0 };
-    const next: Scenario = { ...rest, ...calm, banks, faults: maxFaults(banks), byzantine, epochs: 1 };
+    const next: Scenario = {
+      ...rest,
+      ...calm,
+      banks,
+      faults: maxFaults(banks),
+      byzantine,
+      epochs: 1,
+      ...(profile && { protocol: NEWEST_PROTOCOL }),
+      ...(profile === 'guarded' && { guarded: true }),
+      ...(profile === 'private' && { oprf: {} }),
+    };
     return { scenario: next, ids, keys, consortium: this.#createConsortium(ids, keys, next, 'successor') };
   }
 
@@ -193,6 +205,8 @@ export class ReconfigurationRun {
       random: new Random(scenario.seed).fork(name),
       parameters: { delta: networkOf(scenario).deltaMs, ...parametersOf(scenario) },
       keys,
+      protocol: scenario.protocol,
+      profile: profileIn(scenario),
       oprf: scenario.oprf,
       before: this.simulation.consortium,
       newKey: this.scenario.reconfiguration!.newKey,

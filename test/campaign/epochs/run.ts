@@ -19,7 +19,7 @@ import { networkOf, startsOf } from './draw-scenario.js';
 import { datasetsOf, idsOf, parametersOf } from './inputs.js';
 import { type Configuration, ReconfigurationRun } from './reconfiguration.js';
 import { plannedRuns } from './runs.js';
-import { honestOf, type Scenario } from './scenario.js';
+import { honestOf, profileIn, type Scenario } from './scenario.js';
 import { createTrackedAdversary } from './tracking.js';
 
 /** The result of one scenario. */
@@ -50,7 +50,7 @@ export interface EpochVerdict {
   readonly situations: ReadonlySet<BaseSituation>;
   /** The situations of a reconcile function that occurred. */
   readonly resolutions: ReadonlySet<ResolutionSituation>;
-  /** The OPRF rounds; empty under the shared profile. */
+  /** The OPRF rounds; empty except under the private profile. */
   readonly oprf: readonly OprfRecord[];
   /**
    * The strategies in the scenario. `acted` holds those that departed from honest behaviour at least once.
@@ -234,6 +234,7 @@ export class EpochCampaign {
       sharesStatistics: scenario.sharesStatistics,
       initialSymbols: scenario.initialSymbols,
       proofs: scenario.provenRows ? { prover: 'stand-in', maxRows: scenario.provenRows } : undefined,
+      profile: profileIn(scenario),
       oprf: scenario.oprf,
       crashes: scenario.crashes,
       crashesUntilMs: scenario.healsAtMs,

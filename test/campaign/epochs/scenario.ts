@@ -1,5 +1,5 @@
 import type { VoteRoute } from '../../../src/consortium/consensus/committee.js';
-import type { StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
+import type { Profile, StatisticsMode } from '../../../src/consortium/manifest/parameters.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import type { Outage, SimulatedOprfOptions } from '../../../src/sim/hosts/consortium-options.js';
 import type { Instability, Partition } from '../../../src/virtual/network.js';
@@ -57,6 +57,8 @@ export interface Scenario {
   readonly initialSymbols?: number;
   /** Requires proofs of at most this many rows, made by the stand-in prover. */
   readonly provenRows?: number;
+  /** Selects the guarded profile, unless the scenario has `oprf`. */
+  readonly guarded?: boolean;
   /** Selects the private profile. Each epoch's datasets are then the previous ones with some changes. */
   readonly oprf?: Omit<SimulatedOprfOptions, 'group' | 'onSend'>;
   /** The route of votes; when left out, it follows from the number of banks. */
@@ -120,6 +122,8 @@ export interface ReconfigurationPlan {
   readonly leaving: readonly number[];
   /** Indices of the banks that stay with new keys. */
   readonly rekeyed: readonly number[];
+  /** The successor's profile, if it is stronger. The successor then has the newest protocol. */
+  readonly profile?: 'guarded' | 'private';
   /** Generates a new OPRF key even if the old one could be reshared. */
   readonly newKey?: boolean;
   /** Declares an empty start even if the table could be kept. */
@@ -130,6 +134,12 @@ export interface ReconfigurationPlan {
    * the successor.
    */
   readonly late: readonly number[];
+}
+
+/** Returns the profile of a scenario's first manifest. */
+export function profileIn({ oprf, guarded }: Scenario): Profile {
+  if (oprf) return 'private';
+  return guarded ? 'guarded' : 'shared';
 }
 
 /** Returns the indices of the banks that are not Byzantine. */

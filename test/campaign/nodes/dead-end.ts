@@ -35,7 +35,8 @@ export interface DeadEnd {
 
 /** Gives three scenarios in ten a dead end. A quorum of the banks is always honest, and one of those keeps its log. */
 export function withDeadEnd(scenario: NodeScenario): NodeScenario {
-  const { seed, banks, changes, byzantine, profile } = scenario;
+  const { seed, banks, changes, byzantine } = scenario;
+  const profile = scenario.nextProfile ?? scenario.profile;
   const random = new Random(seed).fork('dead end');
   if (!random.chance(0.3)) return scenario;
   const removed = changes.flatMap(({ remove = [] }) => remove);

@@ -4,12 +4,19 @@
  */
 
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import type { Profile } from '../../../src/consortium/manifest/parameters.js';
+import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { getOrInsert } from '../../../src/data/maps.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { sealedEpochs } from '../../../src/node/ledger/files.js';
 import type { LogFields } from '../../../src/node/service/logger.js';
 import type { ConsortiumConfiguration } from '../../../src/node/service/reconfiguration.js';
+import {
+  type Consortium,
+  type ConsortiumOptions,
+  createConsortium,
+} from '../../../src/protocol/local/consortium.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { EquivocationChecker } from '../../../src/sim/invariants/equivocation.js';
@@ -36,8 +43,8 @@ import {
 } from './scenario.js';
 import { csvOf, DISPUTED_KEY, ResultChecker, SCHEMA, type Table, tableOf } from './tables.js';
 
-/** The situations whose share the campaign reports, with the share that each must reach. */
-export const MIN_NODE_COVERAGE = {
+/** The share that each situation must reach, even if the campaign is restricted to the `guarded` profile. */
+export const MIN_GUARDED_COVERAGE = {
   'a killed process': 0.1,
   'a power failure': 0.25,
   'a power failure of all banks': 0.1,
@@ -51,10 +58,8 @@ export const MIN_NODE_COVERAGE = {
   'a reconcile function': 0.15,
   'a failed call': 0.05,
   'a resolution without a certificate': 0.02,
-  'the private profile': 0.4,
-  'a Byzantine bank under the private profile': 0.05,
-  'a false OPRF answer': 0.005,
-  'protocol 9': 0.05,
+  'the guarded profile': 0.08,
+  'a change of profile': 0.05,
   'a member replaced without a recovery': 0.005,
   'a recovery': 0.2,
   'a recovery with a Byzantine bank': 0.05,
@@ -65,9 +70,31 @@ export const MIN_NODE_COVERAGE = {
   'a recovery that ends the replicated log': 0.05,
 };
 
+/** The situations whose share the campaign reports, with the share that each must reach. */
+export const MIN_NODE_COVERAGE = {
+  ...MIN_GUARDED_COVERAGE,
+  'the private profile': 0.4,
+  'a Byzantine bank under the private profile': 0.05,
+  'a false OPRF answer': 0.005,
+  'protocol 9': 0.05,
+};
+
 /** Draws a scenario of the campaign. */
-export const drawFullScenario = (seed: number, size?: number): NodeScenario =>
-  withDeadEnd(withTerms(withFunction(withTornAppend(drawNodeScenario(seed, size)))));
+export const drawFullScenario = (seed: number, size?: number, isGuarded = false): NodeScenario =>
+  withDeadEnd(withTerms(withFunction(withTornAppend(drawNodeScenario(seed, size))), isGuarded));
+
+/** Creates the first manifest of a scenario or a successor, with its profile. */
+function createManifest(scenario: NodeScenario, options: ConsortiumOptions): Consortium {
+  const next = options.before && scenario.nextProfile;
+  const profile: Profile = next ?? scenario.profile;
+  const create = scenario.deadEnd ? createRecoverable : createConsortium;
+  return create({
+    ...options,
+    ...(next && { protocol: NEWEST_PROTOCOL }),
+    profile,
+    oprf: profile === 'private' ? {} : undefined,
+  });
+}
 
 /** The interval at which operators and services act. */
 const POLL_MS = 500;
@@ -122,8 +149,7 @@ class NodeSimulation {
     private readonly scenario: NodeScenario,
     cryptography: Cryptography,
   ) {
-    const { seed, banks, profile, hasStatistics, replicates, source, trigger, prunes, reconcileFunction } =
-      scenario;
+    const { seed, banks, hasStatistics, replicates, source, trigger, prunes, reconcileFunction } = scenario;
     const wait = (ms: number) => new Promise<void>((resolve) => this.cluster.scheduler.after(ms, resolve));
     this.cluster = new Cluster({
       ...cryptography(),
@@ -131,7 +157,7 @@ class NodeSimulation {
       random: new Random(seed),
       // The first scheduled time comes soon after the nodes have started.
       startTime: Date.UTC(2030, 0, 1) - 1000,
-      deal: scenario.deadEnd && createRecoverable,
+      deal: (options) => createManifest(scenario, options),
       terms: {
         protocol: scenario.protocol,
         schema: SCHEMA,
@@ -140,7 +166,6 @@ class NodeSimulation {
           statistics: hasStatistics ? 'on' : 'none',
           ...(reconcileFunction && { reconcileFunction: FUNCTION_TERMS }),
         },
-        oprf: profile === 'private' ? {} : undefined,
       },
       configOf: () => ({
         stopMs: PERIOD_MS,
@@ -181,6 +206,8 @@ class NodeSimulation {
       'a reconcile function': events.has('reconcile function called'),
       'a failed call': events.has('reconcile function failed'),
       'a resolution without a certificate': events.has('disputed keys unresolved'),
+      'the guarded profile': profile === 'guarded',
+      'a change of profile': events.has('manifest changed') && this.scenario.nextProfile !== undefined,
       'the private profile': profile === 'private',
       'a Byzantine bank under the private profile': profile === 'private' && byzantine !== null,
       'a false OPRF answer': this.#hasFalseAnswer,

@@ -1,5 +1,6 @@
 /** The scenarios of the campaign of whole nodes. Times are milliseconds after all nodes have first started. */
 
+import type { Profile } from '../../../src/consortium/manifest/parameters.js';
 import { Random } from '../../../src/protocol/local/random.js';
 import type { AdversaryName } from '../../../src/sim/adversaries/adversaries.js';
 import type { ManifestChange } from '../../../src/testing/types.js';
@@ -45,7 +46,10 @@ type FaultKind =
 export interface NodeScenario {
   readonly seed: number;
   readonly banks: readonly string[];
-  readonly profile: 'shared' | 'private';
+  /** The first manifest's profile. */
+  readonly profile: Profile;
+  /** The profile of all successors, if it is stronger. They then have the newest protocol. */
+  readonly nextProfile?: Profile | undefined;
   /** The first manifest's protocol version; by default the newest. */
   readonly protocol?: number | undefined;
   readonly hasStatistics: boolean;
@@ -150,18 +154,32 @@ export function drawNodeScenario(seed: number, size?: number): NodeScenario {
 /**
  * Makes half of the scenarios `private`, which is the default profile, and runs some under protocol 9. The regression tests pin
  * seeds as they are before this step.
+ * @param isGuarded whether the first manifest or its successors must be `guarded`
  */
-export function withTerms(scenario: NodeScenario): NodeScenario {
+export function withTerms(scenario: NodeScenario, isGuarded = false): NodeScenario {
   const { seed, byzantine } = scenario;
   const random = new Random(seed).fork('terms');
-  const profile = random.pick(['private', 'shared'] as const);
+  const isPrivate = random.pick([true, false]) && !isGuarded;
+  const [profile, nextProfile]: Profiles = isPrivate ? ['private'] : drawProfiles(scenario, isGuarded);
   const attacksOprf = byzantine && profile === 'private' && random.chance(0.4);
   return {
     ...scenario,
     profile,
-    protocol: random.chance(0.15) ? 9 : undefined,
+    nextProfile,
+    protocol: random.chance(0.15) && profile !== 'guarded' ? 9 : undefined,
     byzantine: attacksOprf ? { ...byzantine, strategy: random.pick(OPRF_STRATEGIES) } : byzantine,
   };
+}
+
+type Profiles = readonly [first: Profile, next?: Profile];
+
+/** Draws the profiles of a scenario that does not begin under `private`. */
+function drawProfiles({ seed, changes }: NodeScenario, isGuarded: boolean): Profiles {
+  const choices: Profiles[] = [['shared'], ['guarded']];
+  if (changes.length > 0) choices.push(['shared', 'guarded'], ['shared', 'private'], ['guarded', 'private']);
+  return new Random(seed)
+    .fork('profiles')
+    .pick(choices.filter((each) => !isGuarded || each.includes('guarded')));
 }
 
 /**
@@ -205,6 +223,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
   if (skewsMs.length > 0) yield { ...scenario, skewsMs: [] };
   const plain = {
     profile: 'shared',
+    nextProfile: undefined,
     protocol: undefined,
     hasStatistics: false,
     replicates: false,

@@ -9,6 +9,29 @@ const MOST_RECORDS = 8;
 /** The strategies that the holder threshold is meant to stop. */
 const CLAIMING = ['key-lister', 'key-lister', 'two-new-views', 'claimant', 'late-claimant'];
 
+/** Puts a scenario under the `guarded` profile. Half of the Byzantine banks also claim the keys of others. */
+export function withGuardedProfile(drawn: Scenario): Scenario {
+  const random = new Random(drawn.seed).fork('guarded');
+  // While an honest bank is down, an extra Byzantine bank must not withhold anything.
+  const mayAttack = !drawn.outages || drawn.byzantine.length < drawn.faults;
+  const byzantine = drawn.byzantine.map((member) =>
+    mayAttack && random.chance(0.5)
+      ? { ...member, strategies: [...new Set([random.pick(CLAIMING), ...member.strategies])] }
+      : member,
+  );
+  return { ...drawn, guarded: true, faults: Math.max(1, drawn.faults), byzantine };
+}
+
+/** Returns the scenario with a successor of this profile, or null if it runs no epoch under a successor that could have it. */
+export function withChangeTo(profile: 'guarded' | 'private', scenario: Scenario): Scenario | null {
+  const { reconfiguration, banks, outlier } = scenario;
+  if (!reconfiguration || reconfiguration.late.length > 0) return null;
+  if (banks + reconfiguration.joining - reconfiguration.leaving.length < 4) return null;
+  // The OPRF would take too long for the many records of an outlier.
+  if (profile === 'private' && outlier !== undefined) return null;
+  return { ...scenario, reconfiguration: { ...reconfiguration, profile } };
+}
+
 /**
  * Puts a scenario under the `private` profile. Most Byzantine banks also attack the OPRF or claim the keys of others, budgets are
  * ample or too small, hosts crash while they request and serve evaluations, and manifests change more often.
