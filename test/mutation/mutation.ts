@@ -67,6 +67,7 @@ export interface ScriptedCampaign {
     | 'nodes'
     | 'oprf-epoch'
     | 'oprf-protocol'
+    | 'profiles'
     | 'rejoining'
     | 'resolution'
     | 'runs'

@@ -22,6 +22,7 @@ const SCRIPTED = {
   'oprf-epoch': ['attacks/oprf-epoch.ts', 'oprfEpochAttacks'],
   'oprf-protocol': ['attacks/oprf-protocol.ts', 'oprfProtocolAttacks'],
   log: ['attacks/log/attacks.ts', 'logAttacks'],
+  profiles: ['attacks/profiles.ts', 'profileAttacks'],
   rejoining: ['attacks/rejoining.ts', 'rejoiningAttacks'],
   resolution: ['../protocol/finalize/resolver-attacks.ts', 'resolverAttacks'],
   runs: ['attacks/runs.ts', 'runAttacks'],

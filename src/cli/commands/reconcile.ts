@@ -11,6 +11,7 @@ import { readerWithState } from '../../node/feeds/export-state.js';
 import { readerOfSimilarFiles } from '../../node/feeds/similar-exports.js';
 import { expectNoRealManifest } from '../../node/setup/bank-files.js';
 import type { DatasetsOptions } from '../../protocol/local/options.js';
+import { paddingNotices } from '../../protocol/slices/padding.js';
 import { breaksCsv } from '../../report/files/breaks-csv.js';
 import { explainJsonl, rejectsCsv } from '../../report/files/result-texts.js';
 import { SIGNERS_FILE, signaturesJson, TREE_FILE, wholeTableFiles } from '../../report/files/tree-file.js';
@@ -178,12 +179,20 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     const inputs = applySelection(tableFiles(bankFiles, banks, source), schema, flags);
     const shortcut =
       flags.state === undefined ? readerOfSimilarFiles(inputs) : readerWithState(schema, flags.state);
-    const all = collectTables(
+    const read = collectTables(
       schema,
       await readTableFiles(schema, inputs, progress.show, {}, shortcut),
       { skipBadRows, isTooMany: maxBadRows },
       commandLine('check', { schema: flags.schema, asOf: flags.asOf, where: flags.where }, bankFiles),
     );
+    const padding = read.datasets.flatMap(({ id: bank, dataset }, i) =>
+      paddingNotices(flags.profile ?? 'shared', dataset).map((text) => ({
+        bank,
+        file: inputs[i]!.file,
+        text,
+      })),
+    );
+    const all = { ...read, notices: [...read.notices, ...padding] };
     const tables = tablesVisibleTo(flags.for, all, bankFiles[banks.indexOf(flags.for ?? '')]);
     warnIfBilateral(schema, all);
     const epoch = await runEpoch(flags, {

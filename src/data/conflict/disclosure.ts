@@ -35,10 +35,15 @@ export interface DisclosurePlan {
 export interface DisclosureLimits {
   /**
    * The holder threshold: the number of inputs that must hold a key, in any version, before a record with
-   * that key leaves a bank. It is 2f + 1 under the `private` profile. If it is omitted, only the key's class
+   * that key leaves a bank. It is 2f + 1 except under `shared`. If it is omitted, only the key's class
    * decides, which requires f + 1 holders.
    */
   readonly minHolders?: number;
+  /**
+   * The number of banks outside the inputs that count towards the threshold if all holders of a key have the base's
+   * version. The default is 0.
+   */
+  readonly presumedBaseHolders?: number;
   /**
    * The maximum number of records that one bank can be made to disclose in an epoch. Records of keys that are
    * settled by at least 2f + 1 holders do not count. The limit bounds work, not what others learn over time.
@@ -72,7 +77,8 @@ export interface DealtVersion {
  * winners of settled keys. Two rules can close such a row.
  *
  * **The holder threshold** is the privacy rule. Among 2f + 1 holders at least f + 1 are honest, whatever Byzantine banks claim
- * and whenever they claim it.
+ * and whenever they claim it. A row that has only the base's version discloses nothing, so absent banks may count as its holders,
+ * and an outage does not close it. It is not exempt, because f Byzantine and f late banks could then keep a deleted row alive.
  *
  * **The rate limit** bounds the work that Byzantine banks can cause. Rows are charged in order of key id. A disputed row charges
  * the dealers of its versions, one record each. A settled row charges the holders of its winner only if they are fewer than
@@ -84,7 +90,7 @@ export interface DealtVersion {
  * Not guaranteed: the rate limit is renewed in every epoch, so it keeps no record secret. Honest disputes are not served first.
  */
 export function planDisclosures(table: ConflictTable, rule: DisclosureRule): DisclosurePlan {
-  const { faults, minHolders = 0, rateLimit, penalties = [] } = rule;
+  const { faults, minHolders = 0, presumedBaseHolders = 0, rateLimit, penalties = [] } = rule;
   const dealers = new Map<ConflictRow, readonly (readonly number[])[]>();
   const servers = new Map<ConflictRow, readonly number[]>();
   const closed = new Map<ConflictRow, ClosedReason>();
@@ -103,7 +109,9 @@ export function planDisclosures(table: ConflictTable, rule: DisclosureRule): Dis
   for (const row of table.rows) {
     const { classification, column } = row;
     if (!isOpened(classification) && !hasWinner(classification)) continue;
-    if (classification.holderCount < minHolders) {
+    const isUnchanged = column.every((version) => version === 0 || version === row.baseVersion);
+    const holderCount = classification.holderCount + (isUnchanged ? presumedBaseHolders : 0);
+    if (holderCount < minHolders) {
       closed.set(row, 'too-few-holders');
     } else if (isOpened(classification)) {
       const eligible = eligibleHolders(row);

@@ -65,8 +65,8 @@ export const LEFT_BY_FUNCTION = 'the reconcile function left it unresolved';
 
 /**
  * Decides a disputed key field by field from its opened versions, using the reconcile function's answer and the schema's
- * rules. If the request `hasFunction`, all fields outside the key stay unresolved until there is an answer. Returns null if no version is opened or, under the `private` profile, if the opened versions have at
- * most f holders.
+ * rules. If the request `hasFunction`, all fields outside the key stay unresolved until there is an answer.
+ * Returns null if no version is opened or, unless the request `trustsKeyIds`, if no key is opened for more than f holders.
  *
  * Every bank has the same versions opened, so all decide alike. Missing versions do not block a decision by
  * themselves, because Byzantine banks could then block a key by withholding theirs. Instead, each rule is
@@ -83,12 +83,10 @@ export function decideFields(
   const open = versionsOfMajorityKey(row, versions);
   const first = open.find((entry) => entry !== null);
   if (!first) return null;
-  // Byzantine banks can open any key under a forged OPRF output that has this row's id. An output is known to
-  // be true only if an honest bank is among its holders.
-  if (
-    request.common.base.format.oprf &&
-    row.column.filter((version) => open[version - 1]).length <= request.faults
-  )
+  // Byzantine banks can open an invented key that has this row's id, through a collision or a forged OPRF output.
+  // A key is known to be true only if an honest bank is among its holders.
+  const needsHonestHolder = !request.trustsKeyIds || request.common.base.format.oprf;
+  if (needsHonestHolder && row.column.filter((version) => open[version - 1]).length <= request.faults)
     return null;
   const closed = open.filter((entry) => entry === null).length;
   const suffix = closed === 0 ? '' : `; ${closed} of ${open.length} versions were not opened`;

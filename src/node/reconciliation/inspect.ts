@@ -8,6 +8,7 @@ import type { Dataset } from '../../data/records/dataset.js';
 import { expectBaseStore, isMarkedDamaged, openBaseStore } from '../../host/storage/base-store.js';
 import { nodeFileSystem } from '../../host/storage/file-system.js';
 import { oprfCost } from '../../protocol/oprf/messages.js';
+import { paddingNotices } from '../../protocol/slices/padding.js';
 import { grouped } from '../../report/text/numbers.js';
 import { existsSync, statSync } from '../../system/files.js';
 import { wallTime } from '../../system/time.js';
@@ -108,5 +109,8 @@ async function checkRuntimeInputs(inspection: Inspection): Promise<void> {
   if (data.publication)
     await checked.check('data.publication', () => new PostgresFeed(settings, manifest.schema).check());
   const reading = await checked.check('data.source', () => readRecords(settings, manifest, epoch, onBadRow));
-  if (reading) await checked.check('directory', () => checkOprfBudget(inspection, reading.dataset));
+  if (!reading) return;
+  for (const notice of paddingNotices(manifest.profile, reading.dataset))
+    inspection.options.onNotice?.(notice);
+  await checked.check('directory', () => checkOprfBudget(inspection, reading.dataset));
 }

@@ -5,6 +5,7 @@ import type { Base, BaseStore } from '../../data/base/base.js';
 import { rebase } from '../../data/base/claims.js';
 import type { Break } from '../../data/outcome/outcome.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
+import { paddingNotices } from '../../protocol/slices/padding.js';
 import { expectProvable } from '../../protocol/statistics/rows.js';
 import { SerialQueue } from '../../system/serial-queue.js';
 import { wallTime } from '../../system/time.js';
@@ -89,7 +90,10 @@ export class RecordReader {
       : this.#readWhole(epoch, run, signal);
     try {
       const read = await Promise.race([aborted, reading]);
-      return read && { ...read, claims: rebase(read.claims, base) };
+      if (!read) return null;
+      const claims = rebase(read.claims, base);
+      const padding = paddingNotices(this.manifest.profile, claims.records, base.longestRecord || undefined);
+      return { ...read, claims, notices: [...read.notices, ...padding] };
     } finally {
       if (this.#controller === controller) this.#controller = null;
     }

@@ -86,14 +86,14 @@ export function payloadCodec(
 }
 
 /**
- * Encodes a payload and appends zeros, so that it is as long as if each of its records had `recordLength` bytes.
- * @param recordLength at least the length of every record in the payload
+ * Encodes a payload and appends zeros, so that it is as long as if each of its records had its padded length.
+ * @param padded maps the length of a record in bytes to one that is at least as great
  */
-export function encodePadded(payload: Payload, recordLength: number): Uint8Array {
+export function encodePadded(payload: Payload, padded: (length: number) => number): Uint8Array {
   const withPrefix = (length: number): number => encode(varint, length).length + length;
   const records = recordsIn(payload);
   const padding = records.reduce(
-    (sum, record) => sum + withPrefix(recordLength) - withPrefix(record.length),
+    (sum, record) => sum + withPrefix(padded(record.length)) - withPrefix(record.length),
     0,
   );
   return concatBytes(encode(payloadCodec(records.length), payload), new Uint8Array(padding));

@@ -19,7 +19,7 @@ interface Disclosure {
  * only if its version is settled. Slices may be released only after the inputs are agreed, and may contain
  * only disputed records within the rate limit.
  *
- * These rules hold in both profiles and follow the agreed conflict table. `PrivacyChecker` checks the
+ * These rules hold in all profiles and follow the agreed conflict table. `PrivacyChecker` checks the
  * promises of `private` without that table. This checker reads only the regular fields of messages; the
  * confidentiality tests search the raw bytes.
  */

@@ -2,7 +2,7 @@ import type { Profile } from '../../consortium/manifest/parameters.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
 import type { Schema } from '../../data/schema/schema.js';
 
-/** The extra facts needed to check the promises of the `private` profile. */
+/** The extra facts needed to check the promises of the `guarded` and `private` profiles. */
 export interface PrivacyFacts {
   /** Whether the consortium explicitly chose to open statistics. */
   readonly opensStatistics: boolean;
@@ -26,6 +26,8 @@ export interface CheckerFacts {
   readonly rateLimit: number;
   /** The privacy profile. The default is `shared`. */
   readonly profile?: Profile;
+  /** The rules of the protocol version that affect the result. Both are off by default. */
+  readonly rules?: { readonly trustsKeyIds: boolean; readonly sparesBaseRows: boolean };
   /** The maximum number of rows that a bank proves, if proofs are required. */
   readonly provenRows?: number | undefined;
   /**
@@ -33,7 +35,7 @@ export interface CheckerFacts {
    * by default.
    */
   readonly maxDifferences?: number;
-  /** Enables the checks of the `private` profile's promises. */
+  /** Enables the checks of the promises of `guarded` and `private`. */
   readonly privacy?: PrivacyFacts | undefined;
   /** Enables the checks of bases. `storeOf` returns the store that a bank has now. */
   readonly bases?: { readonly empty: Base; readonly storeOf: (bank: number) => BaseStore };
@@ -58,6 +60,10 @@ export interface CheckerFacts {
   /** The time limit of the manifest's reconcile function, if it names one. The values of disputed keys are then its own. */
   readonly functionTimeLimitMs?: number | undefined;
 }
+
+/** Returns whether the profile promises to stop theft. It does not use the banks' table of profiles, so that an error there is found. */
+export const stopsTheft = ({ profile }: CheckerFacts): boolean =>
+  profile === 'guarded' || profile === 'private';
 
 /** Reports a violation: the name of the guarantee, and what happened. */
 export type Alarm = (guarantee: string, what: string) => void;

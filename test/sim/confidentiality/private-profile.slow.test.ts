@@ -37,7 +37,7 @@ interface Setup {
   readonly parameters?: Partial<ProtocolParameters>;
 }
 
-/** A consortium that keeps all its traffic, and is held to the promises of `private` in either profile. */
+/** A consortium that keeps all its traffic, and is held to the promises of `private` under `shared` too. */
 function consortium({ profile, own, strategy, parameters = {} }: Setup) {
   const epochs: Intercepted[] = [];
   let sent: Intercepted['sent'][number][] = [];
@@ -50,6 +50,7 @@ function consortium({ profile, own, strategy, parameters = {} }: Setup) {
     suite,
     seed: 1,
     parameters,
+    profile,
     oprf: profile === 'private' ? {} : undefined,
     checkPrivacy: true,
     onSend: (from, to, bytes) => sent.push({ from, to, bytes }),
@@ -91,8 +92,8 @@ describe('records that one bank alone holds', () => {
     own.flatMap((_, bank) => run.readBy(bank, own.toSpliced(bank, 1).flat()));
 
   describe.each(['two-new-views', 'claimant', 'key-lister'])('under the strategy %s', (strategy) => {
-    it('reach nobody under private', () => {
-      const run = consortium({ profile: 'private', own, strategy });
+    it.each(['guarded', 'private'] as const)('reach nobody under %s', (profile) => {
+      const run = consortium({ profile, own, strategy });
       run.runUntilLed(3);
       expect(readByOthers(run)).toEqual([]);
       expect(run.violations).toEqual([]);

@@ -20,18 +20,23 @@ const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const heldBy = (count: number): Dataset[] => ids.map((_, bank) => (bank < count ? HOLDING : EMPTY));
 
 /** A checker of seven banks, of which f and g are Byzantine. */
-function checker(oprfElementBytes = 0) {
+function checker(profile: 'guarded' | 'private' = 'guarded') {
   const alarms: string[] = [];
   const subChecker = new PrivacyChecker(
     {
       ids,
+      profile,
       faults: 2,
       schema,
       rateLimit: 100,
       honest: [0, 1, 2, 3, 4],
       timely: true,
     },
-    { opensStatistics: false, oprfElementBytes, viewKey: () => new Uint8Array(32) },
+    {
+      opensStatistics: false,
+      oprfElementBytes: profile === 'private' ? 64 : 0,
+      viewKey: () => new Uint8Array(32),
+    },
     (_, what) => alarms.push(what),
   );
   return { watch: subChecker, alarms };
@@ -50,13 +55,16 @@ describe('the checker of what banks can know', () => {
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
   });
 
-  it('raises an alarm if an honest bank compresses records under private', () => {
-    const { watch, alarms } = checker(64);
-    watch.onMessage(6, 0, { type: 'records', epoch: 0, isCompressed: true, records: [] });
-    expect(alarms).toEqual([]);
-    watch.onMessage(0, 1, { type: 'records', epoch: 0, isCompressed: true, records: [] });
-    expect(alarms).toEqual([expect.stringMatching(/^records are compressed/)]);
-  });
+  it.each(['guarded', 'private'] as const)(
+    'raises an alarm if an honest bank compresses records under %s',
+    (profile) => {
+      const { watch, alarms } = checker(profile);
+      watch.onMessage(6, 0, { type: 'records', epoch: 0, isCompressed: true, records: [] });
+      expect(alarms).toEqual([]);
+      watch.onMessage(0, 1, { type: 'records', epoch: 0, isCompressed: true, records: [] });
+      expect(alarms).toEqual([expect.stringMatching(/^records are compressed/)]);
+    },
+  );
 
   /** Lets bank a deal a record that it alone holds, which is no leak yet. */
   function dealProtectedRecord() {

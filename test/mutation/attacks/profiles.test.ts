@@ -1,0 +1,60 @@
+import { describe, expect, it } from 'vitest';
+import { loadSuite } from '../../../src/consortium/manifest/load-suite.js';
+import { adversaries } from '../../../src/sim/adversaries/adversaries.js';
+import { dealtLength, LONE_KEYS, profileAttacks, runEpochs, runOutage, runWithOneId } from './profiles.js';
+
+const suite = await loadSuite();
+
+it.each(Object.entries(await profileAttacks()))('no rule is broken if %s', (_, attack) => {
+  expect(attack()).toEqual([]);
+});
+
+describe('a collision of key ids', () => {
+  it('still seals an invented key under protocol 9', () => {
+    expect(runWithOneId({ suite, profile: 'shared', protocol: 9 }, LONE_KEYS).keys).toEqual(['invented']);
+  });
+
+  it('opens a lone record under guarded if the other key is planted at f honest banks, as documented', () => {
+    const terms = { suite, profile: 'guarded', absence: 'abstain' } as const;
+    const banks = LONE_KEYS.with(0, { planted: 'x' });
+    expect(runEpochs(terms, banks).opened).toEqual([]);
+    expect(runWithOneId(terms, banks).opened).toContain('secret');
+  });
+});
+
+it('a key of one honest bank and one that withholds its version is undecided, but has a row under protocol 9', () => {
+  const withholding = new Map([[3, adversaries['withhold-slices']]]);
+  const terms = { suite, profile: 'shared', absence: 'abstain', adversaries: withholding } as const;
+  const run = (protocol: number) => runEpochs({ ...terms, protocol }, [{ k: 'a' }, {}, {}, { k: 'b' }]);
+  expect(run(9)).toMatchObject({ keys: ['k'], violations: [] });
+  expect(run(10)).toMatchObject({
+    keys: [],
+    reasons: [expect.stringMatching(/its versions were not opened for 2 holders of one key$/)],
+    violations: [],
+  });
+});
+
+describe('a sealed row that one bank lacks while another is down', () => {
+  it.each(['guarded', 'private'] as const)(
+    'stays under %s, while new and changed rows stay closed',
+    (profile) => {
+      expect(runOutage({ suite, profile })).toMatchObject({
+        keys: ['common', 'unchanged'],
+        opened: ['old'],
+        violations: [],
+      });
+    },
+  );
+
+  it('still leaves the result under protocol 9', () => {
+    expect(runOutage({ suite, profile: 'private', protocol: 9 })).toMatchObject({
+      keys: ['common'],
+      violations: [],
+    });
+  });
+});
+
+it('one long row lengthens the payload of a short one under private, but not under guarded', () => {
+  expect(dealtLength({ suite, profile: 'private' }, 100)).toBeGreaterThan(9000);
+  expect(dealtLength({ suite, profile: 'guarded' }, 100)).toBeLessThan(512);
+});
