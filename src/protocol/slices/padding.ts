@@ -7,6 +7,7 @@ import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { PROFILE_RULES, type Profile } from '../../consortium/manifest/parameters.js';
 import type { Dataset } from '../../data/records/dataset.js';
 import { formatKey, longestRecord, MAX_RECORD_BYTES } from '../../data/schema/record.js';
+import { redactKey } from '../../data/schema/redaction.js';
 
 /** The longest record of a dataset is rounded up to a multiple of this many bytes. */
 const PADDING_STEP = 64;
@@ -34,7 +35,7 @@ export function paddedLength(
 
 /**
  * Returns a notice if the longest of these records makes every dispute expensive, and otherwise none. It quotes the
- * record's key, so it must not be logged.
+ * record's key, without sensitive fields, so it must not be logged.
  * @param usualLength the length in bytes with which to compare a record that is the only one
  */
 export function paddingNotices(
@@ -54,7 +55,7 @@ export function paddingNotices(
   }
   const usual = rows.length > 1 ? Math.round((total - longest.length) / (rows.length - 1)) : usualLength;
   if (longest.length <= NOTICE_FACTOR * Math.max(usual, SMALLEST_CLASS)) return [];
-  const key = JSON.stringify(formatKey(schema, store.entry(longest.row).values));
+  const key = JSON.stringify(redactKey(schema, formatKey(schema, store.entry(longest.row).values)));
   const padded = paddedLength({ schema, profile }, longest.length, usual);
   return [
     `the row with the key ${key} has ${longest.length} bytes, so the ${profile} profile pads every disputed record to at least ${padded} bytes, although others have about ${usual}: shorten the longest rows, or reconcile them in a separate table`,

@@ -8,7 +8,7 @@ const cwd = mkdtempSync(`${tmpdir()}/concordat-rules-`);
 afterAll(() => rmSync(cwd, { recursive: true }));
 const read = (name: string): string => readFileSync(join(cwd, 'out', name), 'utf8');
 
-function reconcile(fields: object, header: string, rows: readonly string[]) {
+function reconcile(fields: object, header: string, rows: readonly string[], ...flags: string[]) {
   const schema = {
     name: 'loans',
     version: 1,
@@ -18,7 +18,7 @@ function reconcile(fields: object, header: string, rows: readonly string[]) {
   };
   writeFileSync(join(cwd, 'schema.json'), JSON.stringify(schema));
   for (const [i, row] of rows.entries()) writeFileSync(join(cwd, `b${i}.csv`), `id,${header}\nL1,${row}\n`);
-  return concordat(cwd, 'reconcile', '--schema', 'schema.json', ...rows.map((_, i) => `b${i}.csv`));
+  return concordat(cwd, 'reconcile', '--schema', 'schema.json', ...rows.map((_, i) => `b${i}.csv`), ...flags);
 }
 
 it('marks a composed row in the summary, the files and the page', async () => {
@@ -46,4 +46,16 @@ it('points to a break in which no single bank is wrong', async () => {
   const { stdout } = await reconcile(fields, 'amount', ['100', '110', '110', '105']);
   expect(stdout).toMatch(/Next +Look into 1 key on which banks differ, in breaks.csv/);
   expect(stdout).not.toContain('no breaks');
+});
+
+it('names a row whose length makes disputes expensive under the private profile', async () => {
+  const rows = Array(4).fill(`${'x'.repeat(2000)}\nL2,short`);
+  const { stdout } = await reconcile(
+    { note: { type: 'string', maxLength: 9000 } },
+    'note',
+    rows,
+    '--profile',
+    'private',
+  );
+  expect(stdout.replace(/\s+/g, ' ')).toMatch(/Notices .*the row with the key "L1" .* at least 2048 bytes/);
 });

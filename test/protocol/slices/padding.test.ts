@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import { Dataset } from '../../../src/data/records/dataset.js';
 import { longestRecord } from '../../../src/data/schema/record.js';
+import { REDACTED } from '../../../src/data/schema/redaction.js';
 import { paddedLength, paddingNotices } from '../../../src/protocol/slices/padding.js';
 import { datasetOf } from '../../mutation/attacks/profiles.js';
 
@@ -41,6 +44,13 @@ describe('the notice of a long row', () => {
 
   it.each([[[]], [[9000]], [[1, 1000]], [[3000, 9000]]])('is not given for the lengths %j', (lengths) => {
     expect(paddingNotices('private', withLengths(...lengths))).toEqual([]);
+  });
+
+  it('does not show a sensitive key', () => {
+    const fields = { id: { type: 'string', maxLength: 9000, sensitive: true } } as const;
+    const sensitive = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields });
+    const [notice] = paddingNotices('private', Dataset.fromRecords(sensitive, [['a'], ['b'.repeat(2000)]]));
+    expect(notice).toContain(`the key "${REDACTED}" has`);
   });
 
   it('compares a single changed row with the given length', () => {
