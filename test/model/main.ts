@@ -26,7 +26,7 @@ import { SUCCESSORS, searchRecovery } from './recovery/search.js';
 import { sealEpoch } from './resolution/executor.js';
 import { searchResolution } from './resolution/search.js';
 import { RUN_WEAKENINGS, searchRuns } from './runs/search.js';
-import { checkClaims } from './slices/claims.js';
+import { checkBaseRows, checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { checkReveals } from './slices/reveals.js';
 import { withChange, withoutRule } from './traces.js';
@@ -213,11 +213,18 @@ const parts: Record<string, () => void | Promise<void>> = {
   },
 
   'holder-threshold'() {
-    for (const faults of [1, 2, 3, 4])
-      report(`the holder threshold: n = ${3 * faults + 1}`, () => {
-        const { cases, found } = checkClaims(3 * faults + 1, faults, 'private');
-        return { counts: `${cases} cases`, failure: found };
-      });
+    for (const profile of ['guarded', 'private'] as const) {
+      for (const faults of [1, 2, 3, 4])
+        report(`the holder threshold: n = ${3 * faults + 1}, ${profile}`, () => {
+          const { cases, found } = checkClaims(3 * faults + 1, faults, profile);
+          return { counts: `${cases} cases`, failure: found };
+        });
+      for (const faults of [1, 2, 3])
+        report(`rows of the base: n = ${3 * faults + 1}, ${profile}`, () => {
+          const { cases, found } = checkBaseRows(3 * faults + 1, faults, profile);
+          return { counts: `${cases} cases`, failure: found };
+        });
+    }
   },
 
   slices() {

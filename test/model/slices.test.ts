@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { quorum } from '../../src/consortium/manifest/quorum.js';
 import { decode } from '../../src/crypto/slices/erasure.js';
 import { openReveal, withCipher } from '../../src/crypto/slices/open.js';
-import { checkClaims } from './slices/claims.js';
+import { checkBaseRows, checkClaims } from './slices/claims.js';
 import { checkAttestationsToAll, checkLists } from './slices/lists.js';
 import { checkReveals } from './slices/reveals.js';
 
@@ -25,11 +25,34 @@ describe('whatever lists a Byzantine bank shows', () => {
   });
 });
 
-it('no claims disclose a key of f honest banks under the private profile, and some do under the shared one', () => {
-  expect([1, 2, 3].map((faults) => checkClaims(3 * faults + 1, faults, 'private'))).toEqual(
-    [48, 864, 13_824].map((cases) => ({ cases, found: null })),
-  );
+it('no claims disclose a key of f honest banks under guarded or private, and some do under shared', () => {
+  for (const profile of ['guarded', 'private'] as const)
+    expect([1, 2, 3].map((faults) => checkClaims(3 * faults + 1, faults, profile))).toEqual(
+      [48, 864, 13_824].map((cases) => ({ cases, found: null })),
+    );
   expect(checkClaims(4, 1, 'shared').found).toBe('abstain: disclosed for 1 1 0');
+});
+
+describe('a row of the base', () => {
+  it.each([
+    [4, 1],
+    [5, 1],
+    [7, 2],
+  ])(
+    'survives an outage, but not its deletion, and discloses nothing, with n = %i and f = %i',
+    (banks, faults) => {
+      for (const profile of ['guarded', 'private'] as const)
+        expect(checkBaseRows(banks, faults, profile).found).toBeNull();
+    },
+  );
+
+  it.each([
+    [{ presumedBaseHolders: 0 }, 'an unchanged row is closed'],
+    [{ presumedBaseHolders: 7 }, 'a deleted row stays'],
+    [{ minHolders: 3 }, 'a record is disclosed'],
+  ])('has the expected violation with %j', (weakened, found) => {
+    expect(checkBaseRows(7, 2, 'guarded', weakened).found).toBe(found);
+  });
 });
 
 describe('whatever a dealer commits to and reveals', () => {

@@ -13,14 +13,19 @@ describe('a disputed key with unopened versions', () => {
     return decideFields(request, only!, request.versions.get(only!)!);
   };
 
-  it('is undecided only if no version is opened', () => {
-    expect(decideWith(1, 2, 3)).toBeNull();
-    for (const shut of [[], [1], [2], [3], [1, 2], [1, 3], [2, 3]])
-      expect(decideWith(...shut)).not.toBeNull();
+  it('is undecided only if it is opened for at most f holders', () => {
+    for (const shut of [
+      [1, 2],
+      [1, 3],
+      [2, 3],
+      [1, 2, 3],
+    ])
+      expect(decideWith(...shut)).toBeNull();
+    for (const shut of [[], [1], [2], [3]]) expect(decideWith(...shut)).not.toBeNull();
   });
 
   it('has its key from all holders, withheld or not', () => {
-    expect(decideWith(1, 2)!.fields[0]).toEqual({
+    expect(decideWith(1)!.fields[0]).toEqual({
       field: 'id',
       value: 1n,
       rule: 'majority',

@@ -4,6 +4,7 @@
  *
  * The model restates the rules for claims, feeds and the base. It calls the real code that classifies a key and
  * decides what is disclosed. A record is 1 or 2, and 0 stands for the absence of the key.
+ * `checkBaseRows` covers the rule by which absent banks count as holders of the base's version.
  */
 
 import { planDisclosures } from '../../../src/data/conflict/disclosure.js';

@@ -32,15 +32,22 @@ const SCHEMAS = [
   ...['5', '6'].map((bound) => schemaOf(1, { index: 0, count: 2, bounds: [bound] })),
 ];
 
+const PROFILE_TERMS = [
+  { profile: 'shared' },
+  { profile: 'guarded' },
+  { profile: 'private', oprf: { version: 1 } },
+  { profile: 'private', oprf: { version: 2 } },
+] as const;
+
 /** Yields all terms. The members are seven consecutive banks, so that up to three are replaced at once. */
 function* allTerms(): Generator<TableTerms> {
   for (const schema of SCHEMAS)
-    for (const oprf of [undefined, { version: 1 }, { version: 2 }])
+    for (const privacy of PROFILE_TERMS)
       for (const faults of [1, 2])
         for (const first of [0, 1, 2, 3])
           yield {
             schema,
-            oprf,
+            ...privacy,
             faults,
             banks: Array.from({ length: 7 }, (_, i) => ({ id: `${first + i}` })),
           };
@@ -50,8 +57,8 @@ function* allTerms(): Generator<TableTerms> {
 function violationOf(origin: TableTerms, inForce: TableTerms, next: TableTerms): Violation | null {
   if (origin.schema !== next.schema) return 'a base has rows of another schema or partition';
   if (origin.oprf?.version !== next.oprf?.version) return 'a gap covers the digest of a present key';
-  const honestHolders = origin.faults + 1;
-  if (next.oprf && honestHolders <= next.faults)
+  const honestHolders = origin.profile === 'shared' ? 1 : origin.faults + 1;
+  if (next.profile !== 'shared' && honestHolders <= next.faults)
     return 'a record is served whose key at most f honest banks held';
   const storing = inForce.banks.slice(0, inForce.faults + 1);
   return storing.some(({ id }) => next.banks.some((bank) => bank.id === id))
@@ -83,10 +90,19 @@ const ignoring =
 /** Each condition turned off, with the violation that it must cause. */
 export const SUCCESSOR_WEAKENINGS: readonly (readonly [string, Rule, Violation])[] = [
   ['a table outlives its schema', ignoring('schema'), 'a base has rows of another schema or partition'],
-  ['a table outlives its OPRF key', ignoring('oprf'), 'a gap covers the digest of a present key'],
+  [
+    'a table outlives its OPRF key',
+    (before, after) => (before.oprf && after.oprf ? ignoring('oprf') : keepsTable)(before, after),
+    'a gap covers the digest of a present key',
+  ],
   [
     'a table is kept although f grows',
     ignoring('faults'),
+    'a record is served whose key at most f honest banks held',
+  ],
+  [
+    'a table outlives its profile',
+    (before, after) => (before.oprf || after.oprf ? keepsTable : ignoring('profile'))(before, after),
     'a record is served whose key at most f honest banks held',
   ],
   ['a table is kept whoever leaves', ignoring('banks'), 'no honest member holds the base'],

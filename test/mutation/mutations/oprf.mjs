@@ -45,7 +45,7 @@ export const oprf = [
     name: 'oprf-epoch-records-unpadded',
     fault: 'deals records without padding',
     file: 'protocol/dispersal/avid-dealer.ts',
-    find: "manifest.profile === 'private'",
+    find: 'manifest.profileRules.padsRecords',
     replace: 'false',
     campaign: 'oprf-epoch',
     attack: 'the length of slices that are never opened',

@@ -89,7 +89,7 @@ export const recovery = [
   },
   {
     name: 'table-kept-under-other-key',
-    fault: 'keeps the table under another OPRF key or profile',
+    fault: 'keeps the table under another OPRF key',
     file: 'consortium/reconfiguration/inheritance.ts',
     find: 'before.oprf?.version !== after.oprf?.version',
     replace: 'false',

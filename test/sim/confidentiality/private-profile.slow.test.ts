@@ -170,6 +170,10 @@ describe('members that follow the protocol, lead in turn and try every possible 
     expect(guessed('private')).toEqual({ counts: [0, 0, 0, 0], violations: [] });
   });
 
+  it('recover all of them under guarded, which does not stop guessing', () => {
+    expect(guessed('guarded')).toEqual({ counts: [6, 6, 6, 6], violations: [] });
+  });
+
   it('recover all of them under shared, and the checker sees it', () => {
     const { counts, violations } = guessed('shared');
     expect(counts).toEqual([6, 6, 6, 6]);

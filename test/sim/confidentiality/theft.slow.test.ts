@@ -6,9 +6,12 @@ import type { Profile } from '../../../src/consortium/manifest/parameters.js';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { defaultSuite } from '../../../src/consortium/signing/suite.js';
 import { loadBls } from '../../../src/crypto/bls/load.js';
+import { fromHex, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { loadRistretto } from '../../../src/crypto/oprf/ristretto-load.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
 import { Dataset } from '../../../src/data/records/dataset.js';
+import { keyIdUnder } from '../../../src/data/sketch/sketch-key.js';
+import { reconcile } from '../../../src/index.js';
 import type { Message } from '../../../src/protocol/wire/messages.js';
 import { type AdversaryName, adversaries } from '../../../src/sim/adversaries/adversaries.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
@@ -116,4 +119,21 @@ describe.each([
   it('a leader takes a record that f + 1 honest banks hold, as documented', () => {
     expect(run(profile, size, { strategy: 'claimant', hasExtraHolder: true }).isOpened).toBe(true);
   });
+});
+
+it.each([
+  ['guarded', 'confirms'],
+  ['private', 'does not confirm'],
+] as const)('under %s, a receipt of absence %s a guess of a closed key', async (profile, outcome) => {
+  const datasets = { a: [COMMON, SECRET], b: [COMMON], c: [COMMON], d: [COMMON] };
+  const result = await reconcile({ schema, profile, datasets, seed: 1 });
+  const { leaves } = await result.receipt({ key: { id: 'other' }, absence: true });
+  const shown = leaves.map(({ entry }) => entry).join();
+  const { keyDigest } = Dataset.fromObjects(schema, [SECRET]).entries[0]!;
+  // The first leaf contains the key of the ids.
+  const head = fromHex(leaves[0]!.entry);
+  const idKeys = Array.from({ length: head.length - 15 }, (_, at) => head.slice(at, at + 16));
+  expect(idKeys.some((idKey) => shown.includes(toHex(keyIdUnder(idKey, keyDigest))))).toBe(
+    outcome === 'confirms',
+  );
 });
