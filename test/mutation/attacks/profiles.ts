@@ -82,12 +82,11 @@ export const LONE_KEYS: readonly Notes[] = [{ invented: 'x' }, { planted: 'x' },
 export function runOutage(terms: Terms) {
   const sealed = { common: 'old', unchanged: 'old', changed: 'old', half: 'old' };
   const ahead = { ...sealed, changed: 'new', added: 'new' };
-  return runEpochs({ ...terms, outages: [{ bank: 3, from: 1, until: 2 }] }, Array(4).fill(sealed), [
-    ahead,
-    { ...ahead, half: 'new' },
-    { common: 'old' },
-    sealed,
-  ]);
+  return runEpochs(
+    { ...terms, outages: [{ bank: 3, from: 1, until: 2, afterMs: 0 }] },
+    Array(4).fill(sealed),
+    [ahead, { ...ahead, half: 'new' }, { common: 'old' }, sealed],
+  );
 }
 
 /** Returns the length of the payload in which a bank deals a note, if all banks agree on another of 9,000 bytes. */
