@@ -24,6 +24,14 @@ export interface Setup {
   readonly input: 'export' | 'feed';
   /** Further members of `consortium.json`. */
   readonly terms: object;
+  /** Whether the first epoch's OPRF elements are stand-ins, so that the banks do not evaluate them. */
+  readonly hasStandIns?: boolean;
+}
+
+/** The cost of an epoch of real nodes. */
+export interface EpochCost extends Cost {
+  /** The time from the request, or for the first epoch from the nodes' start, until all results are written. */
+  readonly wallMs: number;
 }
 
 async function freePorts(count: number): Promise<number[]> {
@@ -44,6 +52,7 @@ export class Consortium {
     for (const child of this.processes) child.kill('SIGKILL');
   };
   #httpPorts: number[] = [];
+  #startedAt = 0;
 
   constructor(
     readonly folder: string,
@@ -87,6 +96,7 @@ export class Consortium {
   /** Starts all banks, and waits until they are linked. */
   async start(): Promise<void> {
     process.prependListener('exit', this.#killAll);
+    this.#startedAt = performance.now();
     for (const index of this.#banks.keys()) this.startBank(index);
     await this.#until(() =>
       this.#banks.every((_, index) => {
@@ -130,19 +140,35 @@ export class Consortium {
    * Runs an epoch, and returns the median of the nodes' processor time with the highest peak of memory. The time
    * runs from before the rows change until all results are written and the nodes are idle.
    */
-  async measureEpoch(epoch: number): Promise<Cost> {
+  async measureEpoch(epoch: number): Promise<EpochCost> {
     const pids = this.processes.map(({ pid }) => pid!);
     // A bank may read its first records as soon as it starts, so the first epoch includes the start.
     const before = pids.map((pid) => (epoch === 0 ? 0 : processorMs(pid)));
     if (epoch > 0) await this.change();
+    const since = epoch === 0 ? this.#startedAt : performance.now();
     for (const index of this.#banks.slice(0, 2).keys()) await this.#requestEpoch(index);
     await this.#until(() => this.#banks.every((_, index) => this.result(index, epoch) !== null));
+    const wallMs = performance.now() - since;
     await this.#untilIdle(pids);
     this.#expectWhole(epoch);
     return {
+      wallMs,
       ms: median(pids.map((pid, index) => processorMs(pid) - before[index]!)),
       peakBytes: Math.max(...pids.map((pid) => residentBytes(pid, 'VmHWM'))),
     };
+  }
+
+  /** Returns the bytes of all messages that the nodes have sent since their start, on every channel. */
+  async sentBytes(): Promise<number> {
+    let total = 0;
+    for (const port of this.#httpPorts) {
+      const response = await fetch(`http://127.0.0.1:${port}/metrics`, { headers: { connection: 'close' } });
+      const samples = [...(await response.text()).matchAll(/^concordat_peer_sent_bytes_total\S* (\d+)$/gm)];
+      if (samples.length !== this.#banks.length - 1)
+        throw new Error(`a node reports the bytes sent to ${samples.length} peers`);
+      for (const [, bytes] of samples) total += Number(bytes);
+    }
+    return total;
   }
 
   /** Returns a bank's `epoch.json`, `seal.json` and number of breaks, or null if it has not written them. */
@@ -195,7 +221,7 @@ export class Consortium {
     while (!isDone()) {
       const ended = this.processes.findIndex(({ exitCode, signalCode }) => exitCode !== null || signalCode);
       if (ended >= 0) throw new Error(`${this.#banks[ended]} has ended: ${this.#logs[ended]!.slice(-2000)}`);
-      await sleep(200);
+      await sleep(50);
     }
   }
 

@@ -1,7 +1,7 @@
 // Measures whole epochs of real nodes and `concordat reconcile`, beside an earlier build, and writes their sections of
 // docs/generated/benchmarks.md. It needs Linux.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism, constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Argument, Command } from 'commander';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
@@ -15,12 +15,13 @@ import { CHANGES, WRONG_ROWS } from './payments.js';
 import { fourFiles, snapshots } from './reconcile.js';
 import { soak } from './soak.js';
 import { seedElements } from './stand-in-elements.js';
-import { median } from './usage.js';
+import { median, resetPeak } from './usage.js';
 
 interface Flags {
   readonly against: string;
   readonly now?: string;
   readonly records: number;
+  readonly profileRecords: number;
   readonly largeBanks: number;
   readonly minutes: number;
   readonly out: string;
@@ -35,6 +36,7 @@ const command = new Command('npm run bench -- nodes')
       'large',
       'reconcile',
       'private',
+      'profiles',
       'soak',
     ]),
   )
@@ -45,20 +47,30 @@ const command = new Command('npm run bench -- nodes')
   )
   .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
   .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
+  .option('--profile-records <n>', 'the size of the table in the part `profiles`', Number, 100_000)
   .option('--large-banks <n>', 'the number of banks in the largest run: 4, or 1 to save time', Number, 4)
   .option('--minutes <n>', 'the length of the soak', Number, 30)
   .option('--out <file>', 'the file to write the sections to', RESULTS)
   .option('--keep', 'keep the folders and logs of the nodes')
   .parse(process.argv.slice(3), { from: 'user' });
 const flags = command.opts<Flags>();
-const { records } = flags;
+const { records, profileRecords } = flags;
+if (!Number.isInteger(profileRecords) || profileRecords < CHANGES)
+  command.error(`--profile-records must be an integer of at least ${CHANGES}, because so many rows change`);
 
 const scratch = mkdtempSync(join(tmpdir(), 'concordat-nodes-'));
 process.on('exit', () => flags.keep || rmSync(scratch, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.on(signal, () => process.exit(128 + constants.signals[signal]));
-const before = buildOf(flags.against, join(scratch, 'before'));
 const now = flags.now === undefined ? buildHere() : buildOf(flags.now, join(scratch, 'now'));
+
+let earlierBuild: Built | undefined;
+
+/** Returns the earlier build, which is built only if a part needs it. */
+function before(): Built {
+  earlierBuild ??= buildOf(flags.against, join(scratch, 'before'));
+  return earlierBuild;
+}
 
 /** Epochs begin only on request, and no timer expires while four nodes share few cores. */
 const PATIENT = { delta: 600_000, epochs: { cron: '0 0 29 2 *', gatherMs: 3_600_000 } };
@@ -70,7 +82,7 @@ const sharedProfile = ({ folder }: Built) =>
 async function withConsortium<T>(name: string, setup: Setup, use: (consortium: Consortium) => Promise<T>) {
   const consortium = new Consortium(join(scratch, name), setup);
   await consortium.create();
-  if ('profile' in setup.terms && setup.terms.profile === 'private') await seedElements(consortium);
+  if (setup.hasStandIns) await seedElements(consortium);
   try {
     await consortium.start();
     return await use(consortium);
@@ -124,10 +136,10 @@ let earlierRun: ReturnType<typeof runEpochs> | undefined;
 /** Measures the earlier build, once for all sections. */
 function earlier(): ReturnType<typeof runEpochs> {
   earlierRun ??= runEpochs('earlier', 2, {
-    build: before,
+    build: before(),
     records,
     input: 'export',
-    terms: sharedProfile(before),
+    terms: sharedProfile(before()),
   });
   return earlierRun;
 }
@@ -176,7 +188,12 @@ ${flags.largeBanks} in both runs.${flags.largeBanks === 1 ? ' A bank that is alo
 
 async function privateSection(): Promise<string[]> {
   const terms = { profile: 'private' };
-  const { next, peak } = await runEpochs('private', 4, { ...current, input: 'feed', terms });
+  const { next, peak } = await runEpochs('private', 4, {
+    ...current,
+    input: 'feed',
+    terms,
+    hasStandIns: true,
+  });
   return [
     `Four epochs by feed under the \`private\` profile, measured like [those under \`shared\`](#scale-epochs). The first epoch's OPRF elements are
 stand-ins, because evaluating them would take hours. Those of the changes are evaluated. The earlier build runs without an OPRF.`,
@@ -188,9 +205,64 @@ stand-ins, because evaluating them would take hours. Those of the changes are ev
   ];
 }
 
+/** This Δ covers the hashing of four nodes on two cores, and still lets a node repeat a lost OPRF request soon. */
+const PROFILES_DELTA = 30_000;
+const PROFILES_GUIDE = 'docs/guides/choose-a-profile.md';
+/** Matches the measured text of that guide, between its two markers. */
+const GUIDE_COSTS = /(?<=nodes profiles`\. -->\n\n).*?(?=\n\n<!-- End)/s;
+
+/** Measures two epochs under a profile. Returns their rows of the table, and prints each as soon as it is known. */
+function profileRows(profile: string): Promise<string[]> {
+  const terms = { ...PATIENT, delta: PROFILES_DELTA, profile };
+  const setup = { build: now, records: profileRecords, input: 'export', terms } as const;
+  return withConsortium(`profile-${profile}`, setup, async (consortium) => {
+    const rows: string[] = [];
+    let sentBefore = 0;
+    for (const [epoch, name] of ['first', 'second'].entries()) {
+      const { wallMs, ms, peakBytes } = await consortium.measureEpoch(epoch);
+      const sent = await consortium.sentBytes();
+      const costs = [duration(wallMs), duration(ms), byteSize(sent - sentBefore), byteSize(peakBytes)];
+      rows.push(line(`\`${profile}\``, name, ...costs));
+      console.error(rows.at(-1));
+      sentBefore = sent;
+      for (const { pid } of consortium.processes) resetPeak(pid!);
+    }
+    return rows;
+  });
+}
+
+/** Compares the profiles. Unless `--out` names another file, it also copies the result into the guide. */
+async function profilesSection(): Promise<string[]> {
+  const table = [
+    line(
+      'profile',
+      'epoch',
+      'wall time',
+      'processor time of a node',
+      'bytes of all nodes',
+      'peak memory of a node',
+    ),
+    line('---', '---', '--:', '--:', '--:', '--:'),
+  ];
+  for (const profile of ['shared', 'guarded', 'private']) table.push(...(await profileRows(profile)));
+  const paragraphs = [
+    `Four processes of \`concordat node\` share one machine with ${availableParallelism()} cores. Each reads an export of ${grouped(profileRecords)} rows, of which ${WRONG_ROWS} are wrong
+and outvoted. Before the second epoch, ${grouped(CHANGES)} rows change. Only \`private\` pays to limit guessing; \`guarded\` does not stop it.`,
+    table.join('\n'),
+    `The first epoch includes the nodes' start. Processor time is the median over the nodes, and memory the maximum. The bytes count every message,
+without framing and TLS. Because the nodes compete for the cores, Δ is ${duration(PROFILES_DELTA)} and an epoch waits for all four. The other terms are each profile's defaults.`,
+  ];
+  if (flags.out === RESULTS) {
+    const guide = readFileSync(PROFILES_GUIDE, 'utf8');
+    if (!GUIDE_COSTS.test(guide)) throw new Error(`${PROFILES_GUIDE} has no markers for the measured costs`);
+    writeFileSync(PROFILES_GUIDE, guide.replace(GUIDE_COSTS, paragraphs.join('\n\n')));
+  }
+  return paragraphs;
+}
+
 async function reconcileSection(): Promise<string[]> {
-  const four = await fourFiles(before, now, records / 4, join(scratch, 'four'));
-  const seven = await snapshots(before, now, join(scratch, 'seven'));
+  const four = await fourFiles(before(), now, records / 4, join(scratch, 'four'));
+  const seven = await snapshots(before(), now, join(scratch, 'seven'));
   const files = `4 × ${grouped(records / 4)} rows`;
   return [
     `The processor time and peak memory of \`concordat reconcile\`, from the command to the written result. Each of the four files is wrong in
@@ -241,11 +313,14 @@ const PARTS = {
   large: largeSection,
   reconcile: reconcileSection,
   private: privateSection,
+  profiles: profilesSection,
   soak: soakSection,
 };
 for (const [name, measure] of Object.entries(PARTS)) {
   if (command.args.length > 0 && !command.args.includes(name)) continue;
-  const builds = `\`npm run bench -- nodes ${name}\` measured this. *Before* is ${before.name}, *now* is ${now.name}. The machine:`;
+  const measured =
+    name === 'profiles' ? `The build is ${now.name}` : `*Before* is ${before().name}, *now* is ${now.name}`;
+  const builds = `\`npm run bench -- nodes ${name}\` measured this. ${measured}. The machine:`;
   const section = [`# Scale: ${name}`, builds, describeHost(), ...(await measure())].join('\n\n');
   console.log(`${section}\n`);
   writeSection(flags.out, section);

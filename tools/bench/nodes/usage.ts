@@ -1,7 +1,7 @@
 // The processor time and memory of other processes, from /proc. This needs Linux.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import type { Cost } from '../epochs/cost.js';
 
 const proc = (path: string): string => readFileSync(`/proc/${path}`, 'utf8');
@@ -27,6 +27,11 @@ export function residentBytes(pid: number, which: 'VmHWM' | 'VmRSS'): number {
   } catch {
     return 0;
   }
+}
+
+/** Lowers the recorded peak of a process's resident memory to its current value. See proc(5). */
+export function resetPeak(pid: number): void {
+  writeFileSync(`/proc/${pid}/clear_refs`, '5');
 }
 
 /** Runs Node.js to its end, and returns what that cost. No other child may end meanwhile. */
