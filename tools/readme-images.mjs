@@ -17,11 +17,12 @@ const LINES = [
   { key: 'naiveBytes', name: 'Naive broadcast', light: '#bd2f2f', dark: '#f07c7c' },
   { key: 'naiveChangesBytes', name: 'Changed rows', light: '#965b00', dark: '#e3a743' },
   { key: 'private', name: 'Concordat, private', light: '#19794b', dark: '#4fc08a' },
+  { key: 'guarded', name: 'Concordat, guarded', light: '#8a3fb5', dark: '#cf9bf0' },
   { key: 'shared', name: 'Concordat, shared', light: '#2563b8', dark: '#6ea8f5' },
 ];
 
 /** The picture is narrow and its text large, so that it stays legible on a phone. */
-const SIZE = { width: 584, height: 470 };
+const SIZE = { width: 600, height: 500 };
 const PLOT = { left: 88, right: 392, top: 96, bottom: 406 };
 /** The height of a line's label, which has its name and its last value. */
 const LABEL_HEIGHT = 42;
@@ -29,10 +30,12 @@ const LABEL_HEIGHT = 42;
 /** Renders the cumulative bytes of a sweep with one run for each profile as an SVG plot. */
 function sweepSvg(result, command) {
   const sumsOf = (profile) => cumulative(result.rows.filter((row) => row.profile === profile));
+  const guardedSums = sumsOf('guarded');
   const privateSums = sumsOf('private');
   const rows = sumsOf('shared').map((row, i) => ({
     ...row,
     shared: row.bytes,
+    guarded: guardedSums[i].bytes,
     private: privateSums[i].bytes,
   }));
   const last = rows.at(-1);
@@ -78,7 +81,7 @@ function sweepSvg(result, command) {
 svg { font: 17px system-ui, "Segoe UI", Roboto, Helvetica, Arial, sans-serif; color: #45443e }
 text, circle { fill: currentColor } rect { fill: #fff } rect, .grid { stroke: #dedcd4 }
 polyline { fill: none; stroke: currentColor; stroke-width: 2 }
-.shared polyline, .private polyline { stroke-width: 3.5 } .naiveChangesBytes polyline { stroke-dasharray: 6 5 }
+.shared polyline, .guarded polyline, .private polyline { stroke-width: 3.5 } .naiveChangesBytes polyline { stroke-dasharray: 6 5 }
 .name { font-weight: 600; font-size: 16px } .title { font-weight: 600; font-size: 21px }
 ${colours('light')}
 @media (prefers-color-scheme: dark) {
@@ -91,6 +94,7 @@ ${colours('dark')}
 <text x="16" y="58">${last.banks} banks, ${grouped(last.records)} records; ${100 * last.divergence}% differ, ${100 * result.churn}% change per epoch</text>
 ${[...grid, ...ticks, ...lines].join('\n')}
 <text x="${(PLOT.left + PLOT.right) / 2}" y="${PLOT.bottom + 49}" text-anchor="middle">epoch</text>
+<text x="16" y="${SIZE.height - 16}">Guarded stops theft of records, but does not stop guessing.</text>
 </svg>
 `;
 }
