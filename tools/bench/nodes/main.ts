@@ -3,7 +3,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Argument, Command } from 'commander';
+import { Argument, Command, Option } from 'commander';
+import { PROFILES } from '../../../src/consortium/manifest/parameters.js';
 import { byteSize, grouped } from '../../../src/report/text/numbers.js';
 import { type Built, buildHere, buildOf } from '../epochs/build.js';
 import type { Cost } from '../epochs/cost.js';
@@ -21,6 +22,7 @@ interface Flags {
   readonly against: string;
   readonly now?: string;
   readonly records: number;
+  readonly profiles: readonly string[];
   readonly profileRecords: number;
   readonly largeBanks: number;
   readonly minutes: number;
@@ -47,6 +49,11 @@ const command = new Command('npm run bench -- nodes')
   )
   .option('--now <commit|folder>', 'the other build (default: the working tree, built first)')
   .option('--records <n>', 'the size of the table; the largest run has ten times as many', Number, 1_000_000)
+  .addOption(
+    new Option('--profiles <name...>', 'the profiles in the part `profiles`')
+      .choices(PROFILES)
+      .default(PROFILES),
+  )
   .option('--profile-records <n>', 'the size of the table in the part `profiles`', Number, 100_000)
   .option('--large-banks <n>', 'the number of banks in the largest run: 4, or 1 to save time', Number, 4)
   .option('--minutes <n>', 'the length of the soak', Number, 30)
@@ -244,7 +251,7 @@ async function profilesSection(): Promise<string[]> {
     ),
     line('---', '---', '--:', '--:', '--:', '--:'),
   ];
-  for (const profile of ['shared', 'guarded', 'private']) table.push(...(await profileRows(profile)));
+  for (const profile of flags.profiles) table.push(...(await profileRows(profile)));
   const paragraphs = [
     `Four processes of \`concordat node\` share one machine with ${availableParallelism()} cores. Each reads an export of ${grouped(profileRecords)} rows, of which ${WRONG_ROWS} are wrong
 and outvoted. Before the second epoch, ${grouped(CHANGES)} rows change. Only \`private\` pays to limit guessing; \`guarded\` does not stop it.`,
