@@ -1,10 +1,12 @@
 // Verdicts under different Unicode tables. The tables are imitated, so these tests run on any runtime.
 
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { KeyRotation, rotationRequest } from '../../src/consortium/reconfiguration/key-rotation.js';
 import { proposeManifest } from '../../src/consortium/setup/setup.js';
+import { fromHex } from '../../src/crypto/encoding/bytes.js';
 import { parseSchema } from '../../src/data/definition/schema-json.js';
 import { inputOf, resultOf } from '../../src/data/outcome/function-call.js';
 import { sortedRows } from '../../src/data/outcome/result.js';
@@ -12,7 +14,7 @@ import { Dataset } from '../../src/data/records/dataset.js';
 import { allPartitions, partition } from '../../src/data/schema/partition.js';
 import type { Schema } from '../../src/data/schema/schema.js';
 import { Bank } from '../../src/protocol/bank.js';
-import { checkEvidence } from '../../src/protocol/evidence/evidence.js';
+import { verifyEvidence } from '../../src/protocol/index.js';
 import { type ConsortiumOptions, createConsortium, drawKeys } from '../../src/protocol/local/consortium.js';
 import { Random } from '../../src/protocol/local/random.js';
 import { checkReceipt } from '../../src/protocol/seal/receipts/check-receipt.js';
@@ -130,11 +132,12 @@ describe.each([
   });
 });
 
-it('under protocol 8, a dealt record that is not in form C is still evidence against its dealer', () => {
-  const { manifest, sealed, evidence } = runEpoch(8, disputeWith('Zoe\u0301'), { adversaries });
-  expect(sealed).toHaveLength(3);
-  expect(evidence).not.toEqual([]);
-  for (const each of evidence) checkEvidence(manifest, each, suite);
+it('under protocol 8, a dealt record that is not in form C is still evidence against its dealer', async () => {
+  // A simulation of release 1.0.0-rc.2 wrote this evidence, after bank d had dealt the name 'Zoe\u0301'.
+  const { manifest, evidence } = JSON.parse(
+    readFileSync(new URL('unicode-evidence.json', import.meta.url), 'utf8'),
+  );
+  expect(await verifyEvidence(manifest, fromHex(evidence))).toEqual({ accused: 'd', kind: 'bad-slices' });
 });
 
 it('a reconcile function’s output and look-ups are not normalised', () => {
