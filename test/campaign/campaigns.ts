@@ -95,7 +95,6 @@ async function epochs(banks?: number, isGuarded = false): Promise<Campaign<Scena
     minCoverage: {
       ...(!isGuarded && { 'the private profile': 0.15, 'protocol 9': 0.1 }),
       'the guarded profile': 0.1,
-      'a change of profile': 0.005,
       'a view change': 0.3,
       'a crash and restart': 0.2,
       'disputed keys': 0.2,

@@ -62,7 +62,7 @@ export interface CheckerFacts {
 }
 
 /** Returns whether the profile promises to stop theft. It does not use the banks' table of profiles, so that an error there is found. */
-export const stopsTheft = ({ profile }: CheckerFacts): boolean =>
+export const stopsTheft = ({ profile }: Pick<CheckerFacts, 'profile'>): boolean =>
   profile === 'guarded' || profile === 'private';
 
 /** Reports a violation: the name of the guarantee, and what happened. */

@@ -85,7 +85,7 @@ export function runOutage(terms: Terms) {
   return runEpochs(
     { ...terms, outages: [{ bank: 3, from: 1, until: 2, afterMs: 0 }] },
     Array(4).fill(sealed),
-    [ahead, { ...ahead, half: 'new' }, { common: 'old' }, sealed],
+    [ahead, { ...ahead, half: 'new' }, { common: 'old' }, { common: 'old' }],
   );
 }
 

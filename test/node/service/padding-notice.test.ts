@@ -20,7 +20,7 @@ it('a node under private adds a notice of a long row to the records that it read
   });
   const reader = new RecordReader(manifest, {
     config: { bank: 'a', directory: tmpdir() },
-    records: () => dataset,
+    records: { read: () => dataset },
   } as never);
   const read = await reader.read(0, 0, memoryBases(manifest).empty);
   await reader.close();
