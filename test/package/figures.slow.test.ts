@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { PROFILES } from '../../src/consortium/manifest/parameters.js';
 import { build, concordat, ROOT } from '../cli/built.js';
 import { Folder } from '../cli/folder.js';
 import { blocksOf, textOf } from './documents.js';
@@ -48,6 +49,12 @@ const sections = ['README.md', 'docs/evaluation.md', 'docs/tutorials/message-siz
 
 it('finds the sections that have figures', () => {
   expect(sections.flatMap(({ figures }) => figures).length).toBeGreaterThan(15);
+});
+
+it.each(PROFILES)('the README’s table and plot show the %s profile', (profile) => {
+  const remedy = 'run `node tools/readme-images.mjs sweep`';
+  expect(textOf('README.md'), remedy).toContain(`, ${profile}, epoch 1 |`);
+  expect(textOf('docs/images/sweep.svg'), remedy).toContain(`>Concordat, ${profile}<`);
 });
 
 it.each(sections)(
