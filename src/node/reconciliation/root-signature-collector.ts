@@ -44,8 +44,11 @@ interface Round {
   /** The banks whose signature is outstanding. Only the first signature from each is verified. */
   readonly awaited: Set<number>;
   readonly requesters: Set<number>;
+  /** The earliest time of the next answer to each bank. */
+  readonly answerAt: Map<number, number>;
+  readonly openedAt: number;
   saved: number;
-  sendAt: number;
+  requestAt: number;
   leaveAt: number;
 }
 
@@ -62,9 +65,9 @@ export const rootSignatureCodec = struct({ epoch: u53, signature: nullable(fixed
 
 /**
  * Collects the signatures of recent result roots, of which a receipt needs a quorum. Every bank signs, and not only the
- * executors, so the n − f honest banks are enough. Each sends its signature to all banks, and again on request. No epoch
- * waits for this. A peer's cost to this node is bounded: for each recent epoch, the node buffers and verifies one
- * signature from it, and sends it at most one signature a second on request.
+ * executors, so the n − f honest banks are enough. Each sends its signature to all banks, and requests the others' only
+ * while it lacks a quorum. No epoch waits for this. A peer's cost to this node is bounded: for each recent epoch, the
+ * node buffers and verifies one signature from it, and sends it at most one signature a second on request.
  */
 export class RootSignatureCollector {
   /** The rounds by epoch. Null marks an epoch that the store has pruned. */
@@ -74,6 +77,9 @@ export class RootSignatureCollector {
   readonly #departed = new Set<number>();
   #next: number;
   #retryAt = 0;
+  /** The banks that were linked at the last tick, and the last time at which one of them was new. */
+  #linked = new Set<number>();
+  #newLinkAt = 0;
 
   constructor(private readonly host: CollectorHost) {
     this.#next = host.firstEpoch;
@@ -103,6 +109,9 @@ export class RootSignatureCollector {
 
   /** Advances the rounds of the epochs before `next`, latest first. Failures are reported and retried. */
   async tick(next: number): Promise<void> {
+    const linked = this.host.linked();
+    if (linked.some((bank) => !this.#linked.has(bank))) this.#newLinkAt = monotonicTime();
+    this.#linked = new Set(linked);
     if (next === this.#next && monotonicTime() < this.#retryAt) return;
     this.#next = next;
     const first = Math.max(this.host.firstEpoch, next - WINDOW);
@@ -135,14 +144,16 @@ export class RootSignatureCollector {
       signatures,
       awaited,
       requesters: new Set(),
+      answerAt: new Map(),
+      openedAt: monotonicTime(),
       saved: signatures.size,
-      sendAt: 0,
+      requestAt: 0,
       leaveAt,
     });
   }
 
   #advance(epoch: number, round: Round): void {
-    const { signatures, awaited, requesters } = round;
+    const { signatures, awaited, requesters, answerAt } = round;
     const { index, manifest, suite } = this.host;
     const now = monotonicTime();
     const linked = this.host.linked();
@@ -156,13 +167,16 @@ export class RootSignatureCollector {
       else this.host.onRefused(from, 'ROOT_SIGNATURE_INVALID');
       this.host.wake();
     }
-    if (now >= round.sendAt) {
-      round.sendAt = now + REPEAT_MS;
-      const own = signatures.get(index);
-      for (const bank of linked) {
-        if (own && requesters.delete(bank)) this.#send(bank, epoch, own);
-        if (awaited.has(bank)) this.#send(bank, epoch, null);
+    const own = signatures.get(index);
+    for (const bank of linked)
+      if (own && now >= (answerAt.get(bank) ?? 0) && requesters.delete(bank)) {
+        answerAt.set(bank, now + REPEAT_MS);
+        this.#send(bank, epoch, own);
       }
+    if (signatures.size < manifest.quorum && now >= round.requestAt && !this.#areOnTheirWay(round, now)) {
+      round.requestAt = now + REPEAT_MS;
+      for (const bank of linked)
+        if (awaited.has(bank) && !this.#arrived.get(epoch)?.has(bank)) this.#send(bank, epoch, null);
     }
     if (signatures.size > round.saved) this.#save(epoch, signatures);
     round.saved = signatures.size;
@@ -170,6 +184,15 @@ export class RootSignatureCollector {
     const isOutOfReach = round.saved + linked.filter(mayAnswer).length < manifest.quorum;
     if (round.saved >= manifest.quorum || isOutOfReach)
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
+  }
+
+  /**
+   * Returns whether the others' signatures should arrive without a request, as they do just after the newest seal.
+   * A new link may have missed one, and its sender may leave Δ after it has a quorum, so that request cannot wait.
+   */
+  #areOnTheirWay({ root, openedAt }: Round, now: number): boolean {
+    const hasNewLink = now < this.#newLinkAt + this.host.manifest.parameters.delta + REPEAT_MS;
+    return root.epoch === this.#next - 1 && now < openedAt + REPEAT_MS && !hasNewLink;
   }
 
   #sign(epoch: number, { seal, signatures, awaited, requesters }: Round): void {

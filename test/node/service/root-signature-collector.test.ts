@@ -1,9 +1,12 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { encode, u53 } from '../../../src/crypto/encoding/encoding.js';
+import { decode, encode, u53 } from '../../../src/crypto/encoding/encoding.js';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { epochFolder } from '../../../src/node/ledger/files.js';
-import { RootSignatureCollector } from '../../../src/node/reconciliation/root-signature-collector.js';
+import {
+  RootSignatureCollector,
+  rootSignatureCodec,
+} from '../../../src/node/reconciliation/root-signature-collector.js';
 import { signRoot } from '../../../src/protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../../src/protocol/seal/receipts/issuer.js';
 import { executorsOf } from '../../../src/protocol/seal/seal.js';
@@ -22,10 +25,17 @@ let folder: Folder;
 let nowMs: number;
 const running = new Map<number, RootSignatureCollector>();
 const onRefused = vi.fn();
+let sent: { from: number; to: number; isRequest: boolean }[];
+let isLost: (from: number, to: number) => boolean;
+/** The bank whose links are down. */
+let unlinked: number | null;
 
 beforeEach(() => {
   folder = new Folder();
   nowMs = 0;
+  sent = [];
+  isLost = () => false;
+  unlinked = null;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
 });
 afterEach(() => {
@@ -35,10 +45,11 @@ afterEach(() => {
   folder.remove();
 });
 
-const fileOf = (bank: number): string => signersPathOf(epochFolder(folder.at(`${bank}`), 0));
-const savedAt = (bank: number) => readSignatures(manifest, fileOf(bank));
+const fileOf = (bank: number, epoch = 0): string => signersPathOf(epochFolder(folder.at(`${bank}`), epoch));
+const savedAt = (bank: number, epoch = 0) => readSignatures(manifest, fileOf(bank, epoch));
+const requests = () => sent.filter(({ isRequest }) => isRequest);
 
-/** Starts a bank's collector. Every peer looks linked, as a Byzantine one that withholds its signature does. */
+/** Starts a bank's collector. A peer that does not run looks linked, like a Byzantine one that withholds its signature. */
 function start(index: number): RootSignatureCollector {
   mkdirSync(folder.at(`${index}`), { recursive: true });
   const collector = new RootSignatureCollector({
@@ -48,9 +59,15 @@ function start(index: number): RootSignatureCollector {
     results: folder.at(`${index}`),
     firstEpoch: 0,
     sign: (sealed) => signRoot(manifest, sealed, index, secrets[index]!, suite),
-    history: async () => [encode(sealedEpochCodec(manifest.size), { seal })],
-    linked: () => BANKS.filter((bank) => bank !== index),
-    send: (to, frame) => running.get(to)?.receive(index, decodeFrame(frame).message),
+    history: async (epoch) => [
+      encode(sealedEpochCodec(manifest.size), { seal: { ...seal, header: { ...seal.header, epoch } } }),
+    ],
+    linked: () => BANKS.filter((bank) => bank !== index && bank !== unlinked && index !== unlinked),
+    send(to, frame) {
+      const { message } = decodeFrame(frame);
+      sent.push({ from: index, to, isRequest: !decode(rootSignatureCodec, message).signature });
+      if (!isLost(index, to)) running.get(to)?.receive(index, message);
+    },
     wake() {},
     onRefused,
     onFailure(error) {
@@ -68,6 +85,89 @@ async function run(): Promise<void> {
     nowMs += 1000 + manifest.parameters.delta;
   }
 }
+
+/** Gives some collectors enough turns to verify all that they receive, while no time passes. */
+async function settle(next: number, banks = [...running.keys()]): Promise<void> {
+  for (let turn = 0; turn <= manifest.size; turn++)
+    for (const bank of banks) await running.get(bank)!.tick(next);
+}
+
+/** Starts collectors a minute before the first seal, so that their links are not new. */
+async function startEarly(banks = BANKS): Promise<void> {
+  for (const bank of banks) start(bank);
+  await settle(0);
+  nowMs += 60_000;
+}
+
+it.each([0, 1])('each signature is sent once and none is requested, with %i banks silent', async (silent) => {
+  await startEarly(BANKS.slice(silent));
+  await settle(1);
+  await run();
+  expect(requests()).toEqual([]);
+  expect(sent).toHaveLength(running.size * (manifest.size - 1));
+});
+
+it('a bank without a quorum requests the missing signatures after one second', async () => {
+  await startEarly();
+  isLost = (from, to) => to === 0 && from > 2;
+  await settle(1);
+  isLost = () => false;
+  nowMs += 999;
+  await settle(1);
+  expect(requests()).toEqual([]);
+  nowMs += 1;
+  await settle(1);
+  expect(requests()).toEqual([3, 4, 5].map((to) => ({ from: 0, to, isRequest: true })));
+  expect(savedAt(0)).toHaveLength(manifest.size);
+});
+
+it('ten epochs in one second all get a quorum, although a bank withholds and signatures are lost', async () => {
+  await startEarly(BANKS.slice(0, -1));
+  const epochs = [...Array(10).keys()];
+  for (const epoch of epochs) {
+    isLost = (_, to) => to === 0 && epoch === 0;
+    await settle(epoch + 1);
+    nowMs += 100;
+  }
+  expect(epochs.filter((epoch) => savedAt(0, epoch).length < manifest.quorum)).toEqual([]);
+});
+
+it('a slow bank gets its signatures although the others have left before it seals', async () => {
+  await startEarly();
+  await settle(1, BANKS.slice(1));
+  for (const bank of BANKS.slice(1)) running.get(0)!.onDeparted(bank);
+  nowMs += 10_000;
+  await settle(1, [0]);
+  expect(savedAt(0)).toHaveLength(manifest.size);
+});
+
+it.each(['reconnects', 'restarts'])(
+  'a bank that %s just after a seal gets its signatures before the others leave',
+  async (event) => {
+    await startEarly();
+    unlinked = 0;
+    await settle(0, [0]);
+    await settle(1, BANKS.slice(1));
+    nowMs += manifest.parameters.delta / 2;
+    unlinked = null;
+    if (event === 'restarts') start(0);
+    await settle(1);
+    expect(running.get(1)!.isPending(1)).toBe(true);
+    expect(savedAt(0)).toHaveLength(manifest.size);
+  },
+);
+
+it('a flood of requests gets one answer a second, and delays no answer to another bank', async () => {
+  const collector = start(0);
+  await settle(1);
+  sent = [];
+  for (const from of [1, 1, 2, 1, 1]) {
+    collector.receive(from, encode(rootSignatureCodec, { epoch: 0, signature: null }));
+    await collector.tick(1);
+    nowMs += 250;
+  }
+  expect(sent.filter(({ isRequest }) => !isRequest).map(({ to }) => to)).toEqual([1, 2, 1]);
+});
 
 it('every bank can issue receipts although f executors are silent', async () => {
   const [silent] = executorsOf(seal.header, manifest.executors);

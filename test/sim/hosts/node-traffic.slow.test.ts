@@ -48,9 +48,8 @@ it.each(['shared', 'private'] as const)(
       expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
       expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
       if (profile === 'shared') expect(sizes['start-barrier']).toBe((epoch === 0 ? 110 : 122) * PAIRS);
-      // Each bank sends each other one its signature, and at most one request and one answer to a request.
-      expect(sizes.receipts).toBeGreaterThanOrEqual(73 * PAIRS);
-      expect(sizes.receipts).toBeLessThanOrEqual((73 + 9 + 73) * PAIRS);
+      // Each bank sends each other one its signature, and requests none.
+      expect(sizes.receipts).toBe(73 * PAIRS);
     }
   },
 );
