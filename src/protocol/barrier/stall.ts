@@ -97,11 +97,16 @@ export class StallDetector {
   }
 
   #describeBanks(now: Instant): StalledBank[] {
+    const { statuses } = this.board;
+    const named = this.board.namedRuns(statuses.get(this.options.self)?.epoch ?? 0);
     return Array.from({ length: this.options.thresholds.size }, (_, bank) => {
+      const status = statuses.get(bank) ?? null;
+      // A waiting bank may announce its wish as its run, but it selects a run, and reads for it, only once that is named.
+      const isUnselected = status?.stage === 'waiting' && !named.includes(status.run);
       const clock = this.clocks.get(bank);
       return {
         isPresent: this.board.present.includes(bank),
-        status: this.board.statuses.get(bank) ?? null,
+        status: isUnselected ? { ...status, run: 0 } : status,
         clockOffsetMs: clock === undefined ? null : Math.round(clock + now.elapsed - now.wall),
       };
     });

@@ -9,6 +9,7 @@
  */
 
 import { Outbox, type StepEffects } from '../../consortium/machine/effects.js';
+import { protocolRules } from '../../consortium/manifest/protocol-version.js';
 import { equalBytes } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import {
@@ -64,8 +65,8 @@ export class StartBarrier {
   private served: number;
   /** The last entry that was persisted, or the one with which the epoch was entered. */
   private persisted!: Uint8Array;
-  /** The last status that was sent, encoded without its time. */
-  private announced: Uint8Array | null = null;
+  /** The last status that was sent. */
+  private announced: BarrierStatus | null = null;
   private repeatAt = 0;
   private catchUpAt: number | null = null;
   /** The time until which other banks may need this one to finish the last epoch that it began. */
@@ -85,7 +86,7 @@ export class StartBarrier {
     return this.gate.epoch;
   }
 
-  /** The status that this bank announces. */
+  /** This bank's status. Its run is 0 until the bank has selected one, even if it announces one in advance. */
   get status(): BarrierStatus {
     const { epoch, wish, stage, run } = this.gate;
     const { served, pending, agreement, handshake } = this;
@@ -295,11 +296,25 @@ export class StartBarrier {
 
   /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
   #announce(linked: readonly number[], now: Instant): void {
-    const undated = encodeBarrierStatus(this.status, 0);
-    if (this.announced && equalBytes(undated, this.announced) && now.elapsed < this.repeatAt) return;
-    this.announced = undated;
+    const status = this.#statusToAnnounce();
+    const isKnown = this.announced && equalBytes(this.#encodeNews(status), this.#encodeNews(this.announced));
+    if (isKnown && now.elapsed < this.repeatAt) return;
+    this.announced = status;
     this.repeatAt = now.elapsed + (this.repeatAt === 0 ? FIRST_REPEAT_MS : REPEAT_MS);
-    const bytes = encodeBarrierStatus(this.status, now.wall);
+    const bytes = encodeBarrierStatus(status, now.wall);
     for (const to of linked) this.outbox.send(to, bytes);
+  }
+
+  /** Returns the status for the other banks. A bank usually goes on to select its wish, and saves a status by saying so now. */
+  #statusToAnnounce(): BarrierStatus {
+    const { status } = this;
+    const { hasShortBarrier } = protocolRules(this.options.protocol);
+    const isUnselected = status.stage === 'waiting' && status.run === 0;
+    return hasShortBarrier && isUnselected ? { ...status, run: status.wish } : status;
+  }
+
+  /** Encodes the parts of a status whose change the other banks must hear of at once. */
+  #encodeNews(status: BarrierStatus): Uint8Array {
+    return encodeBarrierStatus({ ...status, ...this.agreement.neededByOthers(status) }, 0);
   }
 }

@@ -53,7 +53,7 @@ export function searchStopAgreement({ rounds, byzantine, proposals }: Bounds, th
       for (const proposal of [null, ...proposals]) {
         board.statuses.set(byzantine, statusOf(lie));
         const agreement = new StopAgreement(
-          { thresholds, self, delta: 0 },
+          { thresholds, self, delta: 0, protocol: 9 },
           board,
           EPOCH,
           seen[honest.indexOf(self)]!,

@@ -21,7 +21,7 @@ function agree(size: number, faults: number, seed: number) {
       const board = new StatusBoard(thresholds);
       board.present = all;
       const start = (saved: BarrierStatus | null) =>
-        new StopAgreement({ thresholds, self, delta: DELTA }, board, EPOCH, saved);
+        new StopAgreement({ thresholds, self, delta: DELTA, protocol: 9 }, board, EPOCH, saved);
       return { self, board, start, agreement: start(null), proposal: random.pick(DECISIONS) };
     });
   for (let step = 0; step < 400 && banks.some(({ agreement }) => !agreement.status.decision); step++) {
