@@ -29,10 +29,11 @@ import { smallerReplicationScenarios } from './replication/scenario.js';
 import { withStoreLoss } from './replication/store-loss.js';
 import { resolutionCampaign } from './resolution/run.js';
 import { smallerConsensusScenarios, smallerScenarios } from './shrink.js';
+import { drawSize } from './sizes.js';
 
 /**
- * Creates each campaign, by the name that `npm run campaign` takes. Only `epochs` and `nodes` take a number of banks, and
- * can be restricted to the `guarded` profile.
+ * Creates each campaign, by the name that `npm run campaign` takes. Only `epochs`, `nodes` and `barrier` take a number of
+ * banks. The first two can be restricted to the `guarded` profile.
  */
 export const CAMPAIGNS: Readonly<
   Record<string, (banks?: number, isGuarded?: boolean) => Campaign<unknown> | Promise<Campaign<unknown>>>
@@ -117,7 +118,7 @@ async function nodes(banks?: number, isGuarded = false): Promise<Campaign<NodeSc
   await speedUpKeyGeneration();
   const cryptography = await loadCryptography();
   return {
-    draw: (seed) => drawFullScenario(seed, banks, isGuarded),
+    draw: (seed) => drawFullScenario(seed, banks ?? drawSize(seed), isGuarded),
     run: (scenario) => runNodes(scenario, cryptography),
     smaller: smallerNodeScenarios,
     maxShrinkRuns: 15,
@@ -155,10 +156,10 @@ function decisions(): Campaign<DecisionScenario> {
 }
 
 /** The start barrier and the reconfiguration handshake, in whole nodes with simulated signatures. */
-async function barrier(): Promise<Campaign<BarrierScenario>> {
+async function barrier(banks?: number): Promise<Campaign<BarrierScenario>> {
   const cryptography = await loadCryptography();
   return {
-    draw: drawBarrierScenario,
+    draw: (seed) => drawBarrierScenario(seed, banks ?? drawSize(seed)),
     run: (scenario) => runBarrier(scenario, cryptography),
     smaller: smallerBarrierScenarios,
     maxShrinkRuns: 15,

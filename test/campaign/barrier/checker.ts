@@ -110,6 +110,8 @@ export class BarrierChecker {
       isLate || this.#decisions.get(epoch) !== 'stop',
       () => `exclusion: ${where}, before which the banks stop`,
     );
+    // A bank that begins has decided to run the epoch, although it need not announce that.
+    if (!isLate && !this.#decisions.has(epoch)) this.#decisions.set(epoch, 'run');
     const before = this.#begun.get(`${bank}/${epoch}`);
     const isConsistent = !before || before.run < run || before === records;
     this.require(

@@ -15,6 +15,7 @@ import { Cluster } from '../../../src/testing/cluster.js';
 import { type Verdict, violationOf } from '../campaign.js';
 import type { Cryptography } from '../nodes/cryptography.js';
 import { SCHEMA } from '../nodes/tables.js';
+import { sizeCoverage } from '../sizes.js';
 import { BankEnvironment, COMMON_ROWS, configOf } from './bank-environment.js';
 import { ByzantineBank } from './byzantine-bank.js';
 import { BarrierChecker, reconfigurationDigest } from './checker.js';
@@ -34,6 +35,8 @@ export const MIN_COVERAGE = {
   'a missed scheduled time': 0.15,
   'a reconfiguration': 0.15,
   'a forwarded reconfiguration': 0.03,
+  'protocol 9': 0.15,
+  'protocol 10': 0.5,
 };
 
 /** The interval at which operators act, and at which the rules about time are checked. */
@@ -77,6 +80,7 @@ export class BarrierSimulation {
       random,
       startTime: START,
       terms: {
+        protocol: scenario.protocol,
         schema: SCHEMA,
         parameters: { delta: DELTA, statistics: 'none' },
         oprf: honest.some(({ evaluateMs }) => evaluateMs > 0) ? {} : undefined,
@@ -98,6 +102,7 @@ export class BarrierSimulation {
     while (placements.some(({ successor }) => !cluster.generations[successor])) cluster.prepareSuccessor({});
 
     const { manifest } = cluster.generations[0]!;
+    this.facts.add(manifest.protocol === 9 ? 'protocol 9' : 'protocol 10');
     this.runTimeoutMs = (manifest.faults + 1) * 32 * DELTA;
     this.preparationTimeoutMs = 2 * DELTA + OPRF_WAIT_MS + this.runTimeoutMs;
     this.checker = new BarrierChecker(manifest, byzantine.length);
@@ -297,6 +302,9 @@ export async function runBarrier(scenario: BarrierScenario, cryptography: Crypto
   const situations = Object.keys(MIN_COVERAGE) as (keyof typeof MIN_COVERAGE)[];
   return {
     violations,
-    coverage: Object.fromEntries(situations.map((each) => [each, simulation.facts.has(each)])),
+    coverage: {
+      ...Object.fromEntries(situations.map((each) => [each, simulation.facts.has(each)])),
+      ...sizeCoverage(scenario.honest.length + scenario.byzantine.length),
+    },
   };
 }

@@ -49,6 +49,8 @@ export interface BankSettings {
 
 export interface BarrierScenario {
   readonly seed: number;
+  /** The first manifest's protocol version; by default the newest. */
+  readonly protocol?: number | undefined;
   /** The honest banks, which have the first indices. */
   readonly honest: readonly BankSettings[];
   readonly byzantine: readonly Strategy[];
@@ -81,9 +83,10 @@ export interface BarrierScenario {
   readonly unstable: Instability | null;
 }
 
-export function drawBarrierScenario(seed: number): BarrierScenario {
+export function drawBarrierScenario(seed: number, fixedSize?: number): BarrierScenario {
   const random = new Random(seed).fork('barrier');
-  const size = random.pick([4, 4, 4, 4, 5, 7]);
+  const drawnSize = random.pick([4, 4, 4, 4, 5, 7]);
+  const size = fixedSize ?? drawnSize;
   const faults = maxFaults(size);
   // A bank that returns from a backup abstains for some epochs, so it is one of the f faulty banks.
   const backups = random.chance(0.25) ? 1 : 0;
@@ -142,6 +145,7 @@ export function drawBarrierScenario(seed: number): BarrierScenario {
 
   return {
     seed,
+    protocol: new Random(seed).fork('protocol').chance(0.3) ? 9 : undefined,
     honest,
     byzantine,
     // An export must outlive its read and its epoch.

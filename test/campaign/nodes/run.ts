@@ -24,6 +24,7 @@ import { createMessageReader } from '../../../src/sim/network/message-reader.js'
 import { Cluster, type SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DiskDirectory } from '../../../src/testing/disk.js';
 import { type Verdict, violationOf } from '../campaign.js';
+import { sizeCoverage } from '../sizes.js';
 import type { Cryptography } from './cryptography.js';
 import { type DeadEnd, damageFiles, miscompute, scheduleDeadEnd, withDeadEnd } from './dead-end.js';
 import { Operator } from './operator.js';
@@ -77,6 +78,7 @@ export const MIN_NODE_COVERAGE = {
   'a Byzantine bank under the private profile': 0.05,
   'a false OPRF answer': 0.005,
   'protocol 9': 0.05,
+  'protocol 10': 0.5,
 };
 
 /** Draws a scenario of the campaign. */
@@ -212,6 +214,8 @@ class NodeSimulation {
       'a Byzantine bank under the private profile': profile === 'private' && byzantine !== null,
       'a false OPRF answer': this.#hasFalseAnswer,
       'protocol 9': protocol === 9,
+      'protocol 10': protocol !== 9,
+      ...sizeCoverage(this.scenario.banks.length),
       'a member replaced without a recovery': !recovery && this.#included.has(NEWCOMER),
       'a recovery': Boolean(recovery),
       'a recovery with a Byzantine bank': Boolean(recovery && this.#struck?.saboteur),
