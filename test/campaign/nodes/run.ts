@@ -171,7 +171,11 @@ class NodeSimulation {
       },
       configOf: () => ({
         stopMs: PERIOD_MS,
-        ...(trigger === 'schedule' && { epochs: { cron: `*/${PERIOD_MS / 1000} * * * * *` } }),
+        epochs: {
+          // Banks wait this long for an evaluation that lost shares prevent. The default exceeds `RECOVERY_MS`.
+          oprfWaitMs: 60_000,
+          ...(trigger === 'schedule' && { cron: `*/${PERIOD_MS / 1000} * * * * *` }),
+        },
         ...(source === 'export' && { data: { source: 'exports/{epoch}.csv' } }),
         ...(prunes && { keepResults: 2, keepEpochs: 2 }),
       }),
