@@ -41,8 +41,11 @@ function readOptions() {
   const minutes = Number(values.minutes);
   if (!(minutes > 0)) usage(`"${values.minutes}" is not a number of minutes`);
   const banks = values.banks === undefined ? undefined : Number(values.banks);
-  if (banks !== undefined && !(['epochs', 'nodes'].includes(name) && Number.isInteger(banks) && banks >= 5))
-    usage('--banks takes a number from 5, and applies to epochs and nodes');
+  if (
+    banks !== undefined &&
+    !(['epochs', 'nodes', 'barrier'].includes(name) && Number.isInteger(banks) && banks >= 5)
+  )
+    usage('--banks takes a number from 5, and applies to epochs, nodes and barrier');
   const isGuarded = values.profile !== undefined;
   if (isGuarded && !(['epochs', 'nodes'].includes(name) && values.profile === 'guarded'))
     usage('--profile takes guarded, and applies to epochs and nodes');
