@@ -22,6 +22,13 @@ describe('a collision of key ids', () => {
   });
 });
 
+it('a lone record is opened under guarded once its own key is planted at f honest banks, as documented', () => {
+  const opened = (duped: Record<string, string>) =>
+    runEpochs({ suite, profile: 'guarded' }, [{ k: 'claimed' }, duped, { k: 'secret' }, {}]).opened;
+  expect(opened({})).toEqual([]);
+  expect(opened({ k: 'planted' })).toContain('secret');
+});
+
 it('a key of one honest bank and one that withholds its version is undecided, but has a row under protocol 9', () => {
   const withholding = new Map([[3, adversaries['withhold-slices']]]);
   const terms = { suite, profile: 'shared', absence: 'abstain', adversaries: withholding } as const;
@@ -46,6 +53,15 @@ describe('a sealed row that one bank lacks while another is down', () => {
     },
   );
 
+  it('returns if it was suspended, although the absent bank had deleted it, as documented', () => {
+    const outages = [{ bank: 3, from: 2, until: 3, afterMs: 0 }];
+    const terms = { suite, profile: 'guarded', outages } as const;
+    const sealed = Array(4).fill({ k: 'old' });
+    const split = [{ k: 'old' }, { k: 'old' }, {}, {}];
+    expect(runEpochs(terms, sealed, split).keys).toEqual([]);
+    expect(runEpochs(terms, sealed, split, split)).toMatchObject({ keys: ['k'], violations: [] });
+  });
+
   it('still leaves the result under protocol 9', () => {
     expect(runOutage({ suite, profile: 'private', protocol: 9 })).toMatchObject({
       keys: ['common'],
@@ -57,4 +73,9 @@ describe('a sealed row that one bank lacks while another is down', () => {
 it('one long row lengthens the payload of a short one under private, but not under guarded', () => {
   expect(dealtLength({ suite, profile: 'private' }, 100)).toBeGreaterThan(9000);
   expect(dealtLength({ suite, profile: 'guarded' }, 100)).toBeLessThan(512);
+});
+
+it('the longest record shows its length to within 64 bytes under guarded, as documented', () => {
+  const dealt = (length: number) => dealtLength({ suite, profile: 'guarded' }, length, 1);
+  expect(dealt(600 + 64) - dealt(600)).toBe(64);
 });

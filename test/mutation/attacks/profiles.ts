@@ -89,15 +89,18 @@ export function runOutage(terms: Terms) {
   );
 }
 
-/** Returns the length of the payload in which a bank deals a note, if all banks agree on another of 9,000 bytes. */
-export function dealtLength(terms: Terms, noteLength: number): number {
+/** Returns the length of the payload in which a bank deals a note, if all banks agree on another of `commonLength` bytes. */
+export function dealtLength(terms: Terms, noteLength: number, commonLength = 9000): number {
   const read = createMessageReader(4);
   const lengths: number[] = [];
   const onSend = (from: number, _to: number, bytes: Uint8Array): void => {
     const message = read(bytes);
     if (from === 0 && message?.type === 'slices') lengths.push(message.dispersal.dispersal!.length);
   };
-  const banks = [...'abcd'].map((letter) => ({ long: 'x'.repeat(9000), k: letter.repeat(noteLength) }));
+  const banks = [...'abcd'].map((letter) => ({
+    common: 'x'.repeat(commonLength),
+    k: letter.repeat(noteLength),
+  }));
   runEpochs({ ...terms, onSend }, banks);
   if (lengths.length === 0) throw new Error('the bank dealt nothing');
   return lengths[0]!;
