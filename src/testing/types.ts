@@ -54,7 +54,10 @@ export interface TestConsortiumOptions<S extends Schema = Schema, Name extends s
    * size of its array or dataset. A function is not called for this, so state `rows` if it returns more than 1,000.
    */
   readonly rows?: number | undefined;
-  /** The profile. The default is `private`, or `shared` without a schema. All but `shared` need four banks. */
+  /**
+   * The profile. The default is `private`, or `shared` without a schema. All but `shared` need four banks, and only
+   * `private` limits guessing.
+   */
   readonly profile?: Profile | undefined;
   /** The parameters of the manifest. Omitted ones have their defaults. */
   readonly parameters?: Partial<Omit<ProtocolParameters, 'reconcileFunction'>> | undefined;

@@ -17,8 +17,8 @@ const SMALLEST_CLASS = 256;
 const NOTICE_FACTOR = 4;
 
 /**
- * Returns the padded length of a record. Without size classes, it does not depend on the record. All lengths are in
- * bytes, without OPRF elements.
+ * Returns the padded length of a record. Without size classes, it does not depend on the record. With or without
+ * them, it can reveal `longest` to within 64 bytes. All lengths are in bytes, without OPRF elements.
  * @param longest the length of the longest record in the base and the dealer's claims
  */
 export function paddedLength(

@@ -26,7 +26,7 @@ export const LOG_RULES: ConsortiumRules = {
   expectSettings({ name, profile = 'shared', oprfAllowances }, { spell }) {
     if (name === undefined || profile !== 'shared' || oprfAllowances !== undefined)
       usageError(
-        `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and has no private profile`,
+        `${spell('schema')} is required to reconcile a table; a consortium that only replicates operations or takes decisions needs ${spell('name')} instead, and always has the shared profile`,
       );
   },
   succession: {

@@ -157,7 +157,7 @@ const dealOtherFigures = replaceDealing((read, context) => {
 export const forgeStats = defineAdversary({
   name: 'forge-stats',
   description:
-    'under private or with proofs: releases a wrong share of the totals, and may deal figures it did not commit to; with proofs, commits to false ones',
+    'if totals are secret-shared: releases a wrong share of the totals, and may deal figures it did not commit to; with proofs, commits to false ones',
   records: falsifyStatistics('common'),
   attack: (outgoing, context) => {
     const dealsFalsely = remember(context, 'deals falsely', () => context.random.chance(0.5));
