@@ -178,6 +178,7 @@ export class InvariantChecker {
   /** Adds a run of the current epoch that has datasets of its own. */
   addRun(run: number, datasets: readonly Dataset[]): void {
     this.#runs.set(run, datasets);
+    this.#privacy?.addRun(this.#epoch, datasets);
     this.#disclosures.addRun(datasets);
     this.#outliers = new Set([...this.#outliers, ...findOutliers(this.facts, datasets)]);
     this.#sizes.addRun(datasets);

@@ -55,6 +55,18 @@ describe('the checker of what banks can know', () => {
     expect(alarms).toEqual([expect.stringMatching(/^e can read a record of epoch 0 .* are a and b$/)]);
   });
 
+  it.each([
+    ['too few hold it in a later run', heldBy(0), heldBy(2), 1],
+    ['enough hold it only if two runs are added up', heldBy(2), [EMPTY, ...heldBy(2).slice(0, -1)], 1],
+    ['enough hold it in a later run', heldBy(1), heldBy(3), 0],
+  ])('counts the holders of a record in each run of an epoch: %s', (_, first, later, count) => {
+    const { watch, alarms } = checker();
+    watch.beginEpoch(0, first);
+    watch.addRun(0, later);
+    watch.onMessage(0, 4, { type: 'records', epoch: 0, isCompressed: false, records: [record] });
+    expect(alarms).toHaveLength(count);
+  });
+
   it.each(['guarded', 'private'] as const)(
     'raises an alarm if an honest bank compresses records under %s',
     (profile) => {
