@@ -203,9 +203,17 @@ function causesOf({ epoch, banks, isUnderWay }: Omit<Stall, 'waitedMs'>, nameOf:
     else if (bank.status?.epoch === epoch) starts.add(bank.status.wish);
   }
   if (isUnderWay) return causes.length > 0 ? causes : ['an epoch is under way'];
+  // A bank without its share cannot see whether an evaluation advances, so it waits for as long as it may.
+  const isEvaluating = banks.some(({ isPresent, status }) => isPresent && status?.stage === 'evaluating');
+  for (const [index, { isPresent, status }] of banks.entries())
+    if (isEvaluating && isPresent && status?.stage === 'ready' && status.losses?.share)
+      causes.push(`${nameOf(index)} ${WAITS_WITHOUT_SHARE}`);
   if (starts.size > 1) causes.push('the banks’ clocks or schedules give different start times');
   return causes.length > 0 ? causes : ['the banks are exchanging the messages that start an epoch'];
 }
+
+const WAITS_WITHOUT_SHARE =
+  'has lost its OPRF share, so it cannot serve those evaluations, but waits up to `epochs.oprfWaitMs` for them';
 
 /** The stages that keep a bank from starting, each as the predicate of a sentence. */
 const OBSTACLES: Readonly<Partial<Record<BarrierStage, string>>> = {
