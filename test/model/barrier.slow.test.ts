@@ -16,11 +16,19 @@ describe('the start barrier and the handshake, in every state', () => {
   });
 });
 
-describe('the agreement on whether to stop, in every state of two rounds', () => {
-  const bounds = { rounds: 2, byzantine: 1 };
+describe.each([
+  [9, 247],
+  [10, 284],
+])('the agreement on whether to stop under protocol %i, in every state of two rounds', (protocol, states) => {
+  const bounds = { protocol, rounds: 2, byzantine: 1 };
 
-  it('never stops the banks unless an honest one has proposed it', () => {
-    expect(searchStopAgreement({ ...bounds, proposals: ['run'] })).toEqual({ states: 247, violation: null });
+  it('always decides, and never stops the banks unless an honest one has proposed it', () => {
+    expect(searchStopAgreement({ ...bounds, proposals: ['run'] })).toEqual({ states, violation: null });
+  });
+
+  it('never decides if a quorum needs the Byzantine bank', () => {
+    const { violation } = searchStopAgreement({ ...bounds, proposals: ['run'] }, { ...FOUR, quorum: 4 });
+    expect(violation).toMatch(/^progress:/);
   });
 
   it('fails if two votes are a quorum', () => {

@@ -102,6 +102,10 @@ class IdealAgreement {
     const isKnown = [1, 2].some((bank) => this.board.statuses.get(bank)?.decision);
     if (isKnown || proposal === this.outcome) this.status = { rounds: [], decision: this.outcome };
   }
+
+  neededByOthers(votes: Votes): Votes {
+    return votes;
+  }
 }
 
 class Host extends Driver {
