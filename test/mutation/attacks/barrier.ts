@@ -14,6 +14,7 @@ import {
   successorId,
 } from '../../protocol/barrier/driver.js';
 import type { Attacks } from './attack.js';
+import { EARLY_DECISION } from './stop-agreement.js';
 
 const HOUR = 3_600_000;
 const SUCCESSOR = successorId(1);
@@ -493,4 +494,4 @@ const BARRIER: Attacks = {
   },
 };
 
-export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER });
+export const barrierAttacks = (): Attacks => ({ ...HANDSHAKE, ...BARRIER, ...EARLY_DECISION });
