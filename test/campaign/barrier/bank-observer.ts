@@ -93,7 +93,8 @@ export class BankObserver {
     const { epoch, run, stage } = status;
     this.#advanceTo(epoch);
     this.current.status = status;
-    if (run > 0 && stage !== 'go' && stage !== 'withdrawn') this.current.runs.add(run);
+    // The run of a waiting bank may be only its wish, so it counts once the bank reads for it.
+    if (run > 0 && !['waiting', 'go', 'withdrawn'].includes(stage)) this.current.runs.add(run);
     this.simulation.onStatus(this.bank, manifest, status);
   }
 
@@ -102,6 +103,7 @@ export class BankObserver {
     const { epoch, status } = this.current;
     const records = { ...read, epoch, run: status?.run ?? 0 };
     this.reads.push(records);
+    if (records.run > 0) this.current.runs.add(records.run);
     this.#readBackoffs.set(records, this.#backoff);
   }
 

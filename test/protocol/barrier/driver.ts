@@ -1,5 +1,6 @@
 /** Drives one real start barrier by hand. The tests and the explorer play its host and the other three banks. */
 
+import { NEWEST_PROTOCOL } from '../../../src/consortium/manifest/protocol-version.js';
 import { equalBytes } from '../../../src/crypto/encoding/bytes.js';
 import type {
   BarrierInput,
@@ -86,7 +87,7 @@ export class Driver {
     const daily = (time: number) => first + DAY * (Math.floor((time - first) / DAY) + 1);
     this.barrier = new StartBarrier({
       thresholds: { size: 4, faults: 1, quorum: 3 },
-      protocol: 9,
+      protocol: NEWEST_PROTOCOL,
       self: 0,
       firstEpoch: 0,
       delta: DELTA,

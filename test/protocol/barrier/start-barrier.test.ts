@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { scheduledTimeOf } from '../../../src/consortium/signing/run.js';
 import { DelayAccount, describeStall } from '../../../src/node/reconciliation/diagnosis.js';
 import { decodeBarrierStatus, encodeBarrierStatus } from '../../../src/protocol/barrier/status.js';
+import { ESTIMATE, VOTE } from '../../../src/protocol/barrier/stop-agreement.js';
 import { requestedRun, Schedule } from '../../../src/protocol/barrier/time.js';
 import { barrierAttacks } from '../../mutation/attacks/barrier.js';
 import { DAY, Driver, EPOCH, NOON, statusOf } from './driver.js';
@@ -117,6 +118,24 @@ it('the text of a stall blames neither a bank that is ahead, nor one of the bank
   expect(describeStall({ epoch: EPOCH, waitedMs: 0, isUnderWay: false, banks }, String).split('. ')[0]).toBe(
     'the banks’ clocks or schedules give different start times',
   );
+});
+
+it('a bank that announces its wish as its run is said to read only once that run is named', () => {
+  const bank = new Driver().at(NOON);
+  const textFor = (run: number) =>
+    describeStall(bank.hear([statusOf({ run }), null, null]).barrier.stalls.waiting(bank.now)!, String);
+  expect(textFor(NOON - DAY)).not.toContain('still reads');
+  expect(textFor(NOON)).toContain('1 still reads');
+});
+
+it('a bank announces the decision that it has kept to itself once another supports stopping', () => {
+  const voted = statusOf({ run: NOON, stage: 'go', rounds: [ESTIMATE.run | VOTE.run], decision: null });
+  const bank = new Driver().at(NOON).hear([voted, { ...voted, rounds: [ESTIMATE.run] }, statusOf()]);
+  const { sent } = bank;
+  expect(bank.status.decision).toBe(null);
+  expect(bank.hear([voted, voted, statusOf()]).status.decision).toBe('run');
+  expect(bank.sent).toBe(sent);
+  expect(bank.hear([voted, voted, statusOf({ rounds: [ESTIMATE.stop] })]).sent).toBe(sent + 3);
 });
 
 it('a node that was suspended does not blame the banks for which it was waiting', () => {

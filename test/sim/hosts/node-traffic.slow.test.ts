@@ -47,7 +47,7 @@ it.each(['shared', 'private'] as const)(
       // Only nodes collect signatures for receipts, which follows the epoch.
       expect(sent, `epoch ${epoch}`).toEqual({ ...report.messages.byStep, receipts: expect.any(Number) });
       expect(sizes['start-barrier']).toBe(report.bytes.byStep['start-barrier']);
-      if (profile === 'shared') expect(sizes['start-barrier']).toBe((epoch === 0 ? 110 : 122) * PAIRS);
+      if (profile === 'shared') expect(sizes['start-barrier']).toBe((epoch === 0 ? 78 : 86) * PAIRS);
       // Each bank sends each other one its signature, and requests none.
       expect(sizes.receipts).toBe(73 * PAIRS);
     }
