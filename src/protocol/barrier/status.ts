@@ -79,7 +79,10 @@ export interface BarrierStatus {
   /** The latest run that the bank asks for in this epoch, or 0 for none. */
   readonly wish: number;
   readonly stage: BarrierStage;
-  /** The run that the bank has selected, and to which its stage refers, or 0 for none. */
+  /**
+   * The run that the bank has selected, and to which its stage refers, or 0 for none. From protocol 10, a waiting bank
+   * that has selected none announces its wish here.
+   */
   readonly run: number;
   /** The run in which the previous epoch was sealed, or 0 if the bank does not know it. */
   readonly served: number;
