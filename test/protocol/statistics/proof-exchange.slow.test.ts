@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Outbox } from '../../../src/consortium/machine/effects.js';
+import { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { developmentKey, simulateProofs } from '../../../src/crypto/proofs/development-key.js';
 import { VerificationKey } from '../../../src/crypto/proofs/groth16.js';
@@ -50,6 +51,17 @@ beforeAll(async () => {
   )!;
   const { dispersal: dealing } = net.packets('slices').find(({ from }) => from === 1)!.message;
   slices = acceptSlices(manifest, suite, headerOf(read, 1, dealing), commitmentIn(read, 1)) as AcceptedSlices;
+});
+
+it.each([
+  ['shared', false],
+  ['guarded', true],
+] as const)('a proof under %s is bound to the common records: %s', (profile, isBound) => {
+  const manifest = Manifest.ofDryRun({ ...fixture.manifest.body, profile }, fixture.secrets, fixture.suite);
+  const stranger = new OwnData(wholeClaims(sampleDataset({ 20: 1 })), SECRET, ownDataScope(manifest, 2, 0));
+  const bindingOf = (own: OwnData) => proofSubjectOf(manifest, read, 1, own).binding.join();
+  expect(bindingOf(ownOf(2))).toBe(bindingOf(ownOf(1)));
+  expect(bindingOf(stranger) !== bindingOf(ownOf(1))).toBe(isBound);
 });
 
 /** Bank 1 proves other rows than it has, as well as they can be proven. */
