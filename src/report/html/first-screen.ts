@@ -121,7 +121,10 @@ export function costTiles(report: Report): Html {
   const isNaive = report.protocol === 'naive';
   const toSeal = report.roundsToSeal === null ? '' : `; ${grouped(report.roundsToSeal)} to the seal`;
   const shown: [string, string][] = [
-    [byteSize(bytes.total), `sent in ${counted(messages.total, 'message')}`],
+    [
+      byteSize(bytes.total),
+      `sent in ${counted(messages.total, 'message')}${isNaive ? '' : ', without receipts'}`,
+    ],
   ];
   if (!isNaive && isSound(report) && naive) {
     shown.push(...comparisonTile(bytes.total, naive.bytes, 'naive broadcast'));

@@ -19,9 +19,9 @@ import {
   epochFindings,
   failureInWords,
   gridInWords,
-  profileNotes,
   settingsInWords,
   settingValue,
+  sweepNotes,
   varyingAxes,
 } from './words.js';
 
@@ -66,7 +66,7 @@ export function sweepLines(result: SweepResult, paint: Paint): string[] {
     ...(hasLaterEpochs(rows)
       ? ['', ...paragraph(`changes: every bank broadcasts only its changed rows. ${CHANGES_NOTE}`)]
       : []),
-    ...profileNotes(rows).flatMap((note) => ['', ...paragraph(note)]),
+    ...sweepNotes(rows).flatMap((note) => ['', ...paragraph(note)]),
     '',
     ...findings,
     '',

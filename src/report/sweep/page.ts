@@ -26,9 +26,9 @@ import {
   epochFindings,
   failureInWords,
   gridInWords,
-  profileNotes,
   settingsInWords,
   settingValue,
+  sweepNotes,
   varyingAxes,
 } from './words.js';
 
@@ -72,7 +72,7 @@ const AXIS_TITLES: Readonly<Record<Axis, string>> = {
 const MAX_PLOTS = 24;
 
 const DEFINITIONS = [
-  'Concordat: every message of every bank, including signatures and retransmissions, but without transport headers.',
+  'Concordat: every message of every bank, including signatures and retransmissions, but without transport headers and the signatures for receipts.',
   'Naive broadcast: every bank sends its whole dataset, and then a digest of its result, to every other bank. Nothing is signed.',
   'Compressed broadcast: the same, with each dataset compressed by brotli at quality 9.',
   'Changed rows: naive broadcast in the first epoch. In later ones, every bank sends only its changed rows and the digests of its removed keys, uncompressed. Here and for the hub, no message is lost.',
@@ -102,7 +102,7 @@ export function sweepPage(result: SweepResult, command: string): string {
     ({ summary, breakEvens }) =>
       html`<p>${summary}</p>${breakEvens.length > 0 ? bulletList(breakEvens) : ''}`,
   );
-  const note = profileNotes(rows).map((text) => html`<p>${text}</p>`);
+  const note = sweepNotes(rows).map((text) => html`<p>${text}</p>`);
   return pageShell({
     title: 'Message sizes compared',
     first: html`<h1>Message sizes compared</h1><p class="soft">${gridInWords(result)}</p>${verdict}${note}${tiles(totals)}`,
