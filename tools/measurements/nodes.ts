@@ -2,8 +2,10 @@
 //
 //   node tools/run.mjs tools/measurements/nodes.ts BANKS…
 //
-// `concordat/testing` exposes neither its network nor the next leader, so this program wraps three methods.
+// `concordat/testing` exposes neither its network nor the next leader, so this program wraps their methods.
 
+import { ProvenKey } from '../../src/crypto/bls/bls.js';
+import { getOrInsert } from '../../src/data/maps.js';
 import { type Channel, decodeFrame } from '../../src/host/transport/channels.js';
 import { defineSchema } from '../../src/index.js';
 import { Bank } from '../../src/protocol/bank.js';
@@ -34,8 +36,16 @@ let frames: Uint8Array[] = [];
 /** The banks that send nothing, because they are mute or down. */
 const silent = new Set<string>();
 let nextLeader = 0;
+let isStarting = true;
 
-SimulatedNetwork.prototype.latency = () => LATENCY_MS;
+// Links are fast while nodes start, so that their requests for history end before any measurement.
+SimulatedNetwork.prototype.latency = () => (isStarting ? 1 : LATENCY_MS);
+
+// All nodes share one verification of the banks' keys, which saves time and changes no message.
+const { proveAll } = ProvenKey;
+const provenKeys = new Map<string, ProvenKey[]>();
+ProvenKey.proveAll = (batch, weightedSum) =>
+  getOrInsert(provenKeys, batch.map(({ publicKey }) => publicKey).join(), () => proveAll(batch, weightedSum));
 
 const { add } = SimulatedNetwork.prototype;
 SimulatedNetwork.prototype.add = function (endpoint) {
@@ -82,6 +92,7 @@ async function measureConsortium(size: number): Promise<void> {
     lastSealAt = clock.now.getTime();
   }
   const logger = { debug: log, info: log, warn: log, error: log };
+  isStarting = true;
   const nodes = await createTestConsortium({
     banks,
     schema,
@@ -111,6 +122,7 @@ async function measureConsortium(size: number): Promise<void> {
   }
 
   await clock.advance(START_MS);
+  isStarting = false;
   await runEpoch();
   printTraffic(size, 'quiet', await runEpoch());
 
