@@ -148,7 +148,7 @@ describe('the answer on bytes', () => {
     const { bytes } = answersOf(report({ naive: null }));
     expect(bytes).toMatchObject({
       headline: '568 kB sent',
-      details: [expect.stringContaining('--baseline')],
+      details: [expect.stringContaining('--baseline'), expect.stringContaining('signatures for receipts')],
     });
     expect(bytes.bars).toBeUndefined();
   });
