@@ -77,9 +77,10 @@ export class RootSignatureCollector {
   readonly #departed = new Set<number>();
   #next: number;
   #retryAt = 0;
-  /** The banks that were linked at the last tick, and the last time at which one of them was new. */
+  /** The banks that were linked at the last tick. */
   #linked = new Set<number>();
-  #newLinkAt = 0;
+  /** The last time at which a new link or a request suggested that this node has missed a signature. */
+  #missedAt = 0;
 
   constructor(private readonly host: CollectorHost) {
     this.#next = host.firstEpoch;
@@ -89,12 +90,18 @@ export class RootSignatureCollector {
   receive(from: number, bytes: Uint8Array): void {
     const message = unlessRefused(() => decode(rootSignatureCodec, bytes));
     if (!message) this.host.onRefused(from, 'ROOT_SIGNATURE_MALFORMED');
-    else if (!message.signature) this.#rounds.get(message.epoch)?.requesters.add(from);
+    else if (!message.signature) this.#onRequest(from, message.epoch);
     // A signature for an epoch further ahead is dropped, and requested later.
     else if (Math.abs(message.epoch - this.#next) <= WINDOW) {
       getOrInsert(this.#arrived, message.epoch, () => new Map()).set(from, message.signature);
       this.host.wake();
     }
+  }
+
+  #onRequest(from: number, epoch: number): void {
+    this.#rounds.get(epoch)?.requesters.add(from);
+    // A bank sends its own signature before it requests any.
+    if (!this.#arrived.get(epoch)?.has(from)) this.#missedAt = monotonicTime();
   }
 
   /** Stops waiting for a bank that has left this manifest, and so answers no request. */
@@ -110,7 +117,7 @@ export class RootSignatureCollector {
   /** Advances the rounds of the epochs before `next`, latest first. Failures are reported and retried. */
   async tick(next: number): Promise<void> {
     const linked = this.host.linked();
-    if (linked.some((bank) => !this.#linked.has(bank))) this.#newLinkAt = monotonicTime();
+    if (linked.some((bank) => !this.#linked.has(bank))) this.#missedAt = monotonicTime();
     this.#linked = new Set(linked);
     if (next === this.#next && monotonicTime() < this.#retryAt) return;
     this.#next = next;
@@ -188,11 +195,11 @@ export class RootSignatureCollector {
 
   /**
    * Returns whether the others' signatures should arrive without a request, as they do just after the newest seal.
-   * A new link may have missed one, and its sender may leave Δ after it has a quorum, so that request cannot wait.
+   * The request for a missed signature cannot wait, because its sender may leave Δ after it has a quorum.
    */
   #areOnTheirWay({ root, openedAt }: Round, now: number): boolean {
-    const hasNewLink = now < this.#newLinkAt + this.host.manifest.parameters.delta + REPEAT_MS;
-    return root.epoch === this.#next - 1 && now < openedAt + REPEAT_MS && !hasNewLink;
+    const mayHaveMissed = now < this.#missedAt + this.host.manifest.parameters.delta + REPEAT_MS;
+    return root.epoch === this.#next - 1 && now < openedAt + REPEAT_MS && !mayHaveMissed;
   }
 
   #sign(epoch: number, { seal, signatures, awaited, requesters }: Round): void {

@@ -157,6 +157,23 @@ it.each(['reconnects', 'restarts'])(
   },
 );
 
+it('a bank that seals long after its restart gets the signatures of the banks that waited for it', async () => {
+  const waiting = [1, 2, 3];
+  await startEarly(waiting);
+  await settle(1);
+  start(0);
+  for (let second = 0; second < 10; second++) {
+    await settle(0, [0]);
+    await settle(1, waiting);
+    nowMs += 1000;
+  }
+  await settle(1);
+  nowMs += manifest.parameters.delta;
+  for (const bank of waiting) if (!running.get(bank)!.isPending(1)) running.delete(bank);
+  await run();
+  expect(savedAt(0)).toHaveLength(manifest.quorum);
+});
+
 it('a flood of requests gets one answer a second, and delays no answer to another bank', async () => {
   const collector = start(0);
   await settle(1);
