@@ -492,13 +492,13 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['records-without-entitlement', 'common-records-to-inputs'],
     },
     {
-      rule: 'Under `private`, a key needs 2f + 1 holders to be disclosed.',
+      rule: 'Under `guarded` and `private`, a key needs 2f + 1 holders to be disclosed.',
       attack: 'Byzantine banks claim a key in order to obtain its record.',
       code: { 'src/data/conflict/disclosure.ts': ['planDisclosures'] },
       tests: {
         'test/data/conflict/disclosure.test.ts': ['closes a settled or disputed key with fewer holders'],
         'test/sim/confidentiality/private-profile.slow.test.ts': [
-          'reach nobody under private',
+          'reach nobody under %s',
           'stay hidden from the other two under private',
         ],
       },
@@ -516,18 +516,18 @@ export const CHECKS: Readonly<Record<string, readonly Check[]>> = {
       mutations: ['private-plain-digests'],
     },
     {
-      rule: 'Under `private`, no record is compressed.',
+      rule: 'Under `guarded` and `private`, no record is compressed.',
       attack: 'A leader has a record dealt, and reads the length of the slices.',
       code: { 'src/protocol/dispersal/avid-dealer.ts': ['dealPayload'] },
       tests: {
         'test/sim/invariants/privacy.test.ts': [
-          'raises an alarm if an honest bank compresses records under private',
+          'raises an alarm if an honest bank compresses records under %s',
         ],
       },
       mutations: ['private-compresses'],
     },
     {
-      rule: 'Under `private`, no statistics are opened by default.',
+      rule: 'Under `guarded` and `private`, no statistics are opened by default.',
       attack: 'A member subtracts totals to isolate a bank or a value.',
       code: { 'src/consortium/manifest/parameters.ts': ['defaultStatistics'] },
       tests: {

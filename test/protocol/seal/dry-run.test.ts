@@ -58,13 +58,13 @@ describe('the dry-run flag', () => {
     const [one, other] = [real.manifest.encode(), dry.manifest.encode()];
     const place = one.findIndex((byte, i) => byte !== other[i]);
     expect([one[place], other[place]]).toEqual([0, 1]);
-    for (const byte of [4, 5, 0x80, 0xff]) {
+    for (const byte of [8, 9, 0x80, 0xff]) {
       const bad = one.slice();
       bad[place] = byte;
       expect(codeOf(() => Manifest.decode(bad, real.suite))).toBe('ENCODING_NOT_CANONICAL');
     }
     const unmarked = other.slice();
-    for (const flags of [0, 2, 3]) {
+    for (const flags of [0, 2, 3, 4, 5]) {
       unmarked[place] = flags;
       expect(codeOf(() => Manifest.decode(unmarked, dry.suite))).toBe('MANIFEST_SIGNATURE_INVALID');
     }
