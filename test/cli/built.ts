@@ -89,7 +89,7 @@ export async function concordat(cwd: string, ...args: readonly string[]): Promis
 
 /** Removes from standard error the privacy notice that commands print before a bank signs. */
 export const withoutNotice = (stderr: string): string =>
-  stderr.replace(/^concordat: before you sign, .*\n(?: {2}.*\n){5}/, '');
+  stderr.replace(/^concordat: before you sign, .*\n(?: {2}.*\n){5}(?: {2}To compare the profiles.*\n)?/, '');
 
 /**
  * Returns the error message of a refused command. Throws unless the exit code matches and the only output is

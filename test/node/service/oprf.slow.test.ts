@@ -186,7 +186,7 @@ describe('nodes under the private profile', () => {
     world.write('e.json', JSON.stringify({ format: 'concordat-tag-evidence', version: 1, evidence }));
     world.write('m.json', manifestDocument(manifest));
     const result = await concordat(world.path, 'verify', '--oprf-evidence', 'e.json', '--manifest', 'm.json');
-    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('protocol 9 has no evidence') });
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('protocol 10 has no evidence') });
   });
 });
 

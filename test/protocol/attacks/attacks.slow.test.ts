@@ -275,9 +275,10 @@ describe('a Byzantine leader', () => {
     expect(net.output(third, 'agreed')[0]!.slot.view).toBe(1);
   });
 
-  it('cannot hide a seal from a bank, which requests it when the next epoch starts', () => {
+  it('cannot hide a seal from a bank, which requests it when the next epoch starts', async () => {
     // A consortium in which the second epoch has another leader than the first.
-    const fixture = [four, six, seven].find((each) => secondLeader(each) !== leaderOf(each, 0))!;
+    const fixture = await dealingConsortium(5, 1);
+    expect(secondLeader(fixture)).not.toBe(leaderOf(fixture, 0));
     const attacker = leaderOf(fixture, 0);
     const victim = others(fixture, attacker, secondLeader(fixture))[0]!;
     const net = new Net(fixture, {
