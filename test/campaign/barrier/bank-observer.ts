@@ -37,6 +37,8 @@ class EpochObservations {
   begun: Beginning | null = null;
   /** The records that the core has received for that run. */
   records: Records | null = null;
+  /** The latest run that the bank has withdrawn. It may do so while the start of that run is still held. */
+  withdrawnRun = -1;
   isWithdrawn = false;
   isAgreed = false;
   /** The time since which the bank has asked for the epoch without offering records or warning. */
@@ -123,7 +125,7 @@ export class BankObserver {
       case 'epoch begun': {
         if (current.begun) facts.add('a move to a later run');
         current.begun = { at: simulation.now, wall: this.node.computer.wallTime, backoff: this.#backoff };
-        current.isWithdrawn = false;
+        current.isWithdrawn = (fields.run as number) <= current.withdrawnRun;
         // A poll would miss a run that is withdrawn within a second.
         current.silentSince = null;
         this.#starts.shift()!(current.begun);
@@ -182,7 +184,9 @@ export class BankObserver {
       }
       case 'withdraw':
         simulation.facts.add('a withdrawal');
-        if (input.epoch === current.epoch) current.isWithdrawn = true;
+        if (input.epoch !== current.epoch) break;
+        current.withdrawnRun = input.run;
+        current.isWithdrawn = true;
         break;
       case 'catch-up':
         // Every session asks once when it opens.

@@ -8,8 +8,11 @@ import { drawBarrierScenario } from './scenario.js';
 const LATE_VIEW = 900045;
 /** In this seed a restored bank cannot start its runs, because too few banks answer its question about their epochs. */
 const HELD_START = 910006;
+/** In this seed a restored bank withdraws a run before it may start it, and then rightly warns that it waits. */
+const WITHDRAWN_WHILE_HELD = 5400420;
 const SEEDS = [
   HELD_START,
+  WITHDRAWN_WHILE_HELD,
   ...(IS_LONG ? [...Array.from({ length: 100 }, (_, i) => i + 1), LATE_VIEW] : [7, 11]),
 ];
 
