@@ -4,7 +4,7 @@ import { defaultSuite } from '../../consortium/signing/suite.js';
 import { loadBls } from '../../crypto/bls/load.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
 import { type StoreReport, verifyStore } from '../../node/storage/verify-store.js';
-import { usageError } from '../../system/errors.js';
+import { isUnsupportedFormat, usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { type JsonFlag, printLines } from '../output.js';
 
@@ -31,10 +31,7 @@ async function run(directory: string, flags: LogFlags): Promise<void> {
   const options = { directory, bank: flags.bank, manifest: readManifest(readJson(flags.manifest), suite) };
   const report = await verifyStore(options, suite).catch((error) => {
     if (isConcordatError(error, 'LOG_CORRUPT')) return { faults: [error.message] };
-    if (
-      !isConcordatError(error) ||
-      ['VERSION_UNSUPPORTED', 'MATCHING_REMOVED', 'INPUT_UNREADABLE'].includes(error.code)
-    )
+    if (!isConcordatError(error) || error.code === 'INPUT_UNREADABLE' || isUnsupportedFormat(error))
       throw error;
     // A store that is missing or another bank's is not damaged.
     return usageError(error.message);
