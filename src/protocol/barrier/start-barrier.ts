@@ -297,6 +297,7 @@ export class StartBarrier {
   /** Sends the status to the linked banks only, because a queued status would be stale on arrival. */
   #announce(linked: readonly number[], now: Instant): void {
     const status = this.#statusToAnnounce();
+    // The parts that count as news depend on the peers' current votes, so the earlier encoding cannot be kept.
     const isKnown = this.announced && equalBytes(this.#encodeNews(status), this.#encodeNews(this.announced));
     if (isKnown && now.elapsed < this.repeatAt) return;
     this.announced = status;
