@@ -273,6 +273,41 @@ describe('an unconfirmed attempt', () => {
   });
 });
 
+describe('a bank that has missed a recovery and a later change rejoins as the runbook says', () => {
+  async function missBoth() {
+    const cluster = await running(1);
+    const prepared = await prepare(cluster);
+    await prepared.confirm('abc');
+    await cluster.start('abc');
+    prepared.attempt.adopt('a');
+    await cluster.seal(prepared.from, 'abc');
+    await cluster.change('abc', {});
+    return { ...prepared, cluster, a: cluster.node('a'), d: cluster.node('d') };
+  }
+
+  it('with the third step before it copies the later change', async () => {
+    const { cluster, a, d, from, confirm } = await missBoth();
+    const link = `successors/${from}.succession.json`;
+    d.write(link, a.read(link)!);
+    await confirm('d');
+    d.copyReconfigurations(a);
+    await cluster.start('d');
+    await cluster.seal(from + 1);
+    expect(cluster.about('d', from + 1).state).toBe('complete');
+  });
+
+  it('without the third step, if it was restored from before the second', async () => {
+    const { cluster, a, d, from, confirm } = await missBoth();
+    d.replaceDisk();
+    loseFiles(d, /^successors\//);
+    d.copyReconfigurations(a);
+    await expect(confirm('d')).rejects.toThrow('has prepared no recovery');
+    await cluster.start('d');
+    await cluster.seal(from + 1);
+    expect(cluster.problems('d')).toContain(LOST_LOG);
+  });
+});
+
 describe('the new store counts as a lost log', () => {
   it('if it is missing, even when the third step is repeated', async () => {
     const cluster = await running(1);
