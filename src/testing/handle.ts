@@ -65,7 +65,14 @@ export function remoteHandle(process: SimulatedProcess, bank: BankHandle): BankH
     status() {
       const status = calls.status();
       if (process.isAlive || status.state === 'closed') return status;
-      return { ...status, state: 'failed', linked: [], nextRun: null, problems: ['it has crashed'] };
+      return {
+        ...status,
+        state: 'failed',
+        linked: [],
+        nextRun: null,
+        waiting: null,
+        problems: ['it has crashed'],
+      };
     },
     get closed() {
       if (calls.status().state === 'closed') return Promise.resolve();

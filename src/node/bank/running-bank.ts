@@ -205,6 +205,7 @@ export class RunningBank implements BankHandle {
       epoch,
       linked,
       nextRun: end ? null : nextAt,
+      waiting: this.#reconciliation.waitReason,
       problems: end ? [endReason] : monitor.notReadyReasons,
     };
   }

@@ -222,6 +222,11 @@ export interface BankStatus {
   readonly linked: readonly string[];
   /** The next time at which the schedule requests an epoch, or null if there is none. */
   readonly nextRun: Date | null;
+  /**
+   * The reason why a requested or scheduled epoch is not sealed yet, such as a bank that is not linked, or null if no
+   * epoch is due. Every epoch has such a wait, so it is not among the `problems`. The wording may change.
+   */
+  readonly waiting: string | null;
   /** The reasons, in words, why the bank could not take part in an epoch now, with the cause and the remedy of a halt. It is empty if the bank is ready. */
   readonly problems: readonly string[];
 }
@@ -305,8 +310,8 @@ export interface BankHandle<S extends Schema = Schema> extends AsyncDisposable {
   readonly closed: Promise<void>;
   /**
    * Closes the bank and erases its keys from memory. Afterwards nothing of it keeps the process alive. If other
-   * banks rely on this one in a running epoch, it first waits for up to `stopMs`, unless `force` is given. It can
-   * be called repeatedly, and never rejects. `await using` calls it.
+   * banks rely on this one in a running epoch, it first waits for up to `stopMs`, unless `force` is given or the
+   * epoch is halted. It can be called repeatedly, and never rejects. `await using` calls it.
    */
   close(options?: { readonly force?: boolean }): Promise<void>;
 }

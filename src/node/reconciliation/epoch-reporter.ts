@@ -57,6 +57,12 @@ export class EpochReporter {
     return isCatchingUp ? 'it is catching up' : null;
   }
 
+  /** The reason why a due epoch is not sealed yet, or null if none is due. */
+  get waitReason(): string | null {
+    const wait = this.barrier.stalls.waiting(now());
+    return wait && describeStall(wait, this.nameOf);
+  }
+
   /** The diagnosis of a due epoch that stays unsealed, or null. */
   get halt(): Halt | null {
     const stall = this.barrier.stalls.current(now());
@@ -174,8 +180,8 @@ export class EpochReporter {
     this.#delays.observe(barrier.stalls, now());
     if (barrier.board.present.length < this.consortium.manifest.size) this.#detector.failedRounds = 0;
     if (wish > 0) monitor.phase(epoch, barrier.hasRecords ? 'gathering' : 'asked');
-    const waiting = stage === 'ready' && barrier.stalls.waiting(now());
-    if (waiting) log.throttled('info', 'waiting', { epoch, reason: describeStall(waiting, this.nameOf) });
+    const reason = stage === 'ready' && this.waitReason;
+    if (reason) log.throttled('info', 'waiting', { epoch, reason });
   }
 
   /** Logs a stall, which the barrier reports once a minute. The program is told of each cause once in an epoch. */

@@ -85,6 +85,11 @@ export class ReconciliationJob implements MainJob {
     return session.notReadyReason;
   }
 
+  /** The reason why a due epoch is not sealed yet. It is null if none is due, and between sessions. */
+  get waitReason(): string | null {
+    return this.#isOpen ? this.#session!.waitReason : null;
+  }
+
   /** The state that the page and the metrics show. */
   get details(): EpochDetails {
     const session = this.#session;

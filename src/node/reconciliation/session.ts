@@ -136,6 +136,8 @@ export class Session {
 
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
+    // A halted epoch is not about to finish, and its remedy may begin with stopping the nodes.
+    if (this.halt) return false;
     return this.#isBusy || this.barrier.epoch > this.epoch || this.barrier.isNeeded(now());
   }
 
@@ -157,6 +159,11 @@ export class Session {
     const { feed } = this.reader;
     const feedProblem = feed?.isBypassed ? null : feed?.problem;
     return [feedProblem ?? ownProblem, halt?.reason].filter(Boolean).join('; ') || null;
+  }
+
+  /** The reason why a due epoch is not sealed yet, or null if none is due. */
+  get waitReason(): string | null {
+    return this.#opened?.reporter.waitReason ?? null;
   }
 
   /** The diagnosis of a due epoch that stays unsealed, or null. */

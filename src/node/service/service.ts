@@ -153,8 +153,8 @@ export class NodeService {
   }
 
   /**
-   * Stops the node once the linked banks have finished the current epoch, or after `stopMs`. A second call
-   * stops it at once.
+   * Stops the node once the linked banks have finished the current epoch, or after `stopMs`. It stops at once
+   * if the epoch is halted, or at a second call.
    */
   stop(): void {
     this.#stopAt = this.#stopAt === null ? monotonicTime() + this.#config.stopMs : 0;

@@ -369,3 +369,32 @@ it('a node without records reports a halt too', async () => {
   await cluster.request(1, 'ab');
   await expectHalt(cluster, 'c', { cause: 'records-unavailable', remedy: 'fix-records' });
 });
+
+it('a bank that waits for an absent one names it in its status, and stays ready', async () => {
+  const cluster = await afterFirstEpoch();
+  const bank = cluster.node('a').handle!;
+  cluster.kill('d');
+  await cluster.scheduler.advance(1000);
+  expect(bank.status().waiting).toBeNull();
+  await cluster.request(1, 'abc');
+  await cluster.scheduler.advance(3000);
+  expect(bank.status()).toMatchObject({ waiting: expect.stringMatching(/^d is not linked\./), problems: [] });
+  await expectSealedAndReady(cluster, 'abc');
+  expect(bank.status().waiting).toBeNull();
+});
+
+it('a closing bank waits for an unsealed epoch only until it is halted', async () => {
+  const cluster = await afterFirstEpoch();
+  const handles = [...BANKS].map((bank) => cluster.node(bank).handle!);
+  const states = () => handles.map((handle) => handle.status().state);
+  miscompute('cd');
+  await cluster.request(1);
+  await cluster.scheduler.advance(5000);
+  void handles[0]!.close();
+  await cluster.scheduler.advance(5000);
+  expect(states()).toEqual(['closing', 'open', 'open', 'open']);
+  await cluster.until('bcd', (bank) => errorsOf(cluster, bank).length > 0);
+  for (const handle of handles) void handle.close();
+  await cluster.scheduler.advance(1000);
+  expect(states()).toEqual(['closed', 'closed', 'closed', 'closed']);
+});
