@@ -15,6 +15,7 @@
 
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
+import { formerIndex } from '../../consortium/dkg/resharing-rules.js';
 import { header, hex, hexOf, integerIn } from '../../consortium/manifest/document-shapes.js';
 import { manifestDocument } from '../../consortium/manifest/documents.js';
 import { MAX_BANKS, type Manifest } from '../../consortium/manifest/manifest.js';
@@ -49,7 +50,7 @@ import { sleep } from '../../system/time.js';
 import { sideJobs } from '../jobs/registry.js';
 import { readJsonAs } from '../ledger/files.js';
 import { fileOfBank, sharesBeside } from '../oprf/share-file.js';
-import { readConfig, shortId, storeFolder } from '../service/config.js';
+import { address, readConfig, shortId, storeFolder } from '../service/config.js';
 import type { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
@@ -291,7 +292,10 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
     usageError(
       'this bank has prepared no recovery with that code: give the one that `concordat node recover --from` printed here, and only if all banks got the same',
     );
-  const prepared = readJsonAs(v.looseObject({ addresses: v.record(v.string(), v.string()) }), file);
+  const { addresses, ...prepared } = readJsonAs(
+    v.looseObject({ addresses: v.record(v.string(), address) }),
+    file,
+  );
   const { link, seal } = asInput(file, () => readReconfiguration(prepared, suite));
   if (!link.recovery || toHex(reconfigurationDigest(link)) !== code) inputError(file, 'it has another code');
   const installed =
@@ -299,6 +303,11 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
   const previous = installed ? consortium.previous! : consortium;
   if (!equalBytes(previous.manifest.consortiumId, link.predecessor))
     usageError('that recovery does not replace the manifest in force: prepare a new one');
+  // The code does not cover the addresses, so they must not redirect the link to a bank that stays.
+  const added = link.successor.banks.filter((bank) => formerIndex(previous.manifest, bank) < 0);
+  for (const bank of Object.keys(addresses))
+    if (!added.some(({ id }) => id === bank))
+      inputError(file, `it has an address for ${bank}, which the recovery does not add: remove that address`);
   // This check cannot wait for `whileStopped`, because the next statement would create a missing state folder.
   expectRecoverable(node);
   // A node that has yet to switch to the old manifest would otherwise find no lock.
@@ -319,7 +328,7 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
     for (const { id } of link.successor.banks)
       if (previous.manifest.indexOf(id) < 0)
         node.onStatus(`send ${admission} to ${id}, unless another member has`);
-    return { inForce, addresses: prepared.addresses };
+    return { inForce, addresses };
   });
 }
 
