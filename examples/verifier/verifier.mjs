@@ -198,8 +198,10 @@ const countStaying = (banks, manifest) =>
 
 function decodeLink(document) {
   checkFormat(document, 'concordat-handover', [1, 2]);
-  const { version, seal, succession } = document;
+  const { format, version, seal, succession, ...others } = document;
+  check(hasOnly(others, version === 2 ? ['recovery'] : []), '9.1: unknown member');
   const recovery = version === 2 ? decode(layouts.Recovery, document.recovery.toLowerCase()) : null;
+  check(!recovery || recovery.lastSeal || seal === null, '9.1: a seal without lastSeal');
   const link = decode(layouts.Link, succession.toLowerCase());
   return { ...link, version, recovery, seal, signers: [...new Set(link.approvals.map((item) => item.bank))] };
 }
@@ -261,6 +263,18 @@ function readConfigurations(document, links, shown) {
 /** Selects by epoch and never by id, so that retired keys cannot sign for later epochs (9.3.5). */
 const inForce = (configurations, document) =>
   configurations.findLast(({ epoch }, i) => i === 0 || epoch <= document.epoch);
+
+const isSkipped = (configurations, document) =>
+  configurations.some(
+    ({ recovery, branch, epoch }) => recovery && branch <= document.epoch && document.epoch < epoch,
+  );
+
+/** Verifies a seal or receipt with `read`, and marks it if a recovery skipped its epoch (9.3.6). */
+function readShown(read, manifest, document, links) {
+  const configurations = readConfigurations(manifest, links, document);
+  const facts = read(inForce(configurations, document), document);
+  return isSkipped(configurations, document) ? { skipped: true, ...facts } : facts;
+}
 
 /** Verifies the seals of one configuration, and that they reach its successor, if it has one (9.4). */
 function checkChain(configuration, documents, successor) {
@@ -486,11 +500,10 @@ export function verifyManifest(manifest) {
   return { ...summary, banks: banks.map((bank) => bank.id) };
 }
 
-export const verifySeal = (manifest, seal, links = []) =>
-  readSeal(inForce(readConfigurations(manifest, links, seal), seal), seal);
+export const verifySeal = (manifest, seal, links = []) => readShown(readSeal, manifest, seal, links);
 
 export const verifyReceipt = (manifest, receipt, links = []) =>
-  readReceipt(inForce(readConfigurations(manifest, links, receipt), receipt), receipt);
+  readShown(readReceipt, manifest, receipt, links);
 
 export function verifyHistory(manifest, links, seals) {
   check(seals.length > 0 && ascends(seals.map((seal) => seal.epoch)), '9.4: no seals, or out of order');
@@ -501,5 +514,6 @@ export function verifyHistory(manifest, links, seals) {
   }
   const reconfigurations = configurations.slice(1).map(({ epoch }) => epoch);
   const recoveries = configurations.filter(({ recovery }) => recovery).map(({ epoch }) => epoch);
-  return { seals: seals.length, lastEpoch: seals.at(-1).epoch, reconfigurations, recoveries };
+  const skippedEpochs = seals.filter((seal) => isSkipped(configurations, seal)).map(({ epoch }) => epoch);
+  return { seals: seals.length, lastEpoch: seals.at(-1).epoch, reconfigurations, recoveries, skippedEpochs };
 }

@@ -1,17 +1,22 @@
 /** The parts of `concordat verify` that the documents of all jobs share. */
 
+import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Manifest } from '../consortium/manifest/manifest.js';
 import type { Suite } from '../consortium/signing/suite.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { ConcordatError } from '../crypto/encoding/error.js';
 import { genesisConfiguration } from '../node/jobs/registry.js';
-import { type ConsortiumConfiguration, latestConfiguration } from '../node/service/reconfiguration.js';
+import {
+  type ConsortiumConfiguration,
+  followFiles,
+  reconfigurationsAfter,
+} from '../node/service/reconfiguration.js';
 import { asVerification } from '../report/text/not-verified.js';
 import type { Paint } from '../report/text/paint.js';
 import { readSchema } from '../sources/schema-file.js';
 import { inputError } from '../system/errors.js';
-import { statSync } from '../system/files.js';
+import { readdirSync, statSync } from '../system/files.js';
 import type { JsonFlag } from './output.js';
 
 /** The options that belong to no single job. */
@@ -60,7 +65,10 @@ export interface JobVerifier {
   verify(input: VerifyInput, trusted: Manifest): Promise<Verified> | Verified | null;
 }
 
-/** Follows `--successors` to their end, so that a fork is always found. Returns null without that option. */
+/**
+ * Follows `--successors` to their end, so that a fork is always found. Every `*.succession.json` is verified or refused, because a
+ * link that is passed over leaves retired keys in force. Returns null without that option.
+ */
 export function followSuccessors(
   {
     flags,
@@ -73,9 +81,13 @@ export function followSuccessors(
   if (folder === undefined) return null;
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     inputError(folder, 'there is no such folder');
-  return asVerification(folder, () =>
-    latestConfiguration(genesisConfiguration(genesis), folder, suite, json),
-  );
+  return asVerification(folder, () => {
+    const files = reconfigurationsAfter(folder, 0);
+    for (const path of readdirSync(folder).map((name) => join(folder, name)))
+      if (path.endsWith('.succession.json') && !files.some(({ file }) => file === path))
+        inputError(path, 'its name must be EPOCH.succession.json, with the first epoch of its successor');
+    return followFiles(genesisConfiguration(genesis), files, suite, json);
+  });
 }
 
 /** Checks that `--schema`, if it is given, is the manifest's. */

@@ -6,8 +6,12 @@ import { toHex } from '../crypto/encoding/bytes.js';
 import { genesisConfiguration } from '../node/jobs/registry.js';
 import { folderWithSeal, sealedEpochs } from '../node/ledger/files.js';
 import type { ConsortiumConfiguration } from '../node/service/reconfiguration.js';
-import { configurationsUpTo, SealChainVerifier } from '../protocol/seal/reconfiguration-document.js';
-import { DRY_RUN_FACT, type Fact, headlinePage } from '../report/text/facts.js';
+import {
+  configurationsUpTo,
+  isSkipped,
+  SealChainVerifier,
+} from '../protocol/seal/reconfiguration-document.js';
+import { DRY_RUN_FACT, type Fact, headlinePage, listed } from '../report/text/facts.js';
 import { asVerification } from '../report/text/not-verified.js';
 import { counted } from '../report/text/numbers.js';
 import { type ManifestSuccession, successionFacts } from '../report/text/seal.js';
@@ -56,13 +60,29 @@ export function verifyHistory(input: VerifyInput, genesis: Manifest): Verified {
   asVerification(results, () => verifier.advanceTo(Infinity));
   const { dryRun } = genesis;
   const succession = successionOf(latest);
+  const skippedEpochs = epochs.filter((epoch) => isSkipped(latest, epoch));
+  const hasSkipped = skippedEpochs.length > 0;
+  const verdict = hasSkipped
+    ? `! the history is valid, with ${counted(skippedEpochs.length, 'seal')} skipped, not confirmed`
+    : '✔ the history is valid';
   const facts: Fact[] = [
     ...(dryRun ? [DRY_RUN_FACT] : []),
     ['Chain', `${counted(epochs.length, 'seal')}, up to epoch ${epochs.at(-1)}`],
     ...successionFacts(succession),
+    ...listed(
+      'Skipped',
+      skippedEpochs.map((epoch) => `epoch ${epoch}, whose seal retired keys could have made`),
+    ),
   ];
   return {
-    json: { valid: true, dryRun, seals: epochs.length, lastEpoch: epochs.at(-1), ...succession },
-    page: (paint) => headlinePage('✔ the history is valid', facts, paint),
+    json: {
+      valid: true,
+      dryRun,
+      seals: epochs.length,
+      lastEpoch: epochs.at(-1),
+      ...succession,
+      ...(hasSkipped && { skippedEpochs }),
+    },
+    page: (paint) => headlinePage(verdict, facts, paint),
   };
 }

@@ -74,6 +74,15 @@ describe('concordat verify --history', () => {
     expect(await verify(tableless)).toMatchObject({ code: 0, stdout: expect.stringContaining('1 seal') });
   });
 
+  it('refuses an unknown member in the link from a manifest without a table', async () => {
+    addTable(1);
+    folder.alter('links/1.succession.json', { isPlaceholder: true });
+    expect(await verify(tableless)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('unknown member'),
+    });
+  });
+
   it('refuses seals on both sides of a manifest without a table, because nothing joins them', async () => {
     const terms = {
       predecessor: solo.manifest.consortiumId,

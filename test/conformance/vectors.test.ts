@@ -81,6 +81,6 @@ describe('concordat verify --history', () => {
     // A missing seal makes the folder an incomplete input.
     const refusal = stderr.includes('it lacks the seal') ? 2 : 1;
     expect(code, stderr).toBe(valid ? 0 : refusal);
-    if (valid) expect({ recoveries: [], ...JSON.parse(stdout) }).toMatchObject(facts!);
+    if (valid) expect({ recoveries: [], skippedEpochs: [], ...JSON.parse(stdout) }).toMatchObject(facts!);
   });
 });

@@ -13,6 +13,7 @@ import {
   configurationsUpTo,
   extendHistory,
   followReconfiguration,
+  isSkipped,
   SealChainVerifier,
 } from '../../src/protocol/seal/reconfiguration-document.js';
 import { verifyReceipt, verifySeal } from '../../src/verify.js';
@@ -33,7 +34,7 @@ export type Verdict =
 const FACTS: Record<Kind, readonly string[]> = {
   manifest: ['consortiumId', 'protocol', 'name', 'faults', 'quorum', 'profile', 'dryRun', 'banks'],
   seal: ['epoch', 'value', 'resultRoot', 'parent', 'next', 'totals', 'inputs', 'signers', 'executors'],
-  history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries'],
+  history: ['seals', 'lastEpoch', 'reconfigurations', 'recoveries', 'skippedEpochs'],
   receipt: ['epoch', 'resultRoot', 'key', 'claim', 'undecidedFields', 'signers'],
 };
 
@@ -88,6 +89,7 @@ async function verifyHistory(trusted: unknown, links: readonly unknown[], seals:
     lastEpoch: claimedEpoch(seals.at(-1)),
     reconfigurations: followed.map(({ chain }) => chain.epoch),
     recoveries: followed.filter(({ link }) => link?.recovery).map(({ chain }) => chain.epoch),
+    skippedEpochs: seals.map(claimedEpoch).filter((epoch) => isSkipped(latest, epoch)),
   };
 }
 

@@ -10,7 +10,7 @@ import { COMPLAINT_FORMAT, trustedBanksOf, verifyComplaint } from '../../node/se
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import { checkPartitions } from '../../protocol/seal/partitions.js';
-import { claimedEpoch, configurationAt } from '../../protocol/seal/reconfiguration-document.js';
+import { selectConfiguration } from '../../protocol/seal/reconfiguration-document.js';
 import { REPLICATION_VERIFIER } from '../../replication/cli/verify.js';
 import { verifySealedTable } from '../../report/files/tree-file.js';
 import { evidenceInWords } from '../../report/text/bank-words.js';
@@ -22,6 +22,7 @@ import { describeReceipt } from '../../report/text/receipt.js';
 import {
   partitionsJson,
   partitionsLines,
+  SKIPPED_VERDICT,
   sealJson,
   sealLines,
   successionFacts,
@@ -128,7 +129,6 @@ function expectConsistentFlags(file: string, json: unknown, flags: VerifyFlags):
   if (flags.result !== undefined && (flags.partitions || flags.receipt))
     usageError('--result requires a seal');
   if (flags.tree !== undefined && flags.result === undefined) usageError('--tree requires --result');
-  if (flags.successors !== undefined && flags.partitions) usageError('--partitions excludes --successors');
 }
 
 async function verify(input: VerifyInput): Promise<Verified> {
@@ -140,11 +140,10 @@ async function verify(input: VerifyInput): Promise<Verified> {
     const verified = job.verify(input, trusted);
     if (verified) return verified;
   }
-  // The epoch selects the manifest, whichever one the seal names, because retired keys must not seal later epochs.
   const latest = followSuccessors(input, trusted);
-  const configuration = latest && configurationAt(latest, claimedEpoch(json));
+  const { configuration, marks } = latest ? selectConfiguration(latest, json) : {};
   const manifest = configuration?.manifest ?? trusted;
-  const history = configuration && successionOf(configuration);
+  const history = configuration ? { ...successionOf(configuration), ...marks } : null;
   expectSchema(manifest, flags);
 
   if (flags.oprfEvidence) {
@@ -154,16 +153,19 @@ async function verify(input: VerifyInput): Promise<Verified> {
   }
   if (flags.receipt) {
     const receipt = asVerification(file, () => describeReceipt(manifest, json, suite));
+    const verdict = history?.skipped
+      ? `${SKIPPED_VERDICT}: the receipt says that its key is ${receipt.state}`
+      : receipt.verdict;
     return {
       json: { ...receipt.json, ...history },
-      page: (paint) => headlinePage(receipt.verdict, [...receipt.facts, ...successionFacts(history)], paint),
+      page: (paint) => headlinePage(verdict, [...receipt.facts, ...successionFacts(history)], paint),
     };
   }
   if (flags.partitions) {
     const whole = asVerification(file, () => checkPartitions(manifest, json, suite));
     return {
-      json: partitionsJson(manifest, whole),
-      page: (paint) => partitionsLines(manifest, whole, paint),
+      json: { ...partitionsJson(manifest, whole), ...history },
+      page: (paint) => partitionsLines(manifest, whole, history, paint),
     };
   }
 

@@ -15,7 +15,7 @@ import { readSeal, sealDocument } from '../../protocol/seal/documents.js';
 import type { RootSignature } from '../../protocol/seal/receipts/cose.js';
 import { ReceiptIssuer } from '../../protocol/seal/receipts/issuer.js';
 import type { ReceiptDocument } from '../../protocol/seal/receipts/receipt.js';
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
+import { configurationAt, isSkipped } from '../../protocol/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import { reconciledCsv, TABLE_FILE, tableStyleOf } from '../../report/files/table-csv.js';
 import { readSignatures, signersPathOf } from '../../report/files/tree-file.js';
@@ -33,7 +33,7 @@ import {
 } from '../reconciliation/stored-result.js';
 import { bankError } from '../service/bank-error.js';
 import type { NodeSetup } from '../service/job.js';
-import { type ConsortiumConfiguration, isSkipped } from '../service/reconfiguration.js';
+import type { ConsortiumConfiguration } from '../service/reconfiguration.js';
 import type { EpochResult, RowChange } from './types.js';
 
 const epochShape = v.object({ state: v.picklist(['complete', 'seal-only', 'differs']) });

@@ -11,8 +11,8 @@ const FORMAT = 'concordat-tag-evidence';
  * @throws `OPRF_NOT_PROVEN`, or an encoding error
  */
 export function checkOprfEvidence(manifest: Manifest, json: unknown): { accused: string; kind: string } {
-  const { format, version, evidence } = (json ?? {}) as Record<string, unknown>;
-  if (format !== FORMAT || version !== 1 || typeof evidence !== 'string')
+  const { format, version, evidence, ...others } = (json ?? {}) as Record<string, unknown>;
+  if (format !== FORMAT || version !== 1 || typeof evidence !== 'string' || Object.keys(others).length > 0)
     oprfProtocolError('OPRF_NOT_PROVEN', 'this is not a file of OPRF evidence');
   const { server, fault } = verifyOprfEvidence(manifest, fromHex(evidence, 'evidence'));
   return { accused: manifest.banks[server]!.id, kind: fault };

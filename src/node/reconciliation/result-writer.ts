@@ -12,7 +12,7 @@ import { removeBaseStore } from '../../host/storage/base-store.js';
 import { StateFile, withStateFile } from '../../host/storage/state-file.js';
 import { sketchKeyOf } from '../../protocol/draft/new-view.js';
 import { sealDocument } from '../../protocol/seal/documents.js';
-import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
+import { configurationAt, isSkipped } from '../../protocol/seal/reconfiguration-document.js';
 import { resultRootOf } from '../../protocol/seal/seal.js';
 import type { SealedOutput } from '../../protocol/wire/effects.js';
 import { CHANGES_FILE, changesCsv, tableStyleOf } from '../../report/files/table-csv.js';
@@ -39,7 +39,7 @@ import {
   observe,
 } from '../ledger/observations.js';
 import { type NodeConfig, storeFolder } from '../service/config.js';
-import { type ConsortiumConfiguration, isSkipped, latestConfiguration } from '../service/reconfiguration.js';
+import { type ConsortiumConfiguration, latestConfiguration } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import {
   breaksFolder,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import type { ChainState } from '../../consortium/manifest/chain.js';
 import { hexOf } from '../../consortium/manifest/document-shapes.js';
-import { readManifest } from '../../consortium/manifest/documents.js';
+import { matchesJson, readManifest } from '../../consortium/manifest/documents.js';
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import { keepsTable } from '../../consortium/reconfiguration/inheritance.js';
 import {
@@ -16,7 +16,6 @@ import {
   RECONFIGURATION_FORMAT,
   type Reconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
-import { firstSkippedEpoch } from '../../consortium/reconfiguration/recovery.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { toHex } from '../../crypto/encoding/bytes.js';
 import { decode } from '../../crypto/encoding/encoding.js';
@@ -120,12 +119,8 @@ export const continuedConfiguration = ({ previous, link }: ConsortiumConfigurati
 export const recoveredAt = (latest: ConsortiumConfiguration): number =>
   configurationsUpTo(latest).findLast(({ link }) => link?.recovery)?.chain.epoch ?? 0;
 
-/** Returns whether a recovery has skipped an epoch. Such an epoch has no seal, or one on which the chain does not build. */
-export function isSkipped({ chain, link, previous }: ConsortiumConfiguration, epoch: number): boolean {
-  if (!previous || epoch >= chain.epoch) return false;
-  if (link?.recovery && epoch >= firstSkippedEpoch(link.recovery, previous.chain.epoch)) return true;
-  return isSkipped(previous, epoch);
-}
+/** The whole contents of a placeholder. A file with any other member is verified as a link. */
+const PLACEHOLDER = { format: RECONFIGURATION_FORMAT, version: RECOVERY_VERSION, isPlaceholder: true };
 
 /** Reads the reconfiguration files after an epoch, without verifying them. {@link writeRetirement} explains placeholders. */
 export function reconfigurationsAfter(folder: string, after: number) {
@@ -133,8 +128,8 @@ export function reconfigurationsAfter(folder: string, after: number) {
     .filter((epoch) => epoch > after)
     .map((epoch) => {
       const file = reconfigurationFile(folder, epoch);
-      const json = readJson(file) as { isPlaceholder?: unknown } | null;
-      return { epoch, file, json, isPlaceholder: json?.isPlaceholder === true };
+      const json = readJson(file);
+      return { epoch, file, json, isPlaceholder: matchesJson(json, PLACEHOLDER) };
     });
 }
 
@@ -159,7 +154,7 @@ export function writeRetirement(
   code: string,
 ): void {
   replaceFile(retirementFile(folder, consortium), jsonText({ code }));
-  writeReconfiguration(folder, epoch, { version: RECOVERY_VERSION, isPlaceholder: true });
+  writeReconfiguration(folder, epoch, PLACEHOLDER);
 }
 
 /**
@@ -184,20 +179,40 @@ export function expectNotRetired(consortium: ConsortiumConfiguration, folder: st
 }
 
 /**
- * Returns the configuration in force after all reconfigurations in `folder`. Each is verified by a quorum's signatures and the
- * last seal before it, so the files may come from anybody.
- * @param shown the seal or receipt that is being verified, if any
- * @throws `INPUT_UNREADABLE`
+ * Returns the configuration in force after all reconfigurations in a node's own folder. Placeholders are passed over, so that a
+ * recovery can be completed; {@link expectNotRetired} keeps the node from running beside one.
+ * @throws as {@link followFiles}
  */
 export function latestConfiguration(
   known: ConsortiumConfiguration,
   folder: string,
   suite: Suite,
+): ConsortiumConfiguration {
+  const links = reconfigurationsAfter(folder, known.chain.epoch).filter(
+    ({ isPlaceholder }) => !isPlaceholder,
+  );
+  return followFiles(known, links, suite);
+}
+
+/**
+ * Returns the configuration in force after these reconfigurations. Each is verified by a quorum's signatures and the
+ * last seal before it, so the files may come from anybody.
+ * @param shown the seal or receipt that is being verified, if any
+ * @throws `INPUT_UNREADABLE`, `RECONFIGURATION_FORK`
+ */
+export function followFiles(
+  known: ConsortiumConfiguration,
+  files: ReturnType<typeof reconfigurationsAfter>,
+  suite: Suite,
   shown?: unknown,
 ): ConsortiumConfiguration {
   let latest = known;
-  for (const { epoch, file, json, isPlaceholder } of reconfigurationsAfter(folder, known.chain.epoch)) {
-    if (isPlaceholder) continue;
+  for (const { epoch, file, json, isPlaceholder } of files) {
+    if (isPlaceholder)
+      inputError(
+        file,
+        'it is an unsigned placeholder: get the signed file from a bank that has completed the recovery',
+      );
     latest = extendHistory(latest, json, (previous) => nextConfiguration(previous, json, file, suite), shown);
     if (latest.chain.epoch !== epoch) inputError(file, `it is of epoch ${latest.chain.epoch}`);
   }
@@ -276,8 +291,7 @@ export function storeForwarded(
   const { chain, members } = consortium
     .successionOf(consortium.manifest)
     .verify(consortium, json, source, suite);
-  // Stores only the verified members. Anything else would reach auditors, and could make the file too large
-  // to forward.
+  // The peer's own text is not stored, because padding could make the file too large to forward.
   writeReconfiguration(folder, chain.epoch, members);
 }
 

@@ -3,4 +3,4 @@
 
 export { defaultSuite } from '../../consortium/signing/suite.js';
 export { checkSeal } from './check-seal.js';
-export { manifestInForce } from './reconfiguration-document.js';
+export { configurationInForce } from './reconfiguration-document.js';

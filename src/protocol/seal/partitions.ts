@@ -71,6 +71,11 @@ export interface PartitionsDocument {
 export interface VerifiedPartitions extends Pick<PartitionsDocument, 'epoch' | 'cut' | 'root' | 'totals'> {
   /** True if the manifests are those of a dry run, which proves nothing to others. */
   readonly dryRun: boolean;
+  /**
+   * True if a recovery among the given `reconfigurations` skipped this epoch, and otherwise omitted. The document may be honest, but
+   * nothing later confirms it, and retired keys could have made it.
+   */
+  readonly skipped?: true;
   /** The names of the banks whose data is in every partition. They may be fewer than a quorum. */
   readonly inputs: readonly string[];
   /** The verified seal of each partition, by index. */

@@ -11,12 +11,13 @@ import {
   reconfigurationCodec,
   refuseReconfiguration,
 } from '../../consortium/reconfiguration/reconfiguration.js';
-import { isVoid, recoveryCodec } from '../../consortium/reconfiguration/recovery.js';
+import { firstSkippedEpoch, isVoid, recoveryCodec } from '../../consortium/reconfiguration/recovery.js';
 import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../crypto/encoding/error.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
+import { quoteText } from '../../data/schema/value.js';
 import { checkSeal } from './check-seal.js';
 import { ConfigurationHistory } from './configuration-history.js';
 import { readSeal } from './documents.js';
@@ -55,18 +56,35 @@ export function readReconfiguration(
   suite: Suite,
 ): { link: Reconfiguration; seal: unknown } {
   expectDocumentVersion(document);
-  const { format, version, succession, recovery, seal } = (document ?? {}) as Record<string, unknown>;
+  const { format, version, succession, recovery, seal, ...others } = (document ?? {}) as Record<
+    string,
+    unknown
+  >;
   const isRecovery = version === RECOVERY_VERSION && typeof recovery === 'string';
-  if (format !== RECONFIGURATION_FORMAT || (version !== 1 && !isRecovery) || typeof succession !== 'string') {
-    const reason = 'it is not a reconfiguration file';
-    throw new ConcordatError<DocumentError>(
-      { code: 'DOCUMENT_MALFORMED', document: 'reconfiguration', reason },
-      reason,
-    );
-  }
+  const isChange = version === 1 && recovery === undefined;
+  if (format !== RECONFIGURATION_FORMAT || !(isChange || isRecovery) || typeof succession !== 'string')
+    refuseMalformed('it is not a reconfiguration file');
+  expectNoOtherMembers(others);
   const link = decodeReconfiguration(fromHex(succession, 'succession'), suite);
   if (!isRecovery) return { link, seal };
-  return { link: { ...link, recovery: decode(recoveryCodec, fromHex(recovery, 'recovery')) }, seal };
+  const terms = decode(recoveryCodec, fromHex(recovery, 'recovery'));
+  if (!terms.lastSeal && seal !== null) refuseMalformed('its recovery names no seal, so "seal" must be null');
+  return { link: { ...link, recovery: terms }, seal };
+}
+
+/**
+ * Refuses the members that a reconfiguration document has beyond its format's. Nobody signed them, but a reader might believe them.
+ * @throws `DOCUMENT_MALFORMED`
+ */
+export function expectNoOtherMembers(others: object): void {
+  for (const name of Object.keys(others)) refuseMalformed(`it has the unknown member ${quoteText(name)}`);
+}
+
+function refuseMalformed(reason: string): never {
+  throw new ConcordatError<DocumentError>(
+    { code: 'DOCUMENT_MALFORMED', document: 'reconfiguration', reason },
+    reason,
+  );
 }
 
 /**
@@ -181,16 +199,15 @@ export function extendHistory<C extends Configuration>(
 }
 
 /**
- * Verifies reconfiguration documents, given in any order, and returns the manifest that was in force in the epoch that a seal or
- * receipt claims.
+ * Verifies reconfiguration documents, given in any order, and then selects the configuration of a seal or receipt.
  * @throws the errors of {@link followReconfiguration} and {@link extendHistory}
  */
-export function manifestInForce(
+export function configurationInForce(
   trusted: Manifest,
   documents: readonly unknown[],
   shown: unknown,
   suite: Suite,
-): Manifest {
+): Selection<Configuration> {
   let latest: Configuration = { manifest: trusted, chain: genesisChain(trusted) };
   // The claimed epochs only decide the order. A false one makes its document fail.
   for (const document of [...documents].sort((a, b) => rankOf(a) - rankOf(b))) {
@@ -200,7 +217,33 @@ export function manifestInForce(
     });
     latest = extendHistory(latest, document, follow, shown);
   }
-  return configurationAt(latest, claimedEpoch(shown)).manifest;
+  return selectConfiguration(latest, shown);
+}
+
+/** The configuration under which a document must be verified. */
+interface Selection<C> {
+  readonly configuration: C;
+  /** The members to add to the document's verified contents. */
+  readonly marks: { readonly skipped?: true };
+}
+
+/**
+ * Selects the configuration by the epoch that a seal or receipt claims. The manifest that it names is ignored, because retired keys
+ * must not sign for later epochs.
+ */
+export function selectConfiguration<C extends Configuration>(latest: C, shown: unknown): Selection<C> {
+  const epoch = claimedEpoch(shown);
+  return {
+    configuration: configurationAt(latest, epoch),
+    marks: isSkipped(latest, epoch) ? { skipped: true } : {},
+  };
+}
+
+/** Returns whether a recovery has skipped an epoch. Such an epoch has no seal, or one on which the chain does not build. */
+export function isSkipped({ chain, link, previous }: Configuration, epoch: number): boolean {
+  if (!previous || epoch >= chain.epoch) return false;
+  if (link?.recovery && epoch >= firstSkippedEpoch(link.recovery, previous.chain.epoch)) return true;
+  return isSkipped(previous, epoch);
 }
 
 /** Returns the configuration that was in force in an epoch: `latest` or one of its predecessors. */

@@ -10,9 +10,9 @@ export async function verifySealDocument(
   document: unknown,
   options: VerifyOptions,
 ): Promise<VerifiedSeal> {
-  const { inForce, suite } = await manifestsFor(manifest, document, options);
+  const { inForce, suite, marks } = await manifestsFor(manifest, document, options);
   const seal = readSeal(document, inForce);
-  if (seal.evidence.length === 0) return checkSealWith(inForce, seal, suite, null);
+  if (seal.evidence.length === 0) return { ...checkSealWith(inForce, seal, suite, null), ...marks };
   const full = await loadFullVerifier();
-  return full.checkSeal(inForce, seal, full.suite);
+  return { ...full.checkSeal(inForce, seal, full.suite), ...marks };
 }

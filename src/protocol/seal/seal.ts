@@ -242,6 +242,11 @@ export interface VerifiedSeal {
   /** The epoch's number, from 0. */
   readonly epoch: number;
   /**
+   * True if a recovery among the given `reconfigurations` skipped this epoch, and otherwise omitted. The seal may be honest, but
+   * nothing later confirms it, and retired keys could have made it.
+   */
+  readonly skipped?: true;
+  /**
    * The run that the records of all inputs are for; nodes name the scheduled or requested time in Unix
    * milliseconds. Omitted if the banks named none.
    */

@@ -22,6 +22,7 @@ export interface VerifyOptions {
    * may come from anybody. The document must then be signed under the manifest that was in force in its epoch. A missing last
    * reconfiguration cannot be detected, and leaves the keys that it retired in force. Recoveries are followed too. Two
    * reconfigurations of one manifest fail with `RECONFIGURATION_FORK`, unless one is a recovery that declares the other void.
+   * A document of an epoch that a recovery skipped does not fail, but its result has `skipped`.
    */
   readonly reconfigurations?: readonly unknown[];
 }
@@ -31,6 +32,8 @@ interface Verifier {
   readonly suite: SignatureSuite;
   /** The manifest of the document's epoch: the one that the caller gave, or a successor. */
   readonly inForce: Manifest;
+  /** The members to add to the document's verified contents. */
+  readonly marks?: { readonly skipped?: true };
 }
 
 /** Loads the checks of evidence and of reconfigurations, with the complete suite. */
@@ -57,5 +60,6 @@ export async function manifestsFor(
   const trusted = readManifest(manifest, suite);
   if (documents.length === 0) return { suite, inForce: trusted };
   const full = await loadFullVerifier();
-  return { suite, inForce: full.manifestInForce(trusted, documents, document, full.suite) };
+  const { configuration, marks } = full.configurationInForce(trusted, documents, document, full.suite);
+  return { suite, inForce: configuration.manifest, marks };
 }

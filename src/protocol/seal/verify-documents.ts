@@ -13,7 +13,7 @@ import { loadFullVerifier, manifestsFor, type VerifyOptions } from './verifier.j
  * (RFC 9162) in COSE Receipts (RFC 9942) that a quorum signed, so the seal itself is not needed.
  *
  * A valid receipt may say that its key is absent, undecided or only partly decided, and may be of any epoch. Check `key`,
- * `epoch`, `claim.state` and `dryRun` yourself. An undecided key is identified by only 63 bits.
+ * `epoch`, `claim.state`, `dryRun` and `skipped` yourself. An undecided key is identified by only 63 bits.
  *
  * @param manifest the parsed JSON of `manifest.json`, from a source that you trust
  * @param receipt the parsed JSON that `concordat receipt` wrote, or what the `receipt` method of a result or a bank returned
@@ -59,14 +59,14 @@ export async function verifyReceipt(
   options: VerifyOptions & { readonly schema?: Schema } = {},
 ): Promise<VerifiedReceipt> {
   const { schema, ...others } = expectObject(options, 'options');
-  const { inForce, suite } = await manifestsFor(manifest, receipt, others);
+  const { inForce, suite, marks } = await manifestsFor(manifest, receipt, others);
   const { transcript } = (receipt ?? {}) as { transcript?: unknown };
   const verified =
     transcript === undefined
       ? checkReceiptWith(inForce, receipt, suite, null)
       : (await import('./receipts/check-receipt.js')).checkReceipt(inForce, receipt, suite);
   expectSignedSchema(schema, inForce, verified.epoch);
-  return verified;
+  return { ...verified, ...marks };
 }
 
 /**
@@ -96,6 +96,7 @@ export async function sealOverSeals(
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
+ * @param options `reconfigurations` are those of the partition whose manifest is given
  * @throws a `ConcordatError` with a code: `PARTITIONS_…`, `PARTITION_…`, or a code of `verifySeal` with the index of the partition
  * as `partition`
  * @example
@@ -114,8 +115,13 @@ export async function sealOverSeals(
  * @category Partitions
  * @stable
  */
-export async function verifyPartitions(manifest: unknown, document: unknown): Promise<VerifiedPartitions> {
+export async function verifyPartitions(
+  manifest: unknown,
+  document: unknown,
+  options: VerifyOptions = {},
+): Promise<VerifiedPartitions> {
+  const { inForce, marks } = await manifestsFor(manifest, document, options);
   const { suite } = await loadFullVerifier();
   const { checkPartitions } = await import('./partitions.js');
-  return checkPartitions(readManifest(manifest, suite), document, suite);
+  return { ...checkPartitions(inForce, document, suite), ...marks };
 }

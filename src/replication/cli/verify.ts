@@ -15,6 +15,7 @@ import { asVerification } from '../../report/text/not-verified.js';
 import { usageError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { verifyDecision } from '../core/decisions/document.js';
+import { decisionError } from '../core/decisions/terms.js';
 import { auditFacts, auditLines } from '../report/audit-lines.js';
 import { verifiedDecisionLines } from '../report/decision.js';
 
@@ -54,7 +55,6 @@ export const REPLICATION_VERIFIER: JobVerifier = {
     if (flags.trustExporter && !flags.audit) usageError('--trust-exporter requires --audit');
     if (flags.predecessors && !flags.audit) usageError('--predecessors requires --audit');
     if (flags.audit && flags.decision) usageError('--audit and --decision exclude each other');
-    if (flags.decision && flags.successors !== undefined) usageError('--decision excludes --successors');
     const other = (['partitions', 'receipt', 'result'] as const).find((name) => flags[name] !== undefined);
     if (other && (flags.audit || flags.decision)) usageError(`--${other} excludes --audit and --decision`);
   },
@@ -64,9 +64,22 @@ export const REPLICATION_VERIFIER: JobVerifier = {
   },
 };
 
-function verifyDecisionFile({ file, json, flags }: Input, manifest: Manifest): Verified {
+/** Verifies a decision under the latest manifest. It has no epoch, so nothing shows that retired keys signed it while in force. */
+function verifyDecisionFile(input: Input, trusted: Manifest): Verified {
+  const { file, json, flags } = input;
+  const latest = followSuccessors(input, trusted);
+  const manifest = latest?.manifest ?? trusted;
   expectSchema(manifest, flags);
-  const decision = asVerification(file, () => verifyDecision(manifest, json, flags));
+  const { consortiumId } = (json ?? {}) as { consortiumId?: unknown };
+  const decision = asVerification(file, () => {
+    for (let each = latest; each?.previous; each = each.previous)
+      if (toHex(each.previous.manifest.consortiumId) === consortiumId)
+        decisionError(
+          'DECISION_NOT_PROVEN',
+          `it names a manifest that was retired at epoch ${each.chain.epoch}; if you have held the file since before then, verify it without the successors from that epoch on`,
+        );
+    return verifyDecision(manifest, json, flags);
+  });
   return {
     json: { valid: true, ...decision },
     page: (paint) => verifiedDecisionLines(manifest, decision, paint),

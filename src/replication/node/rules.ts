@@ -10,6 +10,7 @@ import { decode, encode } from '../../crypto/encoding/encoding.js';
 import { expectDocumentVersion } from '../../crypto/encoding/versions.js';
 import { isTable } from '../../data/schema/schema.js';
 import type { ConsortiumRules } from '../../node/service/consortium-rules.js';
+import { expectNoOtherMembers } from '../../protocol/seal/reconfiguration-document.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { isCertified } from '../core/linear/checkpoints.js';
 import { votersOf } from '../core/linear/context.js';
@@ -51,7 +52,7 @@ export const logReconfiguration = (successor: Manifest, final: AuditAnchor): obj
  */
 function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, suite: Suite) {
   asInput(file, () => expectDocumentVersion(json));
-  const { format, version, manifest, checkpoint } = (json ?? {}) as Record<string, unknown>;
+  const { format, version, manifest, checkpoint, ...others } = (json ?? {}) as Record<string, unknown>;
   if (
     format !== RECONFIGURATION_FORMAT ||
     version !== 1 ||
@@ -59,6 +60,7 @@ function readLogReconfiguration(inForce: Manifest, json: unknown, file: string, 
     typeof checkpoint !== 'string'
   )
     inputError(file, 'it is not a reconfiguration file of a consortium without a table');
+  asInput(file, () => expectNoOtherMembers(others));
   const final = asInput(file, () => decode(anchorCodec, fromHex(checkpoint, 'checkpoint')));
   if (!isCertified(votersOf(inForce), suite.bls, checkpointOf(final)))
     inputError(file, 'no quorum of the manifest in force signed its checkpoint');

@@ -17,6 +17,12 @@ import { PROOF_TRUST_ASSUMPTIONS, proofKeyFacts } from './proof-words.js';
 const DRY_RUN_WARNING =
   'one process generated the keys of all banks and can produce any such seal, so it proves nothing to others';
 
+/** The headline of a well-signed document whose epoch a recovery skipped. */
+export const SKIPPED_VERDICT = '! skipped, not confirmed';
+
+const SKIPPED_WARNING =
+  'a recovery skipped this epoch; the signatures are valid, but nothing later confirms them, and retired keys could have made them';
+
 /** Returns the JSON of a verified seal over partitions. */
 export function partitionsJson(manifest: Manifest, { seals, ...whole }: VerifiedPartitions): object {
   const partitions = partitionBodies(manifest).map((body, i) => ({
@@ -28,7 +34,12 @@ export function partitionsJson(manifest: Manifest, { seals, ...whole }: Verified
 }
 
 /** Formats a verified seal over partitions for the terminal. */
-export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, paint: Paint): string[] {
+export function partitionsLines(
+  manifest: Manifest,
+  whole: VerifiedPartitions,
+  history: ManifestSuccession | null,
+  paint: Paint,
+): string[] {
   const accused = whole.seals.flatMap((seal, i) =>
     seal.evidence.map(({ accused, kind }) => `${accused} ${evidenceInWords(kind)} (partition ${i})`),
   );
@@ -44,7 +55,7 @@ export function partitionsLines(manifest: Manifest, whole: VerifiedPartitions, p
     ['Evidence', accused.join('; ') || 'none'],
     ...proofKeyFacts(manifest.body.proofs),
   ];
-  return verdictLines(whole, facts, paint);
+  return verdictLines(whole, facts, history, paint);
 }
 
 const keysInWords = ({ totals }: Pick<VerifiedSeal, 'totals'>): string =>
@@ -93,6 +104,8 @@ export interface ManifestSuccession {
   readonly reconfigurations: readonly number[];
   /** Those of these epochs at which the consortium recovered. It is left out if there is none. */
   readonly recoveries?: readonly number[];
+  /** True if a later recovery skipped the document's epoch. */
+  readonly skipped?: true;
 }
 
 /** Describes the manifests that led to a document's own, or nothing if they were not followed. */
@@ -105,6 +118,7 @@ export function successionFacts(history: ManifestSuccession | null): Fact[] {
   return [
     ['Genesis', genesis],
     ['Succeeded', steps.join(', ') || 'not up to this epoch'],
+    ['Skipped', history.skipped && SKIPPED_WARNING],
   ];
 }
 
@@ -140,20 +154,27 @@ export function sealLines(
       'Partition',
       `index ${partition.index} of ${partition.count}: the seal says nothing about keys in other partitions`,
     ]);
-  return verdictLines(seal, [...facts, ...successionFacts(history)], paint);
+  return verdictLines(seal, facts, history, paint);
 }
 
 function verdictLines(
   seal: Pick<VerifiedSeal, 'totals' | 'dryRun'>,
   facts: readonly Fact[],
+  history: ManifestSuccession | null,
   paint: Paint,
 ): string[] {
   const open = seal.totals.unvouched + seal.totals.unresolved;
+  const valid =
+    open === 0
+      ? paint.green('✔ the seal is valid')
+      : paint.yellow(
+          `! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`,
+        );
   return [
     '',
-    `  ${paint.bold(open === 0 ? paint.green('✔ the seal is valid') : paint.yellow(`! the seal is valid, ${counted(open, 'key')} of its result ${open === 1 ? 'is' : 'are'} open`))}`,
+    `  ${paint.bold(history?.skipped ? paint.yellow(SKIPPED_VERDICT) : valid)}`,
     ...(seal.dryRun ? ['', ...labelledLines([['Dry run', DRY_RUN_WARNING]], paint)] : []),
     '',
-    ...labelledLines(facts, paint),
+    ...labelledLines([...facts, ...successionFacts(history)], paint),
   ];
 }

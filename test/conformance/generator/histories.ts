@@ -311,6 +311,30 @@ damaged(
   ),
 );
 
+const MALFORMED = 'DOCUMENT_MALFORMED';
+const withMembers = (step: Step, members: object): Step => ({
+  ...step,
+  document: { ...step.document, ...members },
+});
+damaged(
+  'link-unknown-member',
+  MALFORMED,
+  'A signed link has the member isPlaceholder.',
+  afterFirstSeal(solo, withMembers(soloRecovery, { isPlaceholder: true })),
+);
+damaged(
+  'change-with-recovery',
+  MALFORMED,
+  'A link of version 1 has the member recovery.',
+  afterFirstSeal(solo, withMembers(renaming, { recovery: '0000' })),
+);
+damaged(
+  'seal-without-last-seal',
+  MALFORMED,
+  'A recovery names no last seal, but its document has one.',
+  afterFirstSeal(solo, withMembers(restart, { seal: sealed(solo).document })),
+);
+
 const RECOVERY = 'RECONFIGURATION_RECOVERY_INVALID';
 wellSigned(
   'few-confirmers',

@@ -518,6 +518,17 @@ wellSigned(
   empty.receipt(absent('x', '1'), empty.gap([0], 0)),
   'spelling',
 );
+const twinKey = ['x', '1'];
+const planted = resultOf(typed, [], {
+  undecidedIds: [{ name: keyIdUnder(idKey, digestOfKey(schema, twinKey)), unvouched: true }],
+});
+wellSigned(
+  'undecided-key-spelling',
+  'RECEIPT_SPELLING_UNCHECKED',
+  'The undecided key is in lower case, which the schema turns into upper case.',
+  planted.receipt({ key: twinKey, claim: { state: 'undecided', class: 'unvouched' } }, planted.listed(0, 1)),
+  'spelling',
+);
 wellSigned(
   'key-length',
   'VALUE_INVALID',

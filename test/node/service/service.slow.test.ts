@@ -223,9 +223,16 @@ describe('nodes in service', () => {
     expect(seal.consortiumId).toBe(toHex(successor.consortiumId));
     const good = world.json('d/successors/1.succession.json');
     const unsigned = `${good.succession!.slice(0, -64)}${'0'.repeat(64)}`;
-    for (const bad of [null, [], { ...good, seal }, { ...good, seal: 1 }, { ...good, succession: unsigned }])
+    for (const bad of [
+      null,
+      [],
+      { ...good, note: '' },
+      { ...good, seal },
+      { ...good, seal: 1 },
+      { ...good, succession: unsigned },
+    ])
       expect(() => nextConfiguration(genesisConfiguration(MANIFEST), bad, 'sent', suite)).toThrow(/^sent: /);
-    const padded = Buffer.from(JSON.stringify({ ...good, note: 'of a liar' }));
+    const padded = Buffer.from(JSON.stringify(good, null, 10));
     storeForwarded(genesisConfiguration(MANIFEST), padded, world.at('kept'), suite);
     expect(world.json('kept/1.succession.json')).toEqual(good);
 

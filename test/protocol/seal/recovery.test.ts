@@ -102,11 +102,15 @@ describe('the link of a recovery', () => {
     ['another successor', fileOf({ ...link, successor: ordinary.manifest }), 'SIGNATURE_INVALID'],
     [
       'its last seal removed',
-      fileOf({ ...link, recovery: { ...TERMS, lastSeal: null } }),
+      fileOf({ ...link, recovery: { ...TERMS, lastSeal: null } }, -1),
       'SIGNATURE_INVALID',
     ],
     ['a void successor removed', fileOf({ ...recovery(invented), recovery: TERMS }), 'SIGNATURE_INVALID'],
-    ['the label of an ordinary link', { ...fileOf(link, 1), version: 1 }, 'SIGNATURE_INVALID'],
+    [
+      'the label of an ordinary link',
+      { ...fileOf(link, 1), version: 1, recovery: undefined },
+      'SIGNATURE_INVALID',
+    ],
     ['the signatures of an ordinary link', fileOf({ ...signed({}), recovery: TERMS }), 'SIGNATURE_INVALID'],
     ['two signers', fileOf(recovery({}, [0, 1])), 'TOO_FEW'],
     ['one signer twice', fileOf(recovery({}, [0, 1, 1])), 'TOO_FEW'],

@@ -62,6 +62,11 @@ export interface VerifiedReceipt<S extends Schema = Schema> {
   readonly consortiumId: string;
   /** The epoch of the result. */
   readonly epoch: number;
+  /**
+   * True if a recovery among the given `reconfigurations` skipped this epoch, and otherwise omitted. The receipt may be honest, but
+   * nothing later confirms it, and retired keys could have made it.
+   */
+  readonly skipped?: true;
   /** The result root in that epoch's seal, as 64 hexadecimal digits. */
   readonly resultRoot: string;
   /** The key that the receipt is about, by field name. */
@@ -99,7 +104,7 @@ export function checkReceiptWith(
   if (!provesClaim(manifest.schema, receipt, leafNameOf(manifest, receipt, checkTranscript), entries))
     receiptError('RECEIPT_NOT_PROVEN', 'the leaves of the receipt do not prove its claim');
   const { schema } = manifest;
-  if (claim.state !== 'present') expectNormalKey(schema, key, claim.state);
+  if (claim.state !== 'present') expectNormalKey(schema, key);
   const names = schema.fields.map(({ name }) => name);
   const undecidedFields =
     claim.state === 'present' ? names.filter((name) => !Object.hasOwn(claim.row, name)) : [];

@@ -120,13 +120,13 @@ export class ReceiptIssuer {
       const receipt = this.#document(key, this.#proveRow(row));
       return row.oprfElement ? { ...receipt, witness: toHex(row.oprfElement) } : receipt;
     }
-    expectNormalKey(manifest.schema, key, 'undecided');
-    if (!manifest.oprf) return this.#document(key, this.#proveNoRow(key, digest, absence));
+    expectNormalKey(manifest.schema, key);
+    if (!manifest.oprf) return this.#document(key, this.#proveNoRow(digest, absence));
     if (!transcript) {
       const reason = 'the key has no row, so its receipt needs a transcript of its OPRF output from a quorum';
       throw new ConcordatError<ReceiptError>({ code: 'RECEIPT_NEEDS_TRANSCRIPT', reason, digest }, reason);
     }
-    const proof = this.#proveNoRow(key, provenOprfOutput(manifest, digest, transcript), absence);
+    const proof = this.#proveNoRow(provenOprfOutput(manifest, digest, transcript), absence);
     return { ...this.#document(key, proof), transcript: toHex(transcript) };
   }
 
@@ -147,8 +147,8 @@ export class ReceiptIssuer {
   }
 
   /** @param digest the key's name in the tree: its digest, or under the `private` profile its OPRF output */
-  #proveNoRow(key: readonly string[], digest: Uint8Array, absence: boolean): Proof {
-    const { schema, oprf } = this.#sealed.manifest;
+  #proveNoRow(digest: Uint8Array, absence: boolean): Proof {
+    const { oprf } = this.#sealed.manifest;
     const { rows, undecidedIds, undecidedRows, idKey, inheritsRows } = this.#result.list;
     const firstId = 1 + rows.length;
     const undecided = ({ unvouched }: UndecidedKey): ReceiptClaim => ({
@@ -176,7 +176,6 @@ export class ReceiptIssuer {
       return this.#withGap(proof, digest);
     }
 
-    expectNormalKey(schema, key, 'absent');
     expectPermitted('absent', 'six');
     const neighbours = search(rows, (each) => each.keyDigest, digest) as number[];
     const indices = [0, ...neighbours.map((i) => 1 + i), ...id.map((i) => firstId + i)];

@@ -203,14 +203,14 @@ export function digestOfKey(schema: Schema, key: readonly string[]): Uint8Array 
 
 /**
  * Checks the spelling of a key without a row. Otherwise a bank could prove that a look-alike of a present key is absent, or
- * plant one and prove it undecided. The key must be in Unicode form C. An absent one must also be unchanged by the schema's
- * steps: if they turn "de 12" into "DE12", a proof that "de 12" is absent would mislead.
+ * plant one and prove it undecided. The key must be in Unicode form C, and unchanged by the schema's
+ * steps: if they turn "de 12" into "DE12", a proof that "de 12" is absent or undecided would mislead.
  * @throws `RECEIPT_SPELLING_UNCHECKED`, which does not imply a forgery, because it depends on the runtime's Unicode tables
  */
-export function expectNormalKey(schema: Schema, key: readonly string[], state: 'absent' | 'undecided'): void {
+export function expectNormalKey(schema: Schema, key: readonly string[]): void {
   for (const [i, text] of key.entries()) {
     const { name, type, normalise } = schema.fields[schema.keyIndexes[i]!]!;
-    if (type === 'string' && normaliseText(state === 'absent' ? normalise : [], text) !== text)
+    if (type === 'string' && normaliseText(normalise, text) !== text)
       receiptError(
         'RECEIPT_SPELLING_UNCHECKED',
         `cannot check this spelling: "${name}" is not written as the schema normalises it on this runtime`,
