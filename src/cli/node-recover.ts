@@ -4,28 +4,32 @@ import { type Command, Option } from 'commander';
 import { leastFirstEpoch } from '../consortium/reconfiguration/recovery.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { readNode } from '../node/jobs/read-node.js';
-import { hasLog, shortId } from '../node/service/config.js';
+import { shortId } from '../node/service/config.js';
 import { Keyring } from '../node/service/keyring.js';
-import { expectNotRetired } from '../node/service/reconfiguration.js';
-import { confirmRecovery, prepareRecovery, type RecoveringNode } from '../node/setup/recovery.js';
-import { expectRecoverable, readPosition, whileStopped } from '../node/setup/recovery-position.js';
+import type { SetupReporter } from '../node/setup/exchange.js';
+import { addPeers, reviewChange } from '../node/setup/manifest-change.js';
+import {
+  confirmRecovery,
+  expectPreparable,
+  prepareRecovery,
+  type RecoveringNode,
+  startingPosition,
+} from '../node/setup/recovery.js';
 import { consortiumLines } from '../report/text/consortium-lines.js';
 import { type Fact, labelledLines } from '../report/text/facts.js';
 import { usageError } from '../system/errors.js';
 import { deferSignals } from '../system/signals.js';
 import {
-  addPeers,
   type ChangeFlags,
   changeOf,
   exchanging,
   interrupted,
   printConsortium,
-  reviewChange,
+  terminalReporter,
   typedDigest,
 } from './node-setup.js';
 import { wholeNumber } from './options.js';
-import { printFacts, printPage, warn } from './output.js';
-import { progressOn } from './progress.js';
+import { printFacts, printPage } from './output.js';
 import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
 import { SETTINGS } from './settings.js';
 
@@ -83,8 +87,7 @@ async function recover(flags: RecoverFlags): Promise<void> {
     ...read,
     keyring,
     exchange: flags.exchange,
-    onStatus: warn,
-    progress: progressOn(process.stderr),
+    ...terminalReporter(),
   };
   deferSignals(interrupted);
   try {
@@ -99,8 +102,7 @@ async function recover(flags: RecoverFlags): Promise<void> {
 
 async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise<void> {
   const { config, consortium } = node;
-  expectNotRetired(consortium, config.successors);
-  const position = await whileStopped(node, () => readPosition(node));
+  const position = await startingPosition(node);
   const consortiumId = toHex(consortium.manifest.consortiumId);
   const highestSeal = position.seal?.epoch ?? null;
   const from = leastFirstEpoch(position);
@@ -115,14 +117,14 @@ async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise
   ]);
 }
 
-async function prepare(node: RecoveringNode, recoverFrom: number, flags: RecoverFlags): Promise<void> {
+async function prepare(
+  node: RecoveringNode & SetupReporter,
+  recoverFrom: number,
+  flags: RecoverFlags,
+): Promise<void> {
   const { bank, replication } = node.config;
-  expectRecoverable(node);
-  if (replication?.machine && !flags.endLog)
-    usageError(
-      'a recovery ends the replicated log, and begins one with an empty state: give --end-log to accept that',
-    );
-  const change = { ...changeOf(flags), recoverFrom };
+  expectPreparable(node, flags);
+  const change = { ...changeOf(flags), recoverFrom, endLog: flags.endLog };
   const { addresses } = await reviewChange(node, change, flags);
   const { link, code } = await prepareRecovery(node, change, addresses);
   const { successor, epoch, recovery } = link;
@@ -155,10 +157,10 @@ async function prepare(node: RecoveringNode, recoverFrom: number, flags: Recover
 }
 
 async function confirm(node: RecoveringNode, code: string, flags: RecoverFlags): Promise<void> {
-  const { bank, directory } = node.config;
-  const { inForce, addresses } = await confirmRecovery(node, code);
+  const { bank } = node.config;
+  const { inForce, addresses, hasStore } = await confirmRecovery(node, code);
   addPeers(flags.config, addresses);
-  const start = hasLog(directory, inForce.chain.epoch)
+  const start = hasStore
     ? 'start the node, without --log lost unless you have restored a backup since the second step'
     : 'the new store is gone, so start the node once with --log lost';
   const advice =

@@ -19,6 +19,7 @@ const forwarded = new Proxy({} as typeof fs, {
 export const { constants } = fs;
 export const {
   accessSync,
+  chmodSync,
   closeSync,
   createReadStream,
   existsSync,

@@ -25,6 +25,35 @@ describe('the core', () => {
   });
 });
 
+describe('the command line', () => {
+  const files = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+    .map((name) => `src/${name.replaceAll('\\', '/')}`)
+    .filter((file) => file.endsWith('.ts'));
+  const sources = files.map((file) => ({ file, text: textOf(file) }));
+
+  it.each([
+    ['creating a bank’s store', ['BankStore', 'openLog', 'openStateFolder', 'storeFolder', 'createState']],
+    [
+      'deciding whether a bank may sign',
+      ['hasLog', 'readLostLogs', 'retiredFor', 'expectNotRetired', 'confirmationFault'],
+    ],
+    [
+      'binding a bank to a manifest',
+      ['revealShare', 'signManifest', 'signBody', 'writeConsent', 'writeRetirement', 'writeOnce'],
+    ],
+  ])('leaves %s to the node', (_, names) => {
+    for (const name of names) {
+      const word = new RegExp(`\\b${name}\\b`);
+      const users = sources.filter(({ text }) => word.test(text)).map(({ file }) => file);
+      expect(users, `${name} no longer exists`).not.toEqual([]);
+      expect(
+        users.filter((file) => file.includes('/cli/')),
+        name,
+      ).toEqual([]);
+    }
+  });
+});
+
 describe('docs/explanation/architecture.md', () => {
   const text = textOf('docs/explanation/architecture.md');
   const named = [...text.matchAll(/`((?:src|test|tools|circuits|findings)\/[\w./-]*)`/g)].map(

@@ -12,7 +12,7 @@ import { jsonText } from '../../report/text/formats.js';
 import { asInput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync, readFileSync } from '../../system/files.js';
 import { readInput, readJson } from '../../system/input.js';
-import { PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
+import { expectDirectory, makeDirectory, PUBLIC_FILE, writeNewFiles } from '../../system/output.js';
 
 /**
  * The paths of one bank's setup files. All are next to its keystore, so that each step finds what the earlier
@@ -29,6 +29,12 @@ export function bankFiles(keystore: string): BankFiles {
     reveal: `${stem}.reveal.json`,
     signature: `${stem}.signature.json`,
   };
+}
+
+/** Creates a folder for setup files, after checking that it can be written. */
+export function createFolder(folder: string): void {
+  expectDirectory(folder);
+  makeDirectory(folder);
 }
 
 function readDocument(file: string): SetupDocument {

@@ -72,6 +72,12 @@ export interface Exchange {
   readonly beforeSigning?: (consortiumId: Uint8Array) => void;
 }
 
+/** The callbacks through which a setup informs the operator. */
+export interface SetupReporter extends Pick<Exchange, 'onStatus' | 'progress'> {
+  /** Receives the terms that decide what other members can learn, before the bank signs them. */
+  readonly onTerms: (terms: ProposedTerms & { readonly banks: readonly { readonly id: string }[] }) => void;
+}
+
 /** The terms of the manifest to make: the content of consortium.json, or those of the manifest in force. */
 export interface AgreedSettings {
   readonly agreed: ProposedTerms;

@@ -50,7 +50,7 @@ import { sleep } from '../../system/time.js';
 import { sideJobs } from '../jobs/registry.js';
 import { readJsonAs } from '../ledger/files.js';
 import { fileOfBank, sharesBeside } from '../oprf/share-file.js';
-import { address, readConfig, shortId, storeFolder } from '../service/config.js';
+import { address, hasLog, readConfig, shortId, storeFolder } from '../service/config.js';
 import type { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
@@ -83,7 +83,11 @@ export interface RecoveringNode extends StoppedNode {
 }
 
 /** A change that is a recovery. */
-export type RecoveryChange = ManifestChange & { readonly recoverFrom: number };
+export interface RecoveryChange extends ManifestChange {
+  readonly recoverFrom: number;
+  /** Whether the operator accepts that the replicated log ends. */
+  readonly endLog?: boolean | undefined;
+}
 
 const POSITION_FORMAT = 'concordat-recovery-position';
 const CONFIRMATION_FORMAT = 'concordat-recovery-confirmation';
@@ -145,6 +149,28 @@ export function attemptFiles(own: string, bank: string, firstPublished: string):
 }
 
 /**
+ * Returns the position from which the operators choose a recovery's first epoch.
+ * @throws `USAGE_INVALID` if the node runs, or the bank has already confirmed a recovery
+ */
+export function startingPosition(node: StoppedNode): ReturnType<typeof readPosition> {
+  expectNotRetired(node.consortium, node.config.successors);
+  return whileStopped(node, () => readPosition(node));
+}
+
+/**
+ * Checks that a recovery is possible, and ends no replicated log without the operator's consent.
+ * {@link prepareRecovery} always checks this, so a caller needs it only to fail sooner.
+ * @throws `USAGE_INVALID`
+ */
+export function expectPreparable(node: StoppedNode, { endLog }: Pick<RecoveryChange, 'endLog'>): void {
+  expectRecoverable(node);
+  if (node.config.replication?.machine && !endLog)
+    usageError(
+      'a recovery ends the replicated log, and begins one with an empty state: give --end-log to accept that',
+    );
+}
+
+/**
  * Makes the successor together with the other banks. Returns the unsigned link and its code.
  * @param addresses the addresses of the banks that are added
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, or an error of the setup
@@ -154,6 +180,7 @@ export function prepareRecovery(
   change: RecoveryChange,
   addresses: Readonly<Record<string, string>> = {},
 ): Promise<{ link: Reconfiguration; code: string }> {
+  expectPreparable(node, change);
   return whileStopped(node, async () => {
     const { config, consortium, suite } = node;
     const { manifest: inForce, chain } = consortium;
@@ -282,7 +309,7 @@ function expectEnoughConfirmers(
 
 /**
  * Retires the old manifest, signs the prepared recovery with this code, and installs it once a quorum has signed.
- * @returns the configuration that it brings into force, and the addresses of the banks that it adds
+ * @returns the configuration that it brings into force, the addresses of the banks that it adds, and whether the bank still has its new store
  * @throws `USAGE_INVALID`, in which case nothing has changed; `INPUT_UNREADABLE`, `OUTPUT_FAILED`
  */
 export async function confirmRecovery(node: RecoveringNode, code: string) {
@@ -328,7 +355,7 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
     for (const { id } of link.successor.banks)
       if (previous.manifest.indexOf(id) < 0)
         node.onStatus(`send ${admission} to ${id}, unless another member has`);
-    return { inForce, addresses };
+    return { inForce, addresses, hasStore: hasLog(config.directory, inForce.chain.epoch) };
   });
 }
 

@@ -10,7 +10,7 @@ import { KeyRotation, ROTATION_SHAPES } from '../../consortium/reconfiguration/k
 import { assembleManifest, signManifest } from '../../consortium/setup/setup.js';
 import { inHex, signatureDocument } from '../../consortium/setup/setup-documents.js';
 import type { Suite } from '../../consortium/signing/suite.js';
-import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { equalBytes, toHex } from '../../crypto/encoding/bytes.js';
 import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
 import { jsonText } from '../../report/text/formats.js';
 import { clipped } from '../../report/text/printable.js';
@@ -72,6 +72,25 @@ export class RotationFolder {
     const kind = request.id === null ? 'refresh' : 'request';
     const advice = kind === 'refresh' ? ', and either all banks give --new-key or none' : '';
     writeOnce(this.requestFile, documentOf(kind, request), `${OTHER_ROTATION}${advice}`);
+  }
+
+  /**
+   * Checks another bank's request against what that bank has told the operator over a different channel.
+   * @param isKeyLost whether that bank has said that its old key is lost
+   * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`
+   */
+  expectConfirmed(fingerprint: string, isKeyLost = false): void {
+    const { rotation } = this;
+    if (rotation.request.id === null)
+      usageError('this is a refresh: each bank runs `concordat rotate refresh`');
+    const { id, endorsement } = rotation.request;
+    // The error does not show the right fingerprint, because the operator would just copy it.
+    if (fingerprint.replaceAll(/\s/g, '').toLowerCase() !== toHex(rotation.fingerprint))
+      inputError(this.requestFile, `it has another fingerprint: ask ${id} whether the request is theirs`);
+    if (!endorsement && !isKeyLost)
+      usageError(
+        `the old key of ${id} has not signed the request; if ${id} told you that it is lost, give --lost`,
+      );
   }
 
   /**

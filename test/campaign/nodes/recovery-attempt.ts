@@ -1,6 +1,7 @@
 /** Runs the steps of `concordat node recover` on simulated computers, and carries the exchanged files between them. */
 
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
+import * as v from 'valibot';
 import { asOption } from '../../../src/cli/settings.js';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { leastFirstEpoch } from '../../../src/consortium/reconfiguration/recovery.js';
@@ -8,17 +9,10 @@ import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { sideJobs } from '../../../src/node/jobs/registry.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
 import { keystoreFile } from '../../../src/node/service/config.js';
-import { bankFiles } from '../../../src/node/setup/bank-files.js';
-import { awaitFile, POLL_MS, runSetupExchange } from '../../../src/node/setup/exchange.js';
-import { additionFolder, invitationFile, readInvitation } from '../../../src/node/setup/invitation.js';
-import { fingerprintOf, successorTerms } from '../../../src/node/setup/membership.js';
-import {
-  attemptFiles,
-  confirmRecovery,
-  prepareRecovery,
-  type RecoveringNode,
-  recoveryName,
-} from '../../../src/node/setup/recovery.js';
+import { POLL_MS } from '../../../src/node/setup/exchange.js';
+import { acceptInvitation, type Newcomer } from '../../../src/node/setup/join.js';
+import { fingerprintOf } from '../../../src/node/setup/membership.js';
+import { confirmRecovery, prepareRecovery, type RecoveringNode } from '../../../src/node/setup/recovery.js';
 import { readPosition, whileStopped } from '../../../src/node/setup/recovery-position.js';
 import {
   type Consortium,
@@ -42,6 +36,27 @@ export function createRecoverable(options: ConsortiumOptions): Consortium {
   return { ...consortium, manifest: Manifest.assemble(body, signatures, options.suite) };
 }
 
+/** Returns a simulated bank as `concordat node join` would describe it. Its keys have the bank's name. */
+export function newcomerOf(
+  cluster: Cluster,
+  bank: string,
+  node: Pick<RecoveringNode, 'exchange' | 'onStatus' | 'progress'>,
+): Newcomer {
+  const { suite, machine } = cluster.options;
+  return {
+    ...node,
+    bank,
+    suite,
+    secrets: cluster.keysOf(bank).secrets,
+    machine: machine && 'machine.mjs',
+    settingsShape: v.strictObject({}),
+    spell: asOption,
+    onTerms() {},
+    allowanceFor: async () =>
+      cluster.generations.findLast(({ manifest }) => manifest.oprf)!.manifest.oprf!.allowances[0]!,
+  };
+}
+
 /** One file on its way between two banks. `kind` is the middle of its name, such as `position`. */
 export interface Delivery {
   readonly from: string;
@@ -55,6 +70,8 @@ export interface RecoveryTerms {
   readonly from: number;
   readonly add?: readonly string[];
   readonly remove?: readonly string[];
+  /** Whether the operator gives `--end-log`; true by default. */
+  readonly endLog?: boolean;
 }
 
 /** The commands that use one exchange folder. Each rejects with its own error, or with its last line if it waits too long. */
@@ -79,12 +96,15 @@ export class RecoveryAttempt {
   /** Runs the first step at these banks, and returns the greatest of their least first epochs. */
   async firstEpoch(banks: Iterable<string>): Promise<number> {
     const read = (node: RecoveringNode) => whileStopped(node, () => readPosition(node));
-    const positions = await Promise.all([...banks].map((bank) => this.#run(bank, read)));
+    const positions = await Promise.all([...banks].map((bank) => this.run(bank, read)));
     return Math.max(...positions.map(leastFirstEpoch));
   }
 
   /** Runs the second step, and returns the code. */
-  async prepare(bank: string, { from, add = [], remove = [] }: RecoveryTerms): Promise<string> {
+  async prepare(
+    bank: string,
+    { from, add = [], remove = [], endLog = true }: RecoveryTerms,
+  ): Promise<string> {
     const fingerprints = add.map((id) => [id, fingerprintOf(id, this.cluster.keysOf(id).publicKeys)]);
     const change = {
       add: Object.fromEntries(fingerprints),
@@ -93,39 +113,23 @@ export class RecoveryAttempt {
       settings: {},
       spell: asOption,
       recoverFrom: from,
+      endLog,
     };
-    return (await this.#run(bank, (node) => prepareRecovery(node, change))).code;
+    return (await this.run(bank, (node) => prepareRecovery(node, change))).code;
   }
 
   /** Runs the third step. */
   async confirm(bank: string, code: string): Promise<void> {
-    await this.#run(bank, (node) => confirmRecovery(node, code));
+    await this.run(bank, (node) => confirmRecovery(node, code));
   }
 
-  /** Sets up a newcomer's computer, and runs the exchange of `concordat node join`, whose other parts need a real one. */
+  /** Sets up a newcomer's computer, and runs `concordat node join` until the bank has signed. */
   async join(bank: string): Promise<void> {
     const { cluster } = this;
     const own = cluster.nodes.get(bank) ?? new SimulatedNode(cluster, bank, bank);
     cluster.nodes.set(bank, own);
-    await this.#run(bank, async (node) => {
-      const file = invitationFile(additionFolder(node.exchange, bank));
-      const { inForce, change } = await awaitFile(
-        file,
-        () => readInvitation(file, node.suite),
-        node.onStatus,
-      );
-      const { ids, ...terms } = successorTerms(inForce.manifest, {
-        ...change,
-        settings: {},
-        spell: asOption,
-      });
-      const name = recoveryName(change.recoverFrom!);
-      const exchange = join(node.exchange, name);
-      const files = attemptFiles(own.path(name), bank, bankFiles(join(exchange, bank)).keys);
-      const allowance = inForce.manifest.oprf?.allowances[0];
-      const among = { ...node, bank, ids, exchange, files, shares: own.path('shares'), allowance };
-      await runSetupExchange(terms, among, cluster.keysOf(bank).secrets, node.suite);
-    });
+    const folder = { path: own.path(''), options: { bank } };
+    await this.run(bank, (node) => acceptInvitation(folder, newcomerOf(cluster, bank, node)));
   }
 
   /** Adds the manifest that a bank has installed to the cluster's generations, and gives the links to the newcomers. */
@@ -151,7 +155,7 @@ export class RecoveryAttempt {
   }
 
   /** Runs a command, and repeats it after a power cut. */
-  async #run<T>(bank: string, command: (node: RecoveringNode) => Promise<T>): Promise<T> {
+  async run<T>(bank: string, command: (node: RecoveringNode) => Promise<T>): Promise<T> {
     const node = this.cluster.nodes.get(bank)!;
     const { computer } = node;
     const { onDiskChange } = computer;

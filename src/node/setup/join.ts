@@ -1,0 +1,124 @@
+/** The side of a bank that joins a running consortium. `manifest-change.ts` and `recovery.ts` have the members' side. */
+
+import { dirname, join } from 'node:path';
+import * as v from 'valibot';
+import { usualLimit } from '../../consortium/manifest/oprf-terms.js';
+import type { Suite } from '../../consortium/signing/suite.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { type BankSecrets, publicKeys } from '../../crypto/keys/keys.js';
+import type { Schema } from '../../data/schema/schema.js';
+import { inputError, usageError } from '../../system/errors.js';
+import { readJson } from '../../system/input.js';
+import { kindOf } from '../jobs/registry.js';
+import type { Settings, Spelling } from '../service/consortium-rules.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
+import { type ConsortiumConfiguration, nextConfiguration } from '../service/reconfiguration.js';
+import { bankFiles } from './bank-files.js';
+import { withComplaintFile } from './complaint.js';
+import { awaitFile, type Exchange, runSetupExchange, type SetupReporter } from './exchange.js';
+import { additionFolder, admissionFile, invitationFile, readInvitation } from './invitation.js';
+import { fingerprintOf, successorTerms } from './membership.js';
+import { type AgreedConfig, type NewNodeFolder, setupFilesIn } from './node-folder.js';
+import { attemptFiles, recoveryName } from './recovery.js';
+
+/** A bank that joins, with its keys and its operator's way to the members. */
+export interface Newcomer extends SetupReporter {
+  /** The bank's name, in NFC. */
+  readonly bank: string;
+  readonly secrets: BankSecrets;
+  readonly suite: Suite;
+  /** The folder through which the banks exchange public files. */
+  readonly exchange: string;
+  /** The path of the replicated log's state machine. */
+  readonly machine: string | undefined;
+  /** The shape of the settings that an invitation may have. */
+  readonly settingsShape: v.GenericSchema<Settings>;
+  readonly spell: Spelling;
+  /** Returns the daily OPRF allowance that the bank wants for a table with this schema. */
+  readonly allowanceFor: (schema: Schema) => Promise<number>;
+}
+
+/**
+ * Makes the successor manifest together with the members, waits until it is in force, and finishes the node's folder.
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, or an error of the setup
+ */
+export async function joinConsortium(
+  folder: NewNodeFolder,
+  newcomer: Newcomer,
+): Promise<{ inForce: ConsortiumConfiguration; agreed: AgreedConfig }> {
+  const { machine, suite, onStatus } = newcomer;
+  const { invitation, manifest, exchange } = await acceptInvitation(folder, newcomer);
+  const { inForce, peers, transport, epochs, services } = invitation;
+  const admission = admissionFile(exchange);
+  const readAdmission = () => {
+    const json = readJson(admission);
+    const next = nextConfiguration(inForce, json, admission, suite);
+    if (!equalBytes(next.manifest.consortiumId, manifest.consortiumId))
+      inputError(admission, 'it leads to another manifest than the one that this bank signed');
+    return { json, next };
+  };
+  const { json, next } = await awaitFile(admission, readAdmission, onStatus);
+  if (manifest.proofs) onStatus(`copy the proving.zkey of a member to ${join(folder.path, 'proving.zkey')}`);
+  const replication = services.includes('decisions')
+    ? { machine, firstEpoch: invitation.logFirstEpoch }
+    : undefined;
+  const proofKeys = manifest.proofs ? 'proving.zkey' : undefined;
+  const agreed = { transport, peers, epochs, replication, proofKeys };
+  await folder.finish(next, agreed, [...invitation.reconfigurations, json]);
+  return { inForce: next, agreed };
+}
+
+/** Waits for the invitation, checks it, and signs the successor. Returns both, and the exchange folder of the three rounds. */
+export async function acceptInvitation(
+  { path, options }: Pick<NewNodeFolder, 'path' | 'options'>,
+  newcomer: Newcomer,
+) {
+  const { bank, secrets, suite, machine, spell, onStatus, progress } = newcomer;
+  const fingerprint = fingerprintOf(bank, publicKeys(suite.bls, secrets));
+  onStatus(`tell every member the fingerprint of ${bank}: ${fingerprint}`);
+  const file = invitationFile(additionFolder(newcomer.exchange, bank));
+  const invitation = await awaitFile(file, () => readInvitation(file, suite), onStatus);
+  const { inForce, change, peers, transport, services } = invitation;
+  const isInvited = transport !== 'tls' || Object.hasOwn(peers, bank);
+  if (!isInvited || inForce.manifest.indexOf(bank) >= 0) inputError(file, `it does not invite ${bank}`);
+  // The invitation never names code to run, because it need not come from a member.
+  if (services.includes('log') !== Boolean(machine))
+    usageError(
+      machine
+        ? '--machine: the consortium has no replicated log'
+        : '--machine is required: the consortium has a replicated log',
+    );
+  if (options.data && !kindOf(inForce.manifest.schema).takesRecords)
+    usageError('--data: the consortium runs no epochs');
+  const { settings, recoverFrom } = change;
+  if (!v.is(newcomer.settingsShape, settings)) inputError(file, 'its settings are invalid');
+  const add = { ...change.add, [bank]: fingerprint };
+  const { ids, ...terms } = successorTerms(inForce.manifest, { ...change, add, settings, spell });
+  newcomer.onTerms({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
+  const { oprf } = inForce.manifest;
+  // Members refuse an outsized allowance, and a change of members cannot name one. A later manifest can raise it.
+  const allowance = oprf
+    ? Math.min(await newcomer.allowanceFor(terms.agreed.schema), usualLimit(oprf.allowances))
+    : undefined;
+  const own = { bank: options.bank, ...setupFilesIn(path, options.bank), onStatus, progress };
+  const among = recoverFrom
+    ? { ...own, ...recoveryFiles(path, newcomer.exchange, options.bank, recoverFrom) }
+    : { ...own, exchange: dirname(file), remedy: `${REPLACE_ADVICE}, and then run this command again` };
+  const { exchange } = among;
+  const manifest = await withComplaintFile(exchange, () =>
+    runSetupExchange(terms, { ...among, ids, allowance }, secrets, suite),
+  );
+  return { invitation, manifest, exchange };
+}
+
+/** Returns the exchange folder and the bank's own files for a recovery, which can be attempted again with the same keys. */
+function recoveryFiles(
+  folder: string,
+  exchangeRoot: string,
+  bank: string,
+  epoch: number,
+): Pick<Exchange, 'exchange' | 'files'> {
+  const exchange = join(exchangeRoot, recoveryName(epoch));
+  const published = bankFiles(join(exchange, `${bank}.keystore.json`)).keys;
+  return { exchange, files: attemptFiles(join(folder, recoveryName(epoch)), bank, published) };
+}

@@ -1,0 +1,213 @@
+/** A member's side of a change of manifest, which it makes while its node runs. `membership.ts` derives the new terms. */
+
+import { join } from 'node:path';
+import { applyEdits, modify } from 'jsonc-parser';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { equalBytes } from '../../crypto/encoding/bytes.js';
+import { configurationAt } from '../../protocol/seal/reconfiguration-document.js';
+import { describeInheritance } from '../../report/text/consortium-lines.js';
+import { jsonText } from '../../report/text/formats.js';
+import { usageError } from '../../system/errors.js';
+import { chmodSync, existsSync, readFileSync, statSync } from '../../system/files.js';
+import { readJson } from '../../system/input.js';
+import { replaceFile, writeFile } from '../../system/output.js';
+import { sleep } from '../../system/time.js';
+import { sharesBeside } from '../oprf/share-file.js';
+import { expectFunction } from '../reconciliation/function-runner.js';
+import { parseHostPort } from '../service/config.js';
+import type { NodeSetup } from '../service/job.js';
+import { REPLACE_ADVICE } from '../service/pending-change.js';
+import {
+  type ConsortiumConfiguration,
+  latestConfiguration,
+  reconfigurationEpochs,
+  reconfigurationFile,
+} from '../service/reconfiguration.js';
+import { expectNodeRuns } from '../storage/state-version.js';
+import { bankFiles, createFolder } from './bank-files.js';
+import { withComplaintFile } from './complaint.js';
+import { writeConsent } from './consent.js';
+import { POLL_MS, runSetupExchange, type SetupReporter } from './exchange.js';
+import { additionFolder, admissionFile, invite } from './invitation.js';
+import { type ManifestChange, successorTerms, tableTermsOf, termsName } from './membership.js';
+
+/** A member's node with its keys, and the way to inform its operator. */
+interface ChangingNode extends Pick<NodeSetup, 'config' | 'consortium' | 'suite'>, SetupReporter {
+  readonly keyring: Pick<NodeSetup['keyring'], 'secretsOf' | 'erase'>;
+  /** Is called once the change has passed its checks, before any file is written. */
+  readonly beforeWriting?: () => void;
+}
+
+/** The options of a change that do not enter the manifest. */
+export interface ChangeOptions {
+  /** The path of `node.json`. */
+  readonly config: string;
+  /** The folder through which the banks exchange public files. */
+  readonly exchange: string;
+  readonly lostShare?: boolean;
+  /** The added banks, in the order of `address`. */
+  readonly add?: readonly string[];
+  readonly address?: readonly string[];
+}
+
+/**
+ * Makes the successor manifest together with the other banks, hands it to the node, and waits until it is in force.
+ * The keyring is erased as soon as the bank has signed.
+ * @returns the configuration in force, and the file to send to the added bank, if there is one
+ * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, or an error of the setup
+ */
+export async function changeManifest(
+  node: ChangingNode,
+  change: ManifestChange,
+  options: ChangeOptions,
+): Promise<{ inForce: ConsortiumConfiguration; admission: string | null }> {
+  const { config, consortium } = node;
+  const name = folderName(consortium.manifest, change);
+  const exchange = join(options.exchange, name);
+  let inForce = consortium;
+  try {
+    // A repeated command finds that the last reconfiguration has made the change, and only reports it.
+    if (!isMade(consortium, change)) {
+      const manifest = await signSuccessor(node, change, options, name);
+      node.keyring.erase();
+      inForce = await awaitSwitch(node, manifest);
+    }
+  } finally {
+    node.keyring.erase();
+  }
+  if (Object.keys(change.add).length === 0) return { inForce, admission: null };
+  createFolder(exchange);
+  const reconfiguration = readJson(reconfigurationFile(config.successors, inForce.chain.epoch));
+  writeFile(admissionFile(exchange), jsonText(reconfiguration));
+  return { inForce, admission: admissionFile(exchange) };
+}
+
+/** Returns the name of the folder for a change's files, such as `add-north`. */
+function folderName(inForce: Manifest, change: ManifestChange): string {
+  const [added] = Object.keys(change.add);
+  if (added) return additionFolder('.', added);
+  return change.remove.length > 0 ? `remove-${change.remove[0]}` : termsName(inForce, change);
+}
+
+/** Returns whether the terms of a change are in force, or the last reconfiguration has made its change of members. */
+function isMade({ manifest, previous }: ConsortiumConfiguration, change: ManifestChange): boolean {
+  const added = Object.keys(change.add);
+  if (added.length + change.remove.length === 0)
+    return (
+      termsName(manifest, change) === termsName(manifest, { ...change, schema: undefined, settings: {} })
+    );
+  const before = previous?.manifest ?? manifest;
+  const isOnlyIn = (one: Manifest, other: Manifest) => (bank: string) =>
+    one.indexOf(bank) >= 0 && other.indexOf(bank) < 0;
+  return added.every(isOnlyIn(manifest, before)) && change.remove.every(isOnlyIn(before, manifest));
+}
+
+/**
+ * Checks that this bank's node could run after a change, and tells the operator what it means. Returns the successor's
+ * banks and terms, and the added banks' addresses.
+ */
+export async function reviewChange(
+  { config, consortium: { manifest }, onStatus, onTerms }: Omit<ChangingNode, 'keyring'>,
+  change: ManifestChange,
+  { add = [], address = [], config: file }: ChangeOptions,
+) {
+  for (const bank of change.remove) {
+    if (bank === config.bank) usageError(`${bank} is this bank: the banks that stay run this command`);
+    if (config.epochs.follow.includes(bank))
+      usageError(`first remove ${bank} from "epochs.follow" in ${file}`);
+  }
+  const { ids, ...terms } = successorTerms(manifest, change);
+  if (config.transport !== 'tls' && address.length > 0)
+    usageError(`--address has no effect with the transport ${config.transport}`);
+  if (config.transport === 'tls' && address.length !== add.length)
+    usageError('--address is required, once for each bank that is added');
+  const addresses = Object.fromEntries(address.map((each, i) => [add[i]!, each]));
+  for (const [bank, each] of Object.entries(addresses)) {
+    if (!parseHostPort(each)) usageError('--address must be host:port');
+    const other = ids.find((id) => id !== bank && (addresses[id] ?? config.peers[id]) === each);
+    if (other) usageError(`--address is that of ${other}`);
+  }
+  // Without a module, a program may pass the function to `openBank`, which this command cannot check.
+  if (existsSync(config.reconcileFunction))
+    await expectFunction(terms.agreed, undefined, config.reconcileFunction);
+  else if (terms.agreed.parameters?.reconcileFunction)
+    onStatus(
+      `${config.reconcileFunction} is not there: the node needs it, unless your program passes the function`,
+    );
+  if (change.schema || Object.keys(change.settings).length > 0)
+    onTerms({ ...terms.agreed, banks: ids.map((id) => ({ id })) });
+  const inheritance = describeInheritance(manifest.body, tableTermsOf(manifest, ids, terms));
+  if (inheritance && !change.recoverFrom) onStatus(`the sealed table ${inheritance}`);
+  return { ids, terms, addresses };
+}
+
+/** Checks a change, invites an added bank, and runs the three rounds in the folder `name`. Returns the successor manifest. */
+async function signSuccessor(
+  node: ChangingNode,
+  change: ManifestChange,
+  options: ChangeOptions,
+  name: string,
+): Promise<Manifest> {
+  const { config, consortium, keyring, suite, onStatus, progress } = node;
+  const { bank, keys } = config;
+  const { ids, terms, addresses } = await reviewChange(node, change, options);
+  expectNodeRuns(config.directory, terms.agreed.protocol);
+  const exchange = join(options.exchange, name);
+  // The bank's own copies are kept for each manifest in force, so that it never reveals a share for a second proposal.
+  const own = join(config.successors, `${name}-after-${consortium.chain.epoch}`);
+  for (const folder of [own, exchange]) createFolder(folder);
+  node.beforeWriting?.();
+  addPeers(options.config, addresses);
+  invite({ ...node, exchange: options.exchange }, change, addresses);
+  const among = {
+    bank,
+    ids,
+    exchange,
+    lostShare: options.lostShare,
+    files: bankFiles(join(own, `${bank}.keystore.json`)),
+    shares: sharesBeside(keys.keystore),
+    onStatus,
+    progress,
+    remedy: REPLACE_ADVICE,
+  };
+  const secrets = await keyring.secretsOf(consortium);
+  return withComplaintFile(exchange, () => runSetupExchange(terms, among, secrets, suite));
+}
+
+/** Adds banks' addresses to `node.json`, and keeps the file's layout and permissions. */
+export function addPeers(file: string, addresses: Readonly<Record<string, string>>): void {
+  for (const [bank, address] of Object.entries(addresses)) {
+    const text = readFileSync(file, 'utf8');
+    const { mode } = statSync(file);
+    const formattingOptions = { insertSpaces: true, tabSize: 2 };
+    replaceFile(file, applyEdits(text, modify(text, ['peers', bank], address, { formattingOptions })));
+    chmodSync(file, mode);
+  }
+}
+
+/**
+ * Puts the manifest into the node's folder of successors, which is the bank's consent, and waits until the node has
+ * switched to it.
+ * @throws `USAGE_INVALID` if the consent is withdrawn, or another successor wins
+ */
+async function awaitSwitch(
+  { config, consortium, suite, onStatus }: ChangingNode,
+  manifest: Manifest,
+): Promise<ConsortiumConfiguration> {
+  const { successors } = config;
+  const file = writeConsent(successors, consortium, manifest);
+  onStatus(
+    `waiting for a quorum to consent and for the node to switch; /ready and the node’s page say who has consented; to withdraw, delete ${file}`,
+  );
+  for (; ; await sleep(POLL_MS)) {
+    const first = reconfigurationEpochs(successors).find((epoch) => epoch > consortium.chain.epoch);
+    if (first !== undefined) {
+      const inForce = configurationAt(latestConfiguration(consortium, successors, suite), first);
+      if (equalBytes(inForce.manifest.consortiumId, manifest.consortiumId)) return inForce;
+      usageError(
+        'another manifest came into force meanwhile: all banks must run this command again, with an empty --exchange',
+      );
+    }
+    if (!existsSync(file)) usageError(`the consent is withdrawn, because ${file} was deleted`);
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Creates the folder of a new node, with its first write-ahead log. An empty log states that the bank has signed
+ * nothing, so a folder in which a node may have run is refused.
+ */
+
+import { dirname, join, relative, resolve } from 'node:path';
+import { manifestDocument } from '../../consortium/manifest/documents.js';
+import type { Manifest } from '../../consortium/manifest/manifest.js';
+import { toHex } from '../../crypto/encoding/bytes.js';
+import { DEFAULT_KEYSTORE_COST } from '../../crypto/keys/keystore.js';
+import { configurationsUpTo } from '../../protocol/seal/reconfiguration-document.js';
+import { databaseUrl, isUrl } from '../../sources/locate.js';
+import { usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
+import { expectPermissions } from '../../system/input.js';
+import { makeDirectory } from '../../system/output.js';
+import { genesisConfiguration, sideJobs } from '../jobs/registry.js';
+import { sharesBeside } from '../oprf/share-file.js';
+import { hasLog, parseHostPort, storeFolder } from '../service/config.js';
+import {
+  type ConsortiumConfiguration,
+  reconfigurationEpochs,
+  reconfigurationFile,
+} from '../service/reconfiguration.js';
+import { openStateFolder } from '../storage/state-version.js';
+import { BankStore } from '../storage/store.js';
+import { bankFiles, createFolder, writeOnce } from './bank-files.js';
+import { type Exchange, OTHER_SETUP } from './exchange.js';
+import { partitionAddress, partitionConfig, partitionsFile } from './partitions.js';
+
+/** A bank's own choices for its node. `concordat node init --help` describes each. */
+export interface NodeFolderOptions {
+  readonly bank: string;
+  readonly data?: string;
+  readonly out?: string;
+  readonly listen?: string;
+  readonly http?: string;
+  readonly passwordFile?: string;
+  readonly pinFile?: string;
+  readonly kdfCost?: number;
+}
+
+/** The members of `node.json` that follow from what the banks agreed. */
+export interface AgreedConfig {
+  readonly transport: string;
+  readonly peers: Readonly<Record<string, string>> | undefined;
+  readonly epochs: object | undefined;
+  readonly replication: { readonly machine: string | undefined } | undefined;
+  readonly proofKeys: string | undefined;
+}
+
+/** Returns the paths of a new bank's keystore, setup files and OPRF key shares in its folder. */
+export function setupFilesIn(folder: string, bank: string): Pick<Exchange, 'files' | 'shares'> {
+  const files = bankFiles(join(folder, `${bank}.keystore.json`));
+  return { files, shares: sharesBeside(files.keystore) };
+}
+
+/** The folder of a node that is being set up. `node.json` or `partitions.json` is written last, and marks the setup as finished. */
+export class NewNodeFolder {
+  readonly path: string;
+  readonly keystore: string;
+  /** The path of the file that is written last. */
+  readonly config: string;
+  /** The limit with which the keystore must be opened, if its cost is above the default. */
+  readonly kdfLimit: { readonly maxKdfCost?: number };
+
+  /**
+   * Checks the options, and creates the folder and the exchange folder.
+   * @param partitions the number of partitions, or null for an undivided table
+   * @throws `USAGE_INVALID`, also if the bank is set up or has lost its log; `OUTPUT_FAILED`
+   */
+  constructor(
+    readonly options: NodeFolderOptions,
+    { exchange, onStatus }: Pick<Exchange, 'exchange' | 'onStatus'>,
+    partitions: number | null = null,
+  ) {
+    const { bank, data, out = bank, passwordFile, pinFile, kdfCost = 0 } = options;
+    if (data && isUrl(data)) databaseUrl(data);
+    for (const name of ['listen', 'http'] as const)
+      if (options[name] !== undefined && !parseHostPort(options[name]))
+        usageError(`--${name} must be host:port`);
+    for (const file of [passwordFile, pinFile]) if (file) expectPermissions(file, 'secret');
+    // Without these two checks, a bank that has lost its write-ahead log would get an empty one, and could sign twice.
+    const config = join(out, 'node.json');
+    for (const marker of [config, partitionsFile(out)])
+      if (existsSync(marker)) usageError(`${marker} already exists, so this bank is set up`);
+    for (const each of [
+      config,
+      ...Array.from({ length: partitions ?? 0 }, (_, i) => partitionConfig(out, i)),
+    ])
+      expectNoLostLog(each);
+    if (data && !/:\/\/|\{(epoch|partition)\}/.test(data) && !existsSync(data))
+      onStatus(`--data: ${data} does not exist; the node will wait for it`);
+    for (const folder of [out, exchange]) createFolder(folder);
+    this.path = out;
+    this.keystore = setupFilesIn(out, bank).files.keystore;
+    this.config = partitions ? partitionsFile(out) : config;
+    this.kdfLimit = kdfCost > DEFAULT_KEYSTORE_COST ? { maxKdfCost: kdfCost } : {};
+  }
+
+  /**
+   * Creates the bank's store, and writes the manifests and `node.json`.
+   * @param reconfigurations the files that lead from the genesis manifest to the configuration in force
+   */
+  async finish(
+    inForce: ConsortiumConfiguration,
+    agreed: AgreedConfig,
+    reconfigurations: readonly unknown[] = [],
+  ): Promise<void> {
+    await this.#writeNode(this.config, this.options, inForce, agreed, reconfigurations);
+  }
+
+  /** Creates the folder of each partition's node and `partitions.json`. */
+  async finishPartitions(manifests: readonly Manifest[], agreed: AgreedConfig): Promise<void> {
+    const { options, path } = this;
+    const { bank } = options;
+    for (const [index, manifest] of manifests.entries()) {
+      const shift = (address: string): string => partitionAddress(address, index);
+      const own = {
+        data: options.data?.replaceAll('{partition}', String(index)),
+        listen: options.listen && shift(options.listen),
+        http: options.http && shift(options.http),
+      };
+      const peers =
+        agreed.peers && Object.fromEntries(Object.entries(agreed.peers).map(([id, at]) => [id, shift(at)]));
+      await this.#writeNode(partitionConfig(path, index), own, genesisConfiguration(manifest), {
+        ...agreed,
+        peers,
+      });
+    }
+    const first = manifests[0]!;
+    writeOnce(
+      this.config,
+      { bank, count: manifests.length, consortiumId: toHex(first.consortiumId) },
+      OTHER_SETUP,
+    );
+  }
+
+  /** Creates the store of one node, and writes its manifests and its configuration file `config`. */
+  async #writeNode(
+    config: string,
+    { data, listen, http }: Partial<Record<'data' | 'listen' | 'http', string | undefined>>,
+    inForce: ConsortiumConfiguration,
+    agreed: AgreedConfig,
+    reconfigurations: readonly unknown[] = [],
+  ): Promise<void> {
+    const { bank, passwordFile, pinFile } = this.options;
+    const path = dirname(config);
+    const { manifest, chain } = inForce;
+    const [genesis, ...later] = configurationsUpTo(inForce);
+    makeDirectory(join(path, 'successors'), 0o700);
+    openStateFolder(join(path, 'state'));
+    const directory = storeFolder(join(path, 'state'), chain.epoch);
+    const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
+    await store.close();
+    const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
+    if (isFirstAttempt) for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
+    for (const [i, { chain }] of later.entries())
+      writeOnce(
+        reconfigurationFile(join(path, 'successors'), chain.epoch),
+        reconfigurations[i] as object,
+        OTHER_SETUP,
+      );
+    writeOnce(join(path, 'manifest.json'), manifestDocument(genesis!.manifest), OTHER_SETUP);
+    const document = {
+      bank,
+      keys: {
+        keystore: relative(path, this.keystore),
+        passwordFile: passwordFile && resolve(passwordFile),
+        pinFile: pinFile && resolve(pinFile),
+        ...this.kdfLimit,
+      },
+      transport: agreed.transport,
+      ...(agreed.transport === 'tls' && { listen: listen ?? agreed.peers?.[bank], peers: agreed.peers }),
+      data: data && { source: isUrl(data) ? data : resolve(data) },
+      epochs: agreed.epochs,
+      replication: agreed.replication,
+      proofKeys: agreed.proofKeys,
+      http: http && { listen: http, tokenFile: 'token' },
+    };
+    writeOnce(config, document, OTHER_SETUP);
+  }
+}
+
+/** Refuses the folder of a node that has a manifest and no write-ahead log. */
+function expectNoLostLog(config: string): void {
+  const folder = dirname(config);
+  const firstEpochs = [0, ...reconfigurationEpochs(join(folder, 'successors'))];
+  if (
+    existsSync(join(folder, 'manifest.json')) &&
+    !firstEpochs.some((first) => hasLog(join(folder, 'state'), first))
+  )
+    usageError(
+      `${folder} has a manifest and no log, so this bank may have signed: write ${config}, and start with --log lost`,
+    );
+}
