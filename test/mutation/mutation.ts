@@ -59,6 +59,7 @@ export interface ScriptedCampaign {
     | 'barrier'
     | 'base'
     | 'decision-host'
+    | 'dispersal'
     | 'dkg'
     | 'engines'
     | 'feeds'
@@ -72,6 +73,7 @@ export interface ScriptedCampaign {
     | 'resolution'
     | 'runs'
     | 'restart'
+    | 'setup'
     | 'voting';
   /** The attack's title, or its beginning. */
   readonly attack: string;

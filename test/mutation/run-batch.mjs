@@ -16,6 +16,7 @@ import { mutations } from './mutations.mjs';
 const SCRIPTED = {
   barrier: ['attacks/barrier.ts', 'barrierAttacks'],
   base: ['attacks/base.ts', 'baseAttacks'],
+  dispersal: ['attacks/dispersal.ts', 'dispersalAttacks'],
   dkg: ['attacks/dkg.ts', 'dkgAttacks'],
   engines: ['attacks/engines.ts', 'engineAttacks'],
   inheritance: ['attacks/inheritance.ts', 'inheritanceAttacks'],
@@ -35,6 +36,7 @@ const NODE_ATTACKS = {
   feeds: 'attacks/feeds.ts',
   nodes: '../campaign/nodes/regressions.ts',
   restart: '../node/restart-attacks.ts',
+  setup: 'attacks/setup.ts',
 };
 
 const { attackTitled } = await importTypeScript(join(import.meta.dirname, 'attacks/attack.ts'));

@@ -128,6 +128,16 @@ export const validity = [
     alarm: /^accountability: .* did not receive the evidence/,
   },
   {
+    name: 'own-payload-version-unchecked',
+    fault: 'opens its own payload to the records that it holds now, whatever their versions',
+    file: 'protocol/dispersal/slice-reconstructor.ts',
+    find: 'held && equalBytes(held.version, item.subarray(KEY_ID_LENGTH))',
+    replace: 'held',
+    campaign: 'dispersal',
+    attack: 'a dealer restarts',
+    alarm: /^agreement: a dealer opens/,
+  },
+  {
     name: 'failed-reveal-is-verdict',
     fault: "discards a dealer's records if its reveal does not open",
     file: 'protocol/dispersal/slice-reconstructor.ts',
