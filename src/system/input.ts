@@ -133,7 +133,7 @@ export function expectPermissions(path: string, kind: 'secret' | 'trusted'): voi
 }
 
 /** Runs a call on a file, and throws a system error as `INPUT_UNREADABLE`. */
-function reading<T>(file: string, read: () => T): T {
+export function reading<T>(file: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {

@@ -335,7 +335,8 @@ export function writeAtomically(
 export const temporaryBeside = (target: string): string =>
   join(dirname(target), `${basename(target)}.tmp-${randomBytes(6).toString('hex')}`);
 
-const followLinks = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path));
+/** Returns the absolute path of the file that a write to `path` replaces. */
+export const followLinks = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path));
 
 /** The number of characters that are buffered before a write. */
 const CHUNK_LENGTH = 1 << 16;
@@ -366,7 +367,7 @@ function writeSynced(path: string, content: FileContent | Uint8Array, mode?: num
  * Syncs a directory, so that files created or renamed in it survive a crash. Windows cannot open a directory,
  * so there this is left to the file system.
  */
-function syncDirectory(path: string): void {
+export function syncDirectory(path: string): void {
   if (process.platform === 'win32') return;
   const directory = openSync(path, 'r');
   try {

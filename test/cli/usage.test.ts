@@ -28,6 +28,8 @@ describe('help', () => {
     [['node', 'run']],
     [['node', 'check']],
     [['node', 'init']],
+    [['node', 'backup']],
+    [['node', 'restore']],
     [['reveal']],
     [['log', 'verify']],
     [['playground']],

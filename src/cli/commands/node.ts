@@ -15,6 +15,7 @@ import { grouped } from '../../report/text/numbers.js';
 import { usageError } from '../../system/errors.js';
 import { STOP_SIGNALS } from '../../system/signals.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
+import { defineBackupCommands } from '../node-backup.js';
 import { openLogger } from '../node-logger.js';
 import { defineRecover } from '../node-recover.js';
 import { defineSetupCommands } from '../node-setup.js';
@@ -63,6 +64,7 @@ export function define(command: Command): void {
     .option('--json', 'print the result as JSON')
     .action(topUp);
   defineSetupCommands(command);
+  defineBackupCommands(command);
   defineRecover(command);
 }
 

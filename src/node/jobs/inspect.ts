@@ -183,7 +183,7 @@ async function checkState(checked: CheckedConfig, { onMigration }: InspectOption
   else if (isUsable(checked, 'directory')) await checked.check('directory', () => readProgress(directory));
 }
 
-/** Returns the operator's `--log`, or `lost` if an earlier start with `--log lost` was interrupted. */
+/** Returns the operator's `--log`, or `lost` after a restore or an interrupted start with `--log lost`. */
 async function statedLogOf(
   checked: CheckedConfig,
   consortium: ConsortiumConfiguration | undefined,

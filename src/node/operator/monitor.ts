@@ -29,7 +29,7 @@ export interface NodeStatus {
   readonly transport?: string;
   /** Whether a hardware token holds the bank's identity key. */
   readonly hasToken?: boolean;
-  /** Whether the node was started with `--log lost`. */
+  /** Whether the node was started with `--log lost`, or found its log marked as lost. */
   readonly isStoreLost?: boolean;
   /** The next time at which the schedule requests an epoch. */
   readonly nextAt?: Date | null;

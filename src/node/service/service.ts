@@ -84,6 +84,7 @@ export class NodeService {
   /** The monotonic time until which peers may still be leaving the manifest that this node has left. */
   #switchEndsAt = 0;
   #hasToken = false;
+  #hasOpenedLostLog = false;
   #isResumed = false;
   #failure: string | null = null;
   /** The checked manifest to which the operator consents, with the path and modification time of its file. */
@@ -247,6 +248,7 @@ export class NodeService {
     }
     const lostLogs = lostLogsUpTo(config.directory, consortium.chain.epoch);
     const bankLog = lostLogs.length > 0 ? 'lost' : await this.#expectedLogState();
+    this.#hasOpenedLostLog ||= lostLogs.length > 0;
     const links = this.#createLinks(secrets, service);
     try {
       const shared = { consortium, service, secrets, links, isStatedNew: this.#logState === 'new', bankLog };
@@ -484,7 +486,7 @@ export class NodeService {
       predecessor: previous && { manifest: previous.manifest, replacedAt: chain.epoch },
       transport: this.setup.transport ? 'the program’s own' : `TLS on ${this.#config.listen}`,
       hasToken: this.#hasToken,
-      isStoreLost: this.options.log === 'lost',
+      isStoreLost: this.options.log === 'lost' || this.#hasOpenedLostLog,
       nextAt: Number.isFinite(next) ? new Date(next) : null,
     };
   }

@@ -1,9 +1,11 @@
 /** Follows the runbook with real nodes under the default profile. Its commands run in a shell, as they are written. */
 
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { manifestDigest } from '../../../src/consortium/manifest/manifest.js';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
+import { epochFolder, sealedEpochs } from '../../../src/node/ledger/files.js';
 import { loadManifest } from '../../../src/protocol/index.js';
 import { partitionBodies } from '../../../src/protocol/seal/partitions.js';
 import { COUNTING_MACHINE } from '../../node/service/ledger-api.js';
@@ -18,15 +20,19 @@ let addresses: string[];
 
 const commandsOf = (page: string): string[] =>
   [...textOf(`docs/guides/${page}.md`).matchAll(/```sh\n *(.*)\n/g)].map(([, line]) => line!);
-const [restore, startLost, position, prepare, confirm, verifyHistory, prepareWithout, backUp] =
+const [restore, startNode, position, prepare, confirm, verifyHistory, prepareWithout, backUp] =
   commandsOf('runbook');
 const [join] = commandsOf('members');
 const replace = commandsOf('members').find((line) => line.includes('--replaces'));
 
 const atEach = (banks: readonly string[], line: string | undefined) =>
   Promise.all(banks.map((bank) => outputOf(start(line, bank))));
+/** Runs a command with the absolute path of a bank's folder, and an archive for that bank alone. */
+const withArchive = (line: string | undefined, bank: string) =>
+  outputOf(start(line!.replace('backup.tar.gz', folder.at(`${bank}.tar.gz`)), `${folder.at(bank)}/`));
 const runUntil = (epoch: number) => `npx concordat node --config $BANK/node.json --until ${epoch}`;
-const sealOf = (bank: string, epoch: number) => folder.json(`${bank}/results/00000${epoch}/seal.json`);
+const sealOf = (bank: string, epoch: number) =>
+  folder.json(`${epochFolder(`${bank}/results`, epoch)}/seal.json`);
 
 async function kill(runs: readonly Run[]): Promise<void> {
   for (const { child } of runs) child.kill('SIGKILL');
@@ -87,24 +93,26 @@ beforeAll(async () => {
   await init(Object.fromEntries(BANKS.map((bank, i) => [bank, addresses[i]!])), {
     epochs: { gatherMs: 600_000 },
   });
+  // The copies are a second consortium without a second setup. The two never run at the same time.
+  for (const bank of BANKS) execFileSync('cp', ['-Rp', bank, `copy-${bank}`], { cwd: folder.path });
 });
 
 describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
   it('are halted by two restores, and are told to recover', async () => {
     const restored = ['east', 'west'];
     await atEach(BANKS, runUntil(0));
-    await atEach(restored, backUp);
+    await Promise.all(restored.map((bank) => withArchive(backUp, bank)));
     await atEach(BANKS, runUntil(1));
     for (const bank of restored) rmSync(folder.at(bank), { recursive: true });
-    await atEach(restored, restore);
+    for (const bank of restored) expect(await withArchive(restore, bank)).toContain('more than f = 1 banks');
     expect(existsSync(folder.at('east/shares'))).toBe(false);
-    expect(readdirSync(folder.at('east/state'))).toEqual(['oprf']);
+    expect(readdirSync(folder.at('east/state'))).toEqual(['lost.json', 'oprf', 'version.json']);
     expect(await outputOf(start(position, 'east'), 2)).toContain('start the node once with --log lost');
 
     // A node reports a halt only once the time for gathering has passed.
     folder.alter('north/node.json', { epochs: {} });
     const intact = ['north', 'south'].map((bank) => start(runUntil(2), bank));
-    const nodes = [...intact, ...restored.map((bank) => start(startLost, bank))];
+    const nodes = [...intact, ...restored.map((bank) => start(startNode, bank))];
     await said(nodes, 'in service');
     expect(await outputOf(start(position), 2)).toContain('stop this bank’s node');
     await said(intact.slice(0, 1), '"cause":"logs-lost"');
@@ -184,6 +192,39 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     expect(sealOf('fifth', 6).inputs).toEqual(['central', 'east', 'fifth', 'north']);
     const history = JSON.parse(await outputOf(start(`${verifyHistory} --json`)));
     expect(history).toMatchObject({ valid: true, seals: 5, reconfigurations: [3, 5, 6], recoveries: [3, 5] });
+  });
+});
+
+describe('a backup that is taken while epochs run', { timeout: 400_000 }, () => {
+  it('restores a node that seals again', async () => {
+    const banks = BANKS.map((bank) => `copy-${bank}`);
+    // The others must not wait ten minutes for a bank that is away.
+    for (const bank of banks) folder.alter(`${bank}/node.json`, { epochs: { gatherMs: 2000 } });
+    const running = banks.map((bank) => start(runUntil(1000), bank));
+    await expect
+      .poll(() => existsSync(folder.at('copy-west/results/000000')), { timeout: 120_000 })
+      .toBe(true);
+    const { nodes } = JSON.parse(await withArchive(`${backUp} --json`, 'copy-west'));
+    const { lastEpoch } = nodes[0];
+    const lastAt = (bank: string) => sealedEpochs(folder.at(`${bank}/results`)).at(-1)!;
+    await expect.poll(() => lastAt('copy-west'), { timeout: 120_000 }).toBeGreaterThan(lastEpoch);
+    await kill(running.splice(-1));
+
+    rmSync(folder.at('copy-west'), { recursive: true });
+    await withArchive(restore, 'copy-west');
+    expect(lastAt('copy-west')).toBe(lastEpoch);
+    const restored = start(`${startNode} --until 1000`, folder.at('copy-west'));
+    await said([restored], '"recovered"');
+    // West may have contributed to the epoch in which it was killed.
+    const interrupted = lastAt('copy-east') + 2;
+    const isIncluded = (epoch: number) =>
+      epoch > interrupted && sealOf('copy-west', epoch).inputs!.includes('west');
+    await expect
+      .poll(() => sealedEpochs(folder.at('copy-west/results')).some(isIncluded), { timeout: 240_000 })
+      .toBe(true);
+    await kill([...running, restored]);
+    expect(sealOf('copy-west', lastAt('copy-west')).evidence).toEqual([]);
+    expect(await outputOf(start(verifyHistory, folder.at('copy-west')))).toContain('history is valid');
   });
 });
 

@@ -1,0 +1,58 @@
+/** `concordat node backup` and `concordat node restore`. */
+
+import type { Command } from 'commander';
+import type { BackupSummary } from '../node/backup/archive.js';
+import { backUpNode } from '../node/backup/backup.js';
+import { restoreNode } from '../node/backup/restore.js';
+import type { Fact } from '../report/text/facts.js';
+import { grouped } from '../report/text/numbers.js';
+import { type JsonFlag, printFacts, warn } from './output.js';
+
+/** Adds `backup` and `restore` to `concordat node`. */
+export function defineBackupCommands(node: Command): void {
+  node
+    .command('backup')
+    .description('Save the keystore, manifests and results. The node may keep running.')
+    .argument('<archive>', 'the .tar.gz file to write or replace')
+    .option('--config <file>', 'the node’s configuration, or the bank’s partitions.json', 'node.json')
+    .option('--json', 'print the result as JSON')
+    .action(backUp);
+  node
+    .command('restore')
+    .description('Unpack a backup, and mark the write-ahead log as lost.')
+    .argument('<archive>', 'the file that `concordat node backup` wrote')
+    .requiredOption('--out <folder>', 'the node’s folder, which must have no state')
+    .option('--json', 'print the result as JSON')
+    .action(restore);
+}
+
+const summaryFacts = ({ bank, nodes }: BackupSummary): Fact[] => [
+  ['Bank', bank],
+  ...nodes.flatMap(({ config, consortiumId, lastEpoch }): Fact[] => [
+    ['Node', config],
+    ['Manifest', consortiumId],
+    ['Last seal', lastEpoch === null ? 'none' : `epoch ${lastEpoch}`],
+  ]),
+];
+
+async function backUp(archive: string, flags: JsonFlag & { config: string }): Promise<void> {
+  const backup = await backUpNode(flags.config, archive);
+  printFacts(flags, { ...backup, archive }, [
+    ['Saved', `${grouped(backup.files)} files in ${archive}`],
+    ...summaryFacts(backup),
+    ...backup.leftOut.map((path): Fact => ['Left out', path]),
+  ]);
+}
+
+async function restore(archive: string, flags: JsonFlag & { out: string }): Promise<void> {
+  const restored = await restoreNode(archive, flags.out);
+  printFacts(flags, { ...restored, folder: flags.out }, [
+    ['Restored', `${grouped(restored.files)} files in ${flags.out}`],
+    ...summaryFacts(restored),
+    ...restored.missing.map((path): Fact => ['Missing', path]),
+    ['Next', 'make sure that the old node has stopped, and start this one as usual'],
+  ]);
+  warn(
+    `the write-ahead log is marked as lost, so this bank abstains at first; if more than f = ${restored.faults} banks are restored at once, the consortium needs a recovery: see docs/guides/runbook.md`,
+  );
+}

@@ -1,0 +1,68 @@
+import { dirname, join, posix } from 'node:path';
+import { asOutput, inputError, outputError } from '../../system/errors.js';
+import { existsSync, lstatSync } from '../../system/files.js';
+import { expectDirectory, makeDirectory, syncDirectory } from '../../system/output.js';
+import { readNode } from '../jobs/read-node.js';
+import { pathsIn } from '../ledger/files.js';
+import { recordLoss } from '../storage/lost-logs.js';
+import { openStateFolder } from '../storage/state-version.js';
+import { type BackupSummary, createSecretFile, readArchive } from './archive.js';
+import { suppliedFiles } from './backup.js';
+
+const FOLDER_MODE = 0o700;
+const REMEDY = 'make sure that no node runs on this folder, and move it away; or restore into another folder';
+
+/**
+ * Restores a backup into a folder, which may exist or be a link, and records all logs as lost. It checks the whole archive
+ * and the folder before it writes, and overwrites nothing. If writing fails, the files that it has written stay.
+ * @returns the archive's summary, the number of faults that the manifest tolerates, and the supplied files that are missing
+ * @throws `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, `OUTPUT_FAILED`
+ */
+export async function restoreNode(
+  archive: string,
+  folder: string,
+): Promise<BackupSummary & { faults: number; missing: string[] }> {
+  expectDirectory(folder);
+  const { summary, names } = await readArchive(archive);
+  for (const { directory, successors } of summary.nodes) {
+    expectNoLink(folder, directory);
+    expectNoLink(folder, successors);
+    const state = join(folder, directory);
+    if (pathsIn(state, /^(?!lost\+found$)/).length > 0)
+      outputError(state, `it has a node’s state: ${REMEDY}`);
+  }
+  for (const name of names) {
+    expectNoLink(folder, name);
+    if (existsSync(join(folder, name))) outputError(join(folder, name), `it exists already: ${REMEDY}`);
+  }
+
+  // The loss is durable before the keys are. A loss from epoch 0 covers whichever manifest the node starts under.
+  for (const { directory, successors } of summary.nodes) {
+    openStateFolder(join(folder, directory));
+    await recordLoss(join(folder, directory), 0);
+    asOutput(folder, () => makeDirectory(join(folder, successors), FOLDER_MODE));
+  }
+  await readArchive(archive, async (name, chunks) => {
+    if (!names.has(name)) inputError(archive, 'it was replaced during the restore');
+    const path = join(folder, name);
+    asOutput(path, () => makeDirectory(dirname(path), FOLDER_MODE));
+    await createSecretFile(path, chunks);
+    asOutput(path, () => syncDirectory(dirname(path)));
+  });
+
+  const nodes = await Promise.all(summary.nodes.map(({ config }) => readNode(join(folder, config))));
+  const missing = [...new Set(nodes.flatMap(suppliedFiles))].filter((path) => !existsSync(path));
+  return { ...summary, faults: nodes[0]!.consortium.manifest.faults, missing };
+}
+
+/** Refuses a path that leads through a symbolic link below the folder, because the link could lead out of it. */
+function expectNoLink(folder: string, name: string): void {
+  for (let level = name; level !== '.'; level = posix.dirname(level)) {
+    const path = join(folder, level);
+    if (asOutput(path, () => lstatSync(path, { throwIfNoEntry: false }))?.isSymbolicLink())
+      outputError(
+        path,
+        'it is a symbolic link, and a restore writes only inside the folder: remove the link',
+      );
+  }
+}

@@ -1,0 +1,195 @@
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { dirname } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { type ParsedTarEntryWithData, packTar, unpackTar } from 'modern-tar';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { backUpNode } from '../../../src/node/backup/backup.js';
+import { FileCollector } from '../../../src/node/backup/file-collector.js';
+import { restoreNode } from '../../../src/node/backup/restore.js';
+import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
+import { concordat } from '../../cli/built.js';
+import { Folder } from '../../cli/folder.js';
+
+const original = new Folder();
+let folder = original;
+
+function put(name: string, content = name): void {
+  fs.mkdirSync(dirname(folder.at(name)), { recursive: true });
+  fs.writeFileSync(folder.at(name), content, { mode: 0o600 });
+}
+const link = (target: string, name: string) => fs.symlinkSync(folder.at(target), folder.at(name));
+const backUp = (config = 'a/node.json') => backUpNode(folder.at(config), folder.at('a.tgz'));
+const restore = (archive = 'a.tgz') => restoreNode(folder.at(archive), folder.at('new'));
+const archiveBytes = () => fs.readFileSync(folder.at('a.tgz'));
+const listing = (name: string) => fs.readdirSync(folder.at(name), { recursive: true }).sort();
+
+beforeAll(async () => {
+  const fields = { id: { type: 'integer' } };
+  folder.write('schema.json', { name: 'ids', version: 1, absence: 'vote', key: ['id'], fields });
+  folder.write('terms.json', { schema: 'schema.json', profile: 'shared', banks: { a: 'a:7400' } });
+  put('password', 'only for this test');
+  put('export.csv', 'id\n1\n');
+  const init = 'node init terms.json --bank a --kdf-cost 10 --password-file password --data export.csv';
+  expect(await concordat(folder.path, ...init.split(' '))).toMatchObject({ code: 0 });
+  for (const name of [
+    'shares/a.00.share.json',
+    'state/oprf/witnesses',
+    'state/oprf/counts',
+    'ledger/secret.json',
+  ])
+    put(`a/${name}`);
+  for (const epoch of [0, 1])
+    for (const name of ['epoch.json', 'seal.json']) put(`a/results/00000${epoch}/${name}`);
+}, 120_000);
+beforeEach(() => {
+  folder = original.copy();
+});
+afterEach(() => folder.remove());
+afterAll(() => original.remove());
+
+describe('a backup', () => {
+  it('is a tar archive without shares, logs or the password, even where links lead to them', async () => {
+    folder.alter('a/node.json', { keys: { keystore: 'a.keystore.json', passwordFile: '../password' } });
+    link('a', 'link');
+    for (const [i, target] of ['a/shares', 'a/shares/a.00.share.json', 'a/state', 'password'].entries())
+      link(target, `a/results/link-${i}`);
+    put('a/results/000002.tmp-0123456789ab/seal.json');
+    const { nodes, leftOut } = await backUp('link/node.json');
+    expect(nodes).toMatchObject([{ lastEpoch: 1 }]);
+    expect(leftOut).toEqual([expect.stringMatching(/password$/), expect.stringMatching(/export.csv$/)]);
+    const names = execFileSync('tar', ['-tzf', 'a.tgz'], { cwd: folder.path, encoding: 'utf8' });
+    expect(names.trim().split(/\s+/).sort()).toEqual([
+      ...['keystore', 'pub', 'reveal', 'signature'].map((kind) => `a.${kind}.json`),
+      'backup.json',
+      'ledger/secret.json',
+      'manifest.json',
+      'node.json',
+      ...[0, 1].flatMap((epoch) => [`results/00000${epoch}/epoch.json`, `results/00000${epoch}/seal.json`]),
+      'state/oprf/witnesses',
+    ]);
+    if (process.platform !== 'win32') expect(fs.statSync(folder.at('a.tgz')).mode & 0o777).toBe(0o600);
+  });
+
+  it.each([
+    ['the keystore is missing', () => fs.rmSync(folder.at('a/a.keystore.json'))],
+    ['no such file', () => link('unmounted', 'a/results/seals')],
+  ])('keeps the previous archive if it fails with "%s"', async (reason, damage) => {
+    put('a.tgz', 'previous');
+    damage();
+    const before = fs.readdirSync(folder.path);
+    await expect(backUp()).rejects.toThrow(reason);
+    expect(folder.text('a.tgz')).toBe('previous');
+    expect(fs.readdirSync(folder.path)).toEqual(before);
+  });
+
+  it('does not replace a file of the node', async () => {
+    const config = folder.at('a/node.json');
+    await expect(backUpNode(config, config)).rejects.toThrow('must end in .tar.gz');
+  });
+
+  it('has whole epochs and every seal, although the node prunes meanwhile', () => {
+    const entries = new FileCollector([]).collect(folder.at('a/results'), '.');
+    expect(entries.next().value.name).toBe('000000/epoch.json');
+    for (const epoch of ['000000', '000001']) {
+      put(`a/results/seals/${epoch}/seal.json`);
+      fs.rmSync(folder.at(`a/results/${epoch}`), { recursive: true });
+    }
+    expect(Array.from(entries, ({ chunks }) => Buffer.concat([...chunks]).toString())).toEqual(
+      ['000000', 'seals/000000', 'seals/000001'].map((name) => `a/results/${name}/seal.json`),
+    );
+  });
+});
+
+describe('a restore', () => {
+  it('brings files from elsewhere into a linked folder that holds the archive, and marks the logs as lost', async () => {
+    const large = '0123456'.repeat(1_500_000);
+    put('a/state/oprf/witnesses', large);
+    put('a/token');
+    for (const name of ['results', 'state', 'a.keystore.json'])
+      fs.renameSync(folder.at(`a/${name}`), folder.at(`other-${name}`));
+    folder.alter('a/node.json', {
+      results: folder.at('other-results'),
+      directory: '../other-state',
+      keys: { keystore: '../other-a.keystore.json', passwordFile: folder.at('absent') },
+      http: { listen: '127.0.0.1:1', tokenFile: folder.at('a/token') },
+    });
+    fs.mkdirSync(folder.at('disk'));
+    link('disk', 'new');
+    await backUpNode(folder.at('a/node.json'), folder.at('new/a.tgz'));
+    expect((await restore('new/a.tgz')).missing).toEqual([folder.at('absent')]);
+    expect(folder.json('disk/node.json')).toMatchObject({
+      results: 'results',
+      directory: 'state',
+      keys: { keystore: 'other-a.keystore.json', passwordFile: folder.at('absent') },
+      http: { tokenFile: 'token' },
+    });
+    expect(listing('disk')).toEqual(expect.arrayContaining(['other-a.keystore.json', 'token', 'successors']));
+    expect(listing('disk/results')).toEqual(listing('other-results'));
+    expect(folder.text('disk/state/oprf/witnesses') === large).toBe(true);
+    expect(readLostLogs(folder.at('disk/state'))).toEqual([0, 'decisions', 'replica']);
+  });
+
+  it.each([
+    ['has a node’s state', () => put('new/state/from-0/log')],
+    ['exists already', () => put('new/node.json')],
+    ['is a symbolic link', () => link('exchange', 'new/results')],
+  ])('changes nothing if a path %s', async (reason, prepare) => {
+    await backUp();
+    fs.mkdirSync(folder.at('new'));
+    prepare();
+    const before = listing('.');
+    await expect(restore()).rejects.toThrow(reason);
+    expect(listing('.')).toEqual(before);
+  });
+
+  const repacked = (change: (entries: ParsedTarEntryWithData[]) => ParsedTarEntryWithData[]) => async () =>
+    gzipSync(await packTar(change(await unpackTar(gunzipSync(archiveBytes())))));
+  const withEntry = (name: string, more = {}) =>
+    repacked((entries) => [{ header: { name, size: 0, ...more } }, ...entries.slice(1)]);
+
+  it.each([
+    ['is cut short', 'damaged', async () => archiveBytes().subarray(0, -1)],
+    [
+      'has a wrong checksum',
+      'damaged',
+      async () => archiveBytes().map((byte, i, all) => (i === all.length - 8 ? byte ^ 1 : byte)),
+    ],
+    ['lacks a file', 'was written with', repacked((entries) => entries.slice(1))],
+    ['lacks its summary', 'has no backup.json', repacked((entries) => entries.slice(0, -1))],
+    ['repeats a file', 'twice', withEntry('node.json')],
+    ['leads upwards', 'inside the folder', withEntry('results/../../escaped')],
+    ['has an absolute path', 'inside the folder', withEntry('/escaped')],
+    ['has a link', 'not a regular file', withEntry('results', { type: 'symlink', linkname: '..' })],
+  ])('writes nothing if the archive %s', async (_, reason, alter) => {
+    await backUp();
+    fs.writeFileSync(folder.at('a.tgz'), await alter());
+    const before = listing('.');
+    await expect(restore()).rejects.toThrow(reason);
+    expect(listing('.')).toEqual(before);
+  });
+
+  it('brings back all partitions around their one keystore', async () => {
+    for (const partition of [0, 1]) {
+      put(`a/partitions/${partition}/manifest.json`, folder.text('a/manifest.json'));
+      folder.write(`a/partitions/${partition}/node.json`, {
+        bank: 'a',
+        keys: { keystore: '../../a.keystore.json' },
+      });
+    }
+    folder.write('a/partitions.json', { bank: 'a', count: 2, consortiumId: '' });
+    put('a/seals/000000.json');
+    await expect(backUp('a/partitions/1/node.json')).rejects.toThrow(folder.at('a/partitions.json'));
+    await backUp('a/partitions.json');
+    await restore();
+    for (const name of ['partitions.json', 'a.keystore.json', 'partitions/1/node.json'])
+      expect(folder.json(`new/${name}`)).toEqual(folder.json(`a/${name}`));
+    expect(listing('new/seals')).toEqual(['000000.json']);
+    for (const partition of [0, 1])
+      expect(readLostLogs(folder.at(`new/partitions/${partition}/state`))).toContain(0);
+  });
+
+  it('names an archive that does not exist', async () => {
+    await expect(restore()).rejects.toThrow('a.tgz: no such file');
+  });
+});
