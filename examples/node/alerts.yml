@@ -121,3 +121,11 @@ groups:
           severity: warning
         annotations:
           summary: The replica of the log is unhealthy. GET /log lists the factors.
+
+      # The metric covers the last ten epochs. A bank that catches up once exceeds its allowance in only a few of them.
+      - alert: ConcordatPeerKeepsAsking
+        expr: concordat_peer_allowance_exceeded_epochs >= 5
+        labels:
+          severity: warning
+        annotations:
+          summary: Bank {{ $labels.peer }} keeps asking for more data than its allowance. Contact its operator, as the runbook says.

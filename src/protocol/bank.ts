@@ -44,6 +44,7 @@ import { EarlyMessages, type EncodedMessage } from './wire/early-messages.js';
 import type { Input, Output } from './wire/effects.js';
 import { MessageSender } from './wire/message-sender.js';
 import { type EpochMessage, epochOf, isEpochMessage, type Message } from './wire/messages.js';
+import { type PeerDemand, ResponseMeter } from './wire/response-meter.js';
 import { RATE_LIMIT_TIMER, ResponseRateLimiter } from './wire/response-rate-limiter.js';
 import { addressOf, routeOf } from './wire/routing.js';
 import { type LogEntry, logEntryCodec, WriteAheadLog } from './wire/write-ahead-log.js';
@@ -173,6 +174,7 @@ export class Bank {
   readonly #accusations: EvidencePool;
   readonly #log: readonly LogEntry[];
   readonly #early: EarlyMessages;
+  readonly #meter = new ResponseMeter(() => this.next.epoch);
   readonly #rateLimiter: ResponseRateLimiter;
   /** Set during a step in which the bank saw a signature of its own that is missing from its log. */
   #amnesiaDetected = false;
@@ -202,9 +204,9 @@ export class Bank {
   constructor(private readonly options: BankCoreOptions) {
     expectBankOptions(options);
     const { manifest, index, secrets, suite } = options;
-    this.#sender = new MessageSender(manifest.size, index, this.#outbox);
+    this.#sender = new MessageSender(manifest.size, index, this.#outbox, this.#meter);
     this.#early = new EarlyMessages((bank) => this.#epoch?.unverifiedBytes(bank) ?? 0);
-    this.#rateLimiter = new ResponseRateLimiter(this.#outbox, manifest.parameters.delta);
+    this.#rateLimiter = new ResponseRateLimiter(this.#outbox, manifest.parameters.delta, this.#meter);
     this.#wal = new WriteAheadLog({
       banks: manifest.size,
       consortiumId: manifest.consortiumId,
@@ -226,7 +228,7 @@ export class Bank {
     this.#bases = options.bases ?? memoryBases(manifest);
     this.#bases.enterManifest(manifest.consortiumId, this.#chain.base);
     this.#baseFetcher = new BaseFetcher(common, this.#bases);
-    this.#baseServer = new BaseServer(common, this.#bases);
+    this.#baseServer = new BaseServer(common, this.#bases, this.#meter);
     this.#wal.beginAt(this.#chain.epoch);
     const codec = logEntryCodec(manifest.size);
     this.#log = (options.log ?? []).map((entry) => decode(codec, entry));
@@ -302,6 +304,11 @@ export class Bank {
   /** @internal The base of the epoch that the bank last started, which it keeps after the seal, or else {@link base}. */
   get startedBase(): Base | null {
     return this.#epoch?.runs.active.base ?? this.base;
+  }
+
+  /** @internal Returns what a peer has drawn from this bank by asking. */
+  demandOf(peer: number): PeerDemand {
+    return this.#meter.demandOf(peer);
   }
 
   /** All evidence of faults that this bank holds. */

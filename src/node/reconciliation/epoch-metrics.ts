@@ -2,6 +2,7 @@
 
 import type { Evidence } from '../../protocol/evidence/format.js';
 import type { OprfUsage } from '../../protocol/oprf/server.js';
+import { METERED_EPOCHS, type PeerDemand } from '../../protocol/wire/response-meter.js';
 import type { FeedStatus } from '../feeds/feed.js';
 import { type Monitor, type NodeStatus, PHASES } from '../operator/monitor.js';
 import { type Scrape, unixSeconds } from '../operator/panel.js';
@@ -16,6 +17,8 @@ export interface EpochDetails {
   readonly feed?: FeedStatus | null;
   /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
+  /** The demand of each peer, since the node started or its manifest changed. */
+  readonly demands?: readonly (PeerDemand & { readonly peer: string })[];
   /** The scheduled times that got no epoch of their own, since the node started or its manifest changed. */
   readonly missedTimes?: number;
   /** The cause of the present halt, if there is one. */
@@ -24,6 +27,19 @@ export interface EpochDetails {
 
 /** The state of a node, with that of its reconciliation job. */
 export type EpochStatus = NodeStatus & EpochDetails;
+
+function measureDemands({ labelled }: Scrape, { demands = [] }: EpochStatus): void {
+  const byPeer = (name: string, help: string, member: keyof PeerDemand): void => {
+    const values = demands.map((demand) => [demand.peer, demand[member]] as const);
+    labelled(name, help, 'peer', values);
+  };
+  byPeer('concordat_peer_served_bytes_total', 'Message bytes served to the peer on request.', 'bytes');
+  byPeer(
+    'concordat_peer_allowance_exceeded_epochs',
+    `Epochs among the last ${METERED_EPOCHS} in which the peer asked for more than an allowance.`,
+    'exceededEpochs',
+  );
+}
 
 function measureFeed({ single }: Scrape, { feed }: EpochStatus): void {
   if (!feed) return;
@@ -93,6 +109,7 @@ export function measureEpochs(
   single('concordat_last_seal_included', '1 if this bank was an input.', last?.inputs.includes(bank));
   single('concordat_disclosed_records_total', 'Raw records that left this bank.', totals.disclosed);
   single('concordat_proven_faulty_banks', 'Banks against which the node has evidence.', faulty.size);
+  measureDemands(metrics, status);
   measureFeed(metrics, status);
   measureOprf(metrics, status);
 }

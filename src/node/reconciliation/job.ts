@@ -99,6 +99,7 @@ export class ReconciliationJob implements MainJob {
       oprf: (node && oprf?.detailsOf(node)) ?? null,
       feed: reader.feed,
       evidence: node?.machine.parts.bank.evidence ?? [],
+      demands: session.demands,
       missedTimes: barrier.stalls.missedTimes,
       haltCause: session.halt?.cause,
     };

@@ -20,6 +20,7 @@ import { resultRootOf } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
 import { lingerMs, missedEpochOutput } from '../../protocol/sync/epoch-sync.js';
 import type { Output, SealedOutput } from '../../protocol/wire/effects.js';
+import type { PeerDemand } from '../../protocol/wire/response-meter.js';
 import { monotonicTime } from '../../system/time.js';
 import { type Node, now } from '../epochs/node.js';
 import { storeFolder } from '../service/config.js';
@@ -139,6 +140,14 @@ export class Session {
     // A halted epoch is not about to finish, and its remedy may begin with stopping the nodes.
     if (this.halt) return false;
     return this.#isBusy || this.barrier.epoch > this.epoch || this.barrier.isNeeded(now());
+  }
+
+  /** The name of each other bank, with what it has drawn by asking in this session. */
+  get demands(): (PeerDemand & { readonly peer: string })[] {
+    const bank = this.node?.machine.parts.bank;
+    return this.consortium.manifest.banks.flatMap(({ id }, index) =>
+      bank && index !== bank.index ? [{ peer: id, ...bank.demandOf(index) }] : [],
+    );
   }
 
   /** Whether some bank, linked or not, has yet to announce that it has the last seal. */

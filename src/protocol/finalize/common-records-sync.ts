@@ -223,7 +223,7 @@ export class CommonRecordsSync {
     const cost = { to: bank, resource: `common/${chain.epoch}`, amount, burst: 2 * whole, refill: whole };
     if (!this.context.rateLimiter.take(cost)) return true;
     const symbols = listed ? this.#sketch.items.list() : this.#sketch.symbols(from, count);
-    sender.send(bank, {
+    sender.respond(bank, {
       type: 'common-sketch',
       epoch: chain.epoch,
       value: this.value,

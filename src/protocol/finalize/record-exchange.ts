@@ -134,7 +134,7 @@ export class RecordExchange {
     // The signed request justifies the disclosure, so it is logged before the records leave the bank.
     const { value, ids, signature } = message;
     this.context.wal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
-    this.#send(from, entitled);
+    this.#send(from, entitled, 'respond');
     return true;
   }
 
@@ -157,7 +157,7 @@ export class RecordExchange {
   }
 
   /** Sends at most {@link MAX_FETCH} records to a bank, and reports each disclosure to the host. */
-  #send(to: number, entries: readonly Entry[]): void {
+  #send(to: number, entries: readonly Entry[], method: 'send' | 'respond' = 'send'): void {
     const { sender, outbox, chain, manifest } = this.context;
     let records: Uint8Array[] = [];
     let size = 0;
@@ -169,7 +169,7 @@ export class RecordExchange {
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
-      sender.send(to, {
+      sender[method](to, {
         type: 'records',
         epoch: chain.epoch,
         isCompressed: !manifest.profileRules.padsRecords,

@@ -205,8 +205,8 @@ export class Resolver {
     const { rateLimiter, sender, self } = this.context;
     const output = digest && this.#outputs.get(toHex(digest));
     const answer = output ? ({ type: 'resolution-output', epoch, output } as const) : this.#reports.get(self);
-    if (answer && rateLimiter.take({ to: from, resource: `${answer.type}/${epoch}` }))
-      sender.send(from, answer);
+    if (answer && rateLimiter.take({ to: from, resource: `${answer.type}/${epoch}`, isPolling: !output }))
+      sender.respond(from, answer);
   }
 
   /** Takes the output that this bank is fetching. Any other is ignored, because it may be a late copy. */

@@ -129,7 +129,7 @@ export class DraftFetcher {
       ? finalizer.headers
       : slices.headers(draftDigest(contents.draft.header));
     const dispersals = known.filter(({ dealer }) => agreed.has(dealer));
-    this.context.sender.send(from, { type: 'draft-copy', contents, dispersals });
+    this.context.sender.respond(from, { type: 'draft-copy', contents, dispersals });
     return null;
   }
 

@@ -11,6 +11,7 @@ import {
   subtreeCount,
   topHeight,
 } from '../wire/base-messages.js';
+import type { ResponseMeter } from '../wire/response-meter.js';
 
 /** The timer that ends the Δ over which parts are paced. */
 export const BASE_SERVE_TIMER = 'base-serve';
@@ -59,6 +60,7 @@ export class BaseServer {
   constructor(
     private readonly context: Pick<BankContext, 'manifest' | 'sender' | 'outbox'>,
     private readonly bases: BaseStore,
+    private readonly meter?: ResponseMeter,
   ) {}
 
   /**
@@ -97,7 +99,7 @@ export class BaseServer {
     if (first === undefined) return false;
     const base = this.bases.getForPeer(root);
     if (!base) {
-      this.context.sender.send(from, { type: 'base-part', root, height, first, children: [] });
+      this.context.sender.respond(from, { type: 'base-part', root, height, first, children: [] });
       return true;
     }
     const { leaves } = base.summary;
@@ -141,13 +143,14 @@ export class BaseServer {
     // A part that does not fit is charged all the same, so that a peer cannot have the table read again and again.
     this.#charged.set(to, charged + size);
     if (size > left) {
+      this.meter?.onExceeded(to);
       this.#scheduleRenewal();
       return;
     }
     if (this.#sent.size === 0) outbox.timer(BASE_SERVE_TIMER, manifest.parameters.delta);
     this.#sent.set(to, (this.#sent.get(to) ?? 0) + size);
     this.#hasServed = true;
-    sender.send(to, { type: 'base-part', root, height, first: subtrees[0]!, children });
+    sender.respond(to, { type: 'base-part', root, height, first: subtrees[0]!, children });
     if (height === STEP_HEIGHT)
       outbox.output({ type: 'base-served', to, root, leaves: children.flat().length });
   }

@@ -181,8 +181,8 @@ export class EpochSync {
     const epochs = input.type === 'pruned' ? [] : historyPageOf(input.epochs);
     const count = input.type === 'pruned' ? input.offer.first - epoch : epochs.length;
     this.#history.onServed(to, epoch, count);
-    if (input.type === 'pruned') sender.send(to, { type: 'pruned', epoch, incarnation, ...input.offer });
-    else sender.send(to, { type: 'history-response', epoch, incarnation, epochs });
+    if (input.type === 'pruned') sender.respond(to, { type: 'pruned', epoch, incarnation, ...input.offer });
+    else sender.respond(to, { type: 'history-response', epoch, incarnation, epochs });
   }
 
   /**

@@ -211,7 +211,7 @@ export class HistorySync {
       this.#serving.add(bank);
       return true;
     }
-    return this.deps.rateLimiter.take({ to: bank, resource: 'history' });
+    return this.deps.rateLimiter.take({ to: bank, resource: 'history', isPolling: true });
   }
 
   /** Records that `epochs` epochs, starting at `from`, were sent to a peer. */

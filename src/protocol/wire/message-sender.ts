@@ -4,6 +4,7 @@ import { type Codec, decode, encode } from '../../crypto/encoding/encoding.js';
 import type { Holding } from '../draft/draft.js';
 import { messageCodec } from './message-codec.js';
 import type { Message, ProposalNotice } from './messages.js';
+import type { ResponseMeter } from './response-meter.js';
 
 /**
  * Encodes messages and puts them into the outbox. Messages to the bank itself are queued, and delivered later
@@ -17,6 +18,7 @@ export class MessageSender {
     private readonly banks: number,
     private readonly self: number,
     private readonly outbox: Outbox<unknown>,
+    private readonly meter?: ResponseMeter,
   ) {
     this.#codec = messageCodec(banks);
   }
@@ -25,6 +27,17 @@ export class MessageSender {
   send(to: number, message: Message): void {
     if (to === this.self) this.#loopback.push(message);
     else this.outbox.send(to, this.encode(message));
+  }
+
+  /** Sends a message that a bank has requested, and counts its bytes unless that bank is this one. */
+  respond(to: number, message: Message): void {
+    if (to === this.self) {
+      this.send(to, message);
+      return;
+    }
+    const encoded = this.encode(message);
+    this.meter?.onResponse(to, encoded.length);
+    this.outbox.send(to, encoded);
   }
 
   /** Sends a message to every bank, including this one. */

@@ -1,4 +1,5 @@
 import type { Outbox } from '../../consortium/machine/effects.js';
+import type { ResponseMeter } from './response-meter.js';
 
 /** Fires when the buckets may be refilled. */
 export const RATE_LIMIT_TIMER = 'rateLimiter';
@@ -24,11 +25,15 @@ export interface ResponseCost {
   readonly burst?: number;
   /** The amount that each refill returns to the bucket; 1 by default. */
   readonly refill?: number;
+  /** Whether an honest bank repeats the request for as long as it lags, so that an excess is not reported. */
+  readonly isPolling?: boolean;
 }
 
 interface Bucket {
   /** The amount that has been spent and not yet refilled. */
   spent: number;
+  /** The amount that has been spent, whether or not it was refilled. */
+  total: number;
   readonly refill: number;
   /** The number of timer ticks until the next refill. */
   ticksLeft: number;
@@ -52,16 +57,20 @@ export class ResponseRateLimiter {
   constructor(
     private readonly outbox: Outbox<unknown>,
     private readonly delta: number,
+    private readonly meter?: ResponseMeter,
   ) {}
 
   /**
    * Charges a response to its bucket. Returns false, and charges nothing, if the bucket cannot pay for it.
    */
-  take({ to, resource, amount = 1, burst = DEFAULT_BURST, refill = 1 }: ResponseCost): boolean {
+  take({ to, resource, amount = 1, burst = DEFAULT_BURST, refill = 1, isPolling }: ResponseCost): boolean {
     const name = `${to}/${resource}`;
-    const bucket = this.#buckets.get(name) ?? { spent: 0, refill, ticksLeft: 1, interval: 1 };
+    const bucket = this.#buckets.get(name) ?? { spent: 0, total: 0, refill, ticksLeft: 1, interval: 1 };
+    // Counting refusals would miss an attacker that waits for each refill.
+    if (!isPolling && bucket.total + amount > burst) this.meter?.onExceeded(to);
     if (bucket.spent + amount > burst) return false;
     bucket.spent += amount;
+    bucket.total += amount;
     this.#buckets.set(name, bucket);
     this.#arm();
     return true;

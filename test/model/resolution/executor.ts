@@ -115,6 +115,7 @@ export class Executor {
     for (const entry of log) wal.restore(entry);
     const sender = {
       send: (to: number, message: Message) => this.#sent.push({ to, message }),
+      respond: (to: number, message: Message) => this.#sent.push({ to, message }),
       broadcast: (message: MessageOf<'resolution-vote'>) => {
         this.#sent.push({ to: 'all', message });
         this.#loopback.push(message);

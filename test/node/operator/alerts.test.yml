@@ -232,3 +232,18 @@ tests:
           - exp_labels: { instance: faulty, severity: warning }
             exp_annotations:
               summary: The replica of the log is unhealthy. GET /log lists the factors.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_peer_allowance_exceeded_epochs{peer="west"}
+        values: 0+1x9
+      - series: concordat_peer_allowance_exceeded_epochs{peer="east"}
+        values: 4+0x9
+    alert_rule_test:
+      - { alertname: ConcordatPeerKeepsAsking, eval_time: 4m, exp_alerts: [] }
+      - alertname: ConcordatPeerKeepsAsking
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { peer: west, severity: warning }
+            exp_annotations:
+              summary: Bank west keeps asking for more data than its allowance. Contact its operator, as the runbook says.
