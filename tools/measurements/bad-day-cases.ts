@@ -70,7 +70,7 @@ async function runRandomHalves(banks: number): Promise<Report> {
 }
 
 /** Returns the options of an attack. Some strategies act only after the first epoch, on the table that it sealed. */
-const attack = (strategy: string, epochs: number): GeneratedPlanOptions => ({
+export const attack = (strategy: string, epochs: number): GeneratedPlanOptions => ({
   adversaries: [strategy],
   records: RECORDS,
   change: 0.01,
@@ -115,12 +115,12 @@ export async function measureAttacks(banks: number, epochs: number): Promise<Att
 }
 
 /** Throws if a run failed, since a failed run could look cheap. */
-function expectSound(report: Report, name: string): Report {
+export function expectSound(report: Report, name: string): Report {
   if (!isSound(report)) throw new Error(`${name}: ${report.violations[0] ?? 'agreement was not reached'}`);
   return report;
 }
 
-const honestBytes = ({ perBank }: Report): number =>
+export const honestBytes = ({ perBank }: Report): number =>
   perBank.reduce((sum, { adversary, bytesSent }) => sum + (adversary === null ? bytesSent : 0), 0);
 
 /** Runs a day, and returns one cell for each of `COLUMNS`. */
