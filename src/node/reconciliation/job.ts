@@ -166,6 +166,8 @@ export class ReconciliationJob implements MainJob {
     const session = this.#session!;
     await session.dependencies.attempt('results not pruned', () => this.#prune());
     await session.tick(isPrepared && !isStopping);
+    // A halted epoch is not about to finish, and its remedy may begin with stopping the nodes.
+    if (isStopping && session.halt) return false;
     return session.isNeeded || (awaitsAll && session.isAnyBankBehind);
   }
 

@@ -137,8 +137,6 @@ export class Session {
 
   /** Whether other banks rely on this one, in this epoch or the last, so that it should not stop yet. */
   get isNeeded(): boolean {
-    // A halted epoch is not about to finish, and its remedy may begin with stopping the nodes.
-    if (this.halt) return false;
     return this.#isBusy || this.barrier.epoch > this.epoch || this.barrier.isNeeded(now());
   }
 

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { ConcordatError, isConcordatError } from '../../../src/crypto/encoding/error.js';
 import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
 import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
+import { ReconciliationJob } from '../../../src/node/reconciliation/job.js';
 import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
@@ -397,4 +398,22 @@ it('a closing bank waits for an unsealed epoch only until it is halted', async (
   for (const handle of handles) void handle.close();
   await cluster.scheduler.advance(1000);
   expect(states()).toEqual(['closed', 'closed', 'closed', 'closed']);
+});
+
+it('a closing bank does not wait in a halt for an absent bank that lacks the last seal', async () => {
+  const { tick } = ReconciliationJob.prototype;
+  // Only the nodes of Temporal's workers have this option.
+  vi.spyOn(ReconciliationJob.prototype, 'tick').mockImplementation(function (this: ReconciliationJob, input) {
+    return tick.call(this, { ...input, awaitsAll: true });
+  });
+  const cluster = await afterFirstEpoch();
+  cluster.kill('d');
+  await cluster.seal(1, 'abc');
+  cluster.kill('c');
+  await cluster.request(2, 'ab');
+  await cluster.until('a', (bank) => errorsOf(cluster, bank).length > 0);
+  const bank = cluster.node('a').handle!;
+  void bank.close();
+  await cluster.scheduler.advance(1000);
+  expect(bank.status().state).toBe('closed');
 });
