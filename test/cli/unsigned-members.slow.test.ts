@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { genesisChain } from '../../src/consortium/manifest/chain.js';
 import { reconfigurationDigest } from '../../src/consortium/reconfiguration/reconfiguration.js';
+import { certificateCodec } from '../../src/crypto/bls/certificate.js';
 import { toHex } from '../../src/crypto/encoding/bytes.js';
+import { encode } from '../../src/crypto/encoding/encoding.js';
 import { DOCUMENT_VERSIONS } from '../../src/crypto/encoding/versions.js';
 import { partition } from '../../src/data/schema/partition.js';
 import { genesisConfiguration } from '../../src/node/jobs/registry.js';
@@ -13,9 +15,16 @@ import { manifestDocument, sealDocument } from '../../src/protocol/index.js';
 import type { Consortium } from '../../src/protocol/local/consortium.js';
 import { reconfigurationDocument } from '../../src/protocol/seal/reconfiguration-document.js';
 import { sealOverSeals } from '../../src/protocol/seal/verify-documents.js';
+import { checkpointDigest } from '../../src/replication/core/linear/checkpoints.js';
+import { votersOf } from '../../src/replication/core/linear/context.js';
+import { emptyAudit } from '../../src/replication/core/operations/audit.js';
+import { exportAudit } from '../../src/replication/core/operations/audit-export.js';
+import { replicaSetup } from '../../src/replication/core/setup.js';
+import { anchorCodec, headerRoot } from '../../src/replication/core/state/layout.js';
+import { MemoryStore } from '../../src/replication/core/state/store.js';
 import { verifyPartitions, verifyReceipt, verifySeal } from '../../src/verify.js';
 import { sealOf } from '../conformance/generator/seals.js';
-import { ACCOUNTS, consortiumOf, signLink, solo, suite } from '../conformance/signing.js';
+import { ACCOUNTS, aggregate, bytesOf, consortiumOf, signLink, solo, suite } from '../conformance/signing.js';
 import { readVectors } from '../conformance/vectors.js';
 import { RELEASES } from '../formats/releases.js';
 import { concordat, ROOT, refusal } from './built.js';
@@ -114,6 +123,38 @@ describe.each([
     expect(await inLibrary(link)).toHaveProperty('skipped', true);
     expect(await inLibrary()).not.toHaveProperty('skipped');
   });
+});
+
+it('each seal in a seal over seals of a skipped epoch is marked too', async () => {
+  const reconfigurations = [recover(parts[0]!, EPOCH + 1)];
+  const whole = await verifyPartitions(folder.json('manifest.json'), seals, { reconfigurations });
+  expect(whole.seals.map(({ skipped }) => skipped)).toEqual([true, true]);
+});
+
+it('an audit log by retired keys is marked or refused, whichever manifest it names', async () => {
+  const { manifest, secrets } = solo;
+  const { consortiumId } = manifest;
+  const audit = emptyAudit(consortiumId);
+  const header = { index: 1, operations: 0, state: bytesOf('state'), audit, successor: null };
+  const digest = checkpointDigest(votersOf(manifest), { index: 1, root: headerRoot(header) });
+  const proof = encode(certificateCodec(1), { signers: [0], signature: aggregate(solo, [0], digest) });
+  const store = new MemoryStore();
+  store.transact(new Map([['meta/anchor', encode(anchorCodec, { header, proof })]]));
+  const { authenticator } = replicaSetup('linear', { manifest, suite, index: 0, secrets: secrets[0]! });
+  const exported = exportAudit({ store, engine: 'linear', bank: 0, authenticator });
+  const verifyNaming = (id: Uint8Array | undefined, flags = '--audit') => {
+    folder.write('audit.json', { ...exported, manifest: id && toHex(id) });
+    return verify(`audit.json ${flags}`);
+  };
+
+  const link = recoveryOf(solo, EPOCH);
+  expect((await verifyNaming(consortiumId)).stdout).toContain('✔ the audit log is valid');
+  folder.write(LINK, reconfigurationDocument(link, null));
+  expect(refusal(await verifyNaming(link.successor.consortiumId), 1)).toContain('did not sign');
+  for (const id of [consortiumId, bytesOf('unknown'), undefined]) {
+    expect((await verifyNaming(id)).stdout).toMatch(/! the audit log .* retired at epoch 3/);
+    expect(JSON.parse((await verifyNaming(id, '--audit --json')).stdout).retiredAt).toBe(EPOCH);
+  }
 });
 
 describe('a history with the seal of a skipped epoch', () => {

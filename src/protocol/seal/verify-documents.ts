@@ -92,7 +92,7 @@ export async function sealOverSeals(
 /**
  * Verifies a seal over seals, offline. Every partition must have one valid seal, all of the same epoch and cut, so that each key is
  * covered exactly once. It does not show that the same banks are inputs of all partitions, or that a bank read them all from one
- * state of its dataset. A valid document may be of any epoch or of a dry run, so check `epoch` and `dryRun` yourself.
+ * state of its dataset. A valid document may be of any epoch or of a dry run, so check `epoch`, `dryRun` and `skipped` yourself.
  *
  * @param manifest the parsed JSON manifest of any one partition, from a source that you trust
  * @param document the parsed JSON of a seal over seals, such as the `file` that `runEpoch` of `concordat/temporal` names
@@ -123,5 +123,6 @@ export async function verifyPartitions(
   const { inForce, marks } = await manifestsFor(manifest, document, options);
   const { suite } = await loadFullVerifier();
   const { checkPartitions } = await import('./partitions.js');
-  return { ...checkPartitions(inForce, document, suite), ...marks };
+  const whole = checkPartitions(inForce, document, suite);
+  return { ...whole, ...marks, seals: whole.seals.map((seal) => ({ ...seal, ...marks })) };
 }

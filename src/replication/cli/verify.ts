@@ -90,8 +90,12 @@ async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified
   const { file, json, flags, suite } = input;
   const { manifest: exportedUnder } = (json ?? {}) as { manifest?: unknown };
   let configuration = followSuccessors(input, trusted);
-  while (configuration?.previous && toHex(configuration.manifest.consortiumId) !== exportedUnder)
+  // The unsigned member may select retired keys. An old export needs that, but it must not pass for a current one.
+  let retiredAt: number | undefined;
+  while (configuration?.previous && toHex(configuration.manifest.consortiumId) !== exportedUnder) {
+    retiredAt = configuration.chain.epoch;
     configuration = configuration.previous;
+  }
   const manifest = configuration?.manifest ?? trusted;
   expectSchema(manifest, flags);
   // Imported on demand, because it loads all replication engines.
@@ -115,6 +119,6 @@ async function verifyAuditLog(input: Input, trusted: Manifest): Promise<Verified
       );
     return log;
   });
-  const audit = auditFacts(manifest, verified);
+  const audit = auditFacts(manifest, verified, retiredAt);
   return { json: audit, page: (paint) => auditLines(audit, paint) };
 }

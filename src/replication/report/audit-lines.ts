@@ -6,8 +6,11 @@ import { grouped } from '../../report/text/numbers.js';
 import type { Paint } from '../../report/text/paint.js';
 import type { VerifiedAudit } from '../core/operations/audit-export.js';
 
-/** Returns the JSON that `concordat verify` prints for an audit log. */
-export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
+/**
+ * Returns the JSON that `concordat verify` prints for an audit log.
+ * @param retiredAt the first epoch of the manifest's successor, if one is known
+ */
+export function auditFacts(manifest: Manifest, audit: VerifiedAudit, retiredAt?: number) {
   const operations = { done: 0, failed: 0, denied: 0, 'rolled-back': 0 };
   for (const batch of audit.records.flatMap(({ batches }) => batches))
     for (const { outcome } of batch.operations) operations[outcome]++;
@@ -16,6 +19,7 @@ export function auditFacts(manifest: Manifest, audit: VerifiedAudit) {
     dryRun: manifest.body.dryRun === true,
     consortium: manifest.body.name,
     consortiumId: toHex(manifest.consortiumId),
+    ...(retiredAt !== undefined && { retiredAt }),
     engine: audit.engine,
     exporter: manifest.banks[audit.bank]!.id,
     certified: audit.certified,
@@ -34,6 +38,7 @@ export function auditLines(audit: ReturnType<typeof auditFacts>, paint: Paint): 
   const reservations = [
     ...(audit.certified ? [] : ['is one bank’s word']),
     ...(audit.whole ? [] : ['lacks its beginning']),
+    ...(audit.retiredAt ? [`is signed under a manifest that was retired at epoch ${audit.retiredAt}`] : []),
   ];
   const facts: [string, string][] = [
     ['Consortium', audit.consortium],
