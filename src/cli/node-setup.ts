@@ -52,7 +52,7 @@ import { usageError } from '../system/errors.js';
 import { SECRET_FILE, writeNewFiles } from '../system/output.js';
 import { deferSignals, stoppedAfterWriting } from '../system/signals.js';
 import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.js';
-import { type AllowanceFlags, addAllowanceOptions, wholeNumber } from './options.js';
+import { type AllowanceFlags, addAllowanceOptions, bankName, wholeNumber } from './options.js';
 import { type JsonFlag, printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
 import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
@@ -100,7 +100,7 @@ export function defineSetupCommands(node: Command): void {
   const creating = (name: string): Command =>
     exchanging(
       addAllowanceOptions(node.command(name), 'those of --data')
-        .requiredOption('--bank <name>', 'this bank’s name')
+        .requiredOption('--bank <name>', 'this bank’s name', bankName)
         .option(
           '--data <source>',
           'the file or database from which the node reads records (not with openBank)',

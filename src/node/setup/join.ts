@@ -100,9 +100,9 @@ export async function acceptInvitation(
   const allowance = oprf
     ? Math.min(await newcomer.allowanceFor(terms.agreed.schema), usualLimit(oprf.allowances))
     : undefined;
-  const own = { bank: options.bank, ...setupFilesIn(path, options.bank), onStatus, progress };
+  const own = { bank, ...setupFilesIn(path, bank), onStatus, progress };
   const among = recoverFrom
-    ? { ...own, ...recoveryFiles(path, newcomer.exchange, options.bank, recoverFrom) }
+    ? { ...own, ...recoveryFiles(path, newcomer.exchange, bank, recoverFrom) }
     : { ...own, exchange: dirname(file), remedy: `${REPLACE_ADVICE}, and then run this command again` };
   const { exchange } = among;
   const manifest = await withComplaintFile(exchange, () =>
