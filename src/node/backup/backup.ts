@@ -6,9 +6,10 @@
 
 import { basename, dirname, join, posix, relative, resolve, sep } from 'node:path';
 import { toHex } from '../../crypto/encoding/bytes.js';
+import { isConcordatError } from '../../crypto/encoding/error.js';
 import { jsonText } from '../../report/text/formats.js';
 import { isUrl } from '../../sources/locate.js';
-import { asOutput, inputError, usageError } from '../../system/errors.js';
+import { asOutput, inputError, outputError, usageError } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
 import { expectFile, followLinks, syncDirectory, temporaryBeside } from '../../system/output.js';
@@ -50,7 +51,8 @@ export function suppliedFiles({ config, consortium }: Omit<SourceNode, 'file'>):
 }
 
 /**
- * Writes a backup that only its owner can read. An existing archive is replaced only once the new one has been read back.
+ * Writes a backup that only its owner can read. An existing archive is replaced only once the new one has been read back,
+ * and never if it is of another bank or has a later seal.
  * @param configFile the bank's `node.json`, or its `partitions.json`
  * @returns the summary that was read back, and the supplied files that the archive lacks
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, `OUTPUT_FAILED`
@@ -71,6 +73,7 @@ export async function backUpNode(
   try {
     await createSecretFile(temporary, packArchive(bankEntries(resolve(configFile), nodes, collector)));
     const { summary } = await readArchive(temporary);
+    if (existsSync(target)) await expectReplaceable(archive, summary);
     asOutput(archive, () => {
       renameSync(temporary, target);
       syncDirectory(dirname(target));
@@ -81,6 +84,23 @@ export async function backUpNode(
   } finally {
     rmSync(temporary, { force: true });
   }
+}
+
+/** Keeps a scheduled backup of a node that has lost its results from destroying the archive that still has them. */
+async function expectReplaceable(archive: string, next: BackupSummary): Promise<void> {
+  const previous = await readArchive(archive).catch((error: unknown) => {
+    if (isConcordatError(error, 'INPUT_UNREADABLE')) return null;
+    throw error;
+  });
+  if (!previous) return;
+  const { bank, nodes } = previous.summary;
+  if (bank !== next.bank) outputError(archive, `it is a backup of bank ${bank}: choose another name`);
+  for (const [i, { lastEpoch }] of nodes.entries())
+    if ((lastEpoch ?? -1) > (next.nodes[i]?.lastEpoch ?? -1))
+      outputError(
+        archive,
+        `it has the seal of epoch ${lastEpoch}, which the node lacks: check that the results folder is mounted, or choose another name`,
+      );
 }
 
 const isPartitionsFile = (file: string): boolean => file === partitionsFile(dirname(file));

@@ -83,6 +83,34 @@ describe('a backup', () => {
     expect(fs.readdirSync(folder.path)).toEqual(before);
   });
 
+  it.each([
+    ['it has the seal of epoch 1', () => fs.rmSync(folder.at('a/results'), { recursive: true })],
+    ['it is a backup of bank a', () => folder.alter('a/node.json', { bank: 'b' })],
+  ])('does not replace an earlier backup if %s', async (reason, change) => {
+    await backUp();
+    const before = archiveBytes();
+    change();
+    await expect(backUp()).rejects.toThrow(reason);
+    expect(archiveBytes()).toEqual(before);
+  });
+
+  it('replaces an earlier backup that is damaged, as recent or older', async () => {
+    put('a.tgz', 'damaged');
+    await backUp();
+    await backUp();
+    put('a/results/000002/seal.json');
+    await backUp();
+    expect((await restore()).nodes).toMatchObject([{ lastEpoch: 2 }]);
+  });
+
+  it('warns if it has no seal', async () => {
+    fs.rmSync(folder.at('a/results'), { recursive: true });
+    expect(await concordat(folder.at('a'), 'node', 'backup', 'a.tgz')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('has no seal'),
+    });
+  });
+
   it('does not replace a file of the node', async () => {
     const config = folder.at('a/node.json');
     await expect(backUpNode(config, config)).rejects.toThrow('must end in .tar.gz');
