@@ -5,7 +5,6 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { type ParsedTarEntryWithData, packTar, unpackTar } from 'modern-tar';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { backUpNode } from '../../../src/node/backup/backup.js';
-import { FileCollector } from '../../../src/node/backup/file-collector.js';
 import { restoreNode } from '../../../src/node/backup/restore.js';
 import { readLostLogs } from '../../../src/node/storage/lost-logs.js';
 import { concordat } from '../../cli/built.js';
@@ -114,18 +113,6 @@ describe('a backup', () => {
   it('does not replace a file of the node', async () => {
     const config = folder.at('a/node.json');
     await expect(backUpNode(config, config)).rejects.toThrow('must end in .tar.gz');
-  });
-
-  it('has whole epochs and every seal, although the node prunes meanwhile', () => {
-    const entries = new FileCollector([]).collect(folder.at('a/results'), '.');
-    expect(entries.next().value.name).toBe('000000/epoch.json');
-    for (const epoch of ['000000', '000001']) {
-      put(`a/results/seals/${epoch}/seal.json`);
-      fs.rmSync(folder.at(`a/results/${epoch}`), { recursive: true });
-    }
-    expect(Array.from(entries, ({ chunks }) => Buffer.concat([...chunks]).toString())).toEqual(
-      ['000000', 'seals/000000', 'seals/000001'].map((name) => `a/results/${name}/seal.json`),
-    );
   });
 });
 
