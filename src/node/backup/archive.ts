@@ -19,6 +19,9 @@ import { parseJsonAs } from '../ledger/files.js';
 /** The name of the entry that holds the {@link BackupSummary}. */
 export const SUMMARY_FILE = 'backup.json';
 
+/** The limit of that entry, which is the only one that is held in memory. */
+const MAX_SUMMARY_BYTES = 1 << 24;
+
 const PATH_SEPARATORS = process.platform === 'win32' ? /[/\\:]/ : '/';
 
 /** Returns whether a relative path stays within the folder against which it is resolved. */
@@ -113,6 +116,8 @@ export async function readArchive(
         inputError(archive, `its entry ${name} is not a regular file inside the folder`);
       if (names.has(name)) inputError(archive, `it has ${name} twice`);
       names.add(name);
+      if (name === SUMMARY_FILE && header.size > MAX_SUMMARY_BYTES)
+        inputError(archive, `its ${SUMMARY_FILE} has more than ${MAX_SUMMARY_BYTES} bytes`);
       if (name === SUMMARY_FILE) summary = parseJsonAs(summaryShape, await text(body), archive);
       else await (onFile ? onFile(name, body) : body.pipeTo(new WritableStream()));
     }

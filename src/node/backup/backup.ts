@@ -54,7 +54,7 @@ export function suppliedFiles({ config, consortium }: Omit<SourceNode, 'file'>):
  * Writes a backup that only its owner can read. An existing archive is replaced only once the new one has been read back,
  * and never if it is of another bank or has a later seal.
  * @param configFile the bank's `node.json`, or its `partitions.json`
- * @returns the summary that was read back, and the supplied files that the archive lacks
+ * @returns the summary that was read back, and the supplied files and missing folders that the archive lacks
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `VERSION_UNSUPPORTED`, `OUTPUT_FAILED`
  */
 export async function backUpNode(
@@ -80,7 +80,12 @@ export async function backUpNode(
     });
     const archived = new Set(collector.sources.values());
     const supplied = new Set(nodes.flatMap(suppliedFiles));
-    return { ...summary, leftOut: [...supplied].filter((path) => !archived.has(path)) };
+    const folders = nodes.flatMap(({ config }) => [config.ledger, config.results, config.successors]);
+    const leftOut = [
+      ...[...supplied].filter((path) => !archived.has(path)),
+      ...folders.filter((path) => !existsSync(path)),
+    ];
+    return { ...summary, leftOut };
   } finally {
     rmSync(temporary, { force: true });
   }

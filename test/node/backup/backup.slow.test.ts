@@ -110,6 +110,11 @@ describe('a backup', () => {
     });
   });
 
+  it.each(['ledger', 'results', 'successors'])('names the folder %s if it is missing', async (name) => {
+    fs.rmSync(folder.at(`a/${name}`), { recursive: true });
+    expect((await backUp()).leftOut).toContain(folder.at(`a/${name}`));
+  });
+
   it('does not replace a file of the node', async () => {
     const config = folder.at('a/node.json');
     await expect(backUpNode(config, config)).rejects.toThrow('must end in .tar.gz');
@@ -172,6 +177,14 @@ describe('a restore', () => {
     ],
     ['lacks a file', 'was written with', repacked((entries) => entries.slice(1))],
     ['lacks its summary', 'has no backup.json', repacked((entries) => entries.slice(0, -1))],
+    [
+      'has an oversized summary',
+      'backup.json has more than',
+      async () => {
+        const body = new Uint8Array(2 ** 24 + 1);
+        return gzipSync(await packTar([{ header: { name: 'backup.json', size: body.length }, body }]));
+      },
+    ],
     ['repeats a file', 'twice', withEntry('node.json')],
     ['leads upwards', 'inside the folder', withEntry('results/../../escaped')],
     ['has an absolute path', 'inside the folder', withEntry('/escaped')],
