@@ -125,11 +125,14 @@ export class HaltDetector {
     const unavailable = inStage('unavailable');
     const idle = claiming((each) => each.epoch === epoch && each.wish === 0);
     const isStopped = parts.barrier!.core.isStopped && !parts.barrier!.core.status.consent?.done;
+    // With more than 3f + 1 banks, a quorum can remain although too few of the agreed executors do.
+    const missingVotes = outside.filter((bank) => absent.includes(bank) || lostVotes.includes(bank));
+    const lacksExecutors = missingVotes.length > faults;
     const isBlocked = isBlocking(absent, without('log'), lostVotes, unserved, spent, unavailable, idle);
-    if (!isBlocked && !isStopped && !isOverdue) return null;
+    if (!isBlocked && !lacksExecutors && !isStopped && !isOverdue) return null;
     // A bank cannot consent to a successor without its share of that successor's key, which lay in the same folder.
     if (spareServers < 0 && (unserved.length > 0 || isStopped)) return ['shares-lost', without('share')];
-    if (isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
+    if (lacksExecutors || isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
       return ['unreachable', absent];
     // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.
     if (this.isReplaced) return ['not-switched', []];
