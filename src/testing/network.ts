@@ -1,6 +1,7 @@
 /**
  * Links between simulated computers, with the guarantees of `PeerTransport`: messages wait while a link is down, arrive
  * in order, are lost with their sender, and may arrive again at a receiver that has restarted. Nothing is encrypted.
+ * If a bank's rate is limited, each link sends one frame after another, and the bank's links take turns packet by packet.
  */
 
 import type { Manifest } from '../consortium/manifest/manifest.js';
@@ -29,12 +30,27 @@ export interface SentFrame {
 
 /** The time for which a receiver delays its acknowledgement. */
 const ACKNOWLEDGEMENT_MS = 50;
+/** The payload of a TCP packet on Ethernet. */
+const PACKET_BYTES = 1460;
 const NO_TRAFFIC = { messages: 0, bytes: 0, framedBytes: 0 };
 const NO_REFUSALS = Object.fromEntries(Object.keys(LINK_REFUSALS).map((reason) => [reason, 0]));
 
 function canLink(one: Membership, other: Membership): boolean {
   if (one.dial === false && other.dial === false) return false;
   return equalBytes(one.manifest.consortiumId, other.manifest.consortiumId);
+}
+
+/** A bank's uplink or downlink of limited rate, which all its links share. */
+class Bottleneck {
+  #freeAt = 0;
+
+  constructor(private readonly bytesPerSecond: number) {}
+
+  /** Queues a packet, and returns the whole milliseconds until it has passed. A fraction delays the next packet. */
+  pass(now: number, bytes: number): number {
+    this.#freeAt = Math.max(this.#freeAt, now) + (1000 * bytes) / this.bytesPerSecond;
+    return Math.floor(this.#freeAt - now);
+  }
 }
 
 /** One direction of a link. */
@@ -44,10 +60,13 @@ class Outbox {
   readonly #queue: { readonly bytes: Uint8Array; readonly dueAt: number }[] = [];
   #last: { readonly bytes: Uint8Array; readonly to: Endpoint; readonly at: number } | null = null;
   #isScheduled = false;
+  /** The bytes of the first frame that the present connection has sent. */
+  #sentBytes = 0;
 
   constructor(
     private readonly network: SimulatedNetwork,
     private readonly from: number,
+    private readonly bank: string,
   ) {}
 
   get isBusy(): boolean {
@@ -64,23 +83,40 @@ class Outbox {
     const isUnacknowledged = last && this.network.scheduler.now < last.at + ACKNOWLEDGEMENT_MS;
     if (isUnacknowledged && !last.to.process.isAlive) this.#queue.unshift({ bytes: last.bytes, dueAt: 0 });
     this.#last = null;
+    this.#sentBytes = 0;
     this.peer = peer;
     this.#schedule();
   }
 
   #schedule(): void {
     if (this.#isScheduled || !this.isBusy) return;
-    const { scheduler } = this.network;
+    this.#transmitAfter(Math.max(0, this.#queue[0]!.dueAt - this.network.scheduler.now));
+  }
+
+  #transmitAfter(ms: number): void {
     this.#isScheduled = true;
-    scheduler.after(Math.max(0, this.#queue[0]!.dueAt - scheduler.now), () => {
-      this.#isScheduled = false;
-      const { peer } = this;
-      if (!peer?.receive) return;
-      const { bytes } = this.#queue.shift()!;
-      this.#last = { bytes, to: peer, at: scheduler.now };
-      this.#schedule();
-      peer.process.enter(() => peer.receive!(this.from, bytes));
-    });
+    this.network.scheduler.after(ms, () => this.#transmit());
+  }
+
+  /** Sends packets of the first frame until one has to wait, and delivers the frame after its last packet. */
+  #transmit(): void {
+    this.#isScheduled = false;
+    const { peer, network } = this;
+    if (!peer?.receive) return;
+    const { bytes } = this.#queue[0]!;
+    while (this.#sentBytes < bytes.length) {
+      const size = Math.min(PACKET_BYTES, bytes.length - this.#sentBytes);
+      this.#sentBytes += size;
+      const waitMs = network.passPacket(this.bank, peer.membership.bank, size);
+      if (waitMs === 0) continue;
+      this.#transmitAfter(waitMs);
+      return;
+    }
+    this.#queue.shift();
+    this.#sentBytes = 0;
+    this.#last = { bytes, to: peer, at: network.scheduler.now };
+    this.#schedule();
+    peer.process.enter(() => peer.receive!(this.from, bytes));
   }
 }
 
@@ -98,7 +134,7 @@ class Endpoint implements PeerTransport {
     readonly membership: Membership,
   ) {
     this.#index = membership.manifest.indexOf(membership.bank);
-    this.outboxes = membership.manifest.banks.map(() => new Outbox(network, this.#index));
+    this.outboxes = membership.manifest.banks.map(() => new Outbox(network, this.#index, membership.bank));
   }
 
   async start(receive: Receive): Promise<void> {
@@ -179,6 +215,7 @@ export class SimulatedNetwork {
   onSend: (frame: SentFrame) => void = () => {};
   readonly #endpoints = new Set<Endpoint>();
   readonly #cuts = new Set<string>();
+  readonly #bottlenecks = new Map<string, { readonly up: Bottleneck; readonly down: Bottleneck }>();
 
   constructor(
     readonly scheduler: Scheduler,
@@ -196,10 +233,24 @@ export class SimulatedNetwork {
     this.#relink();
   }
 
-  /** Restores all links. */
+  /** Restores all links that are cut. */
   heal(): void {
     this.#cuts.clear();
     this.#relink();
+  }
+
+  /** Limits the bytes a second that a bank sends to all its peers together, and those that it receives from them. */
+  setRate(bank: string, { up = Infinity, down = Infinity }: { up?: number; down?: number }): void {
+    this.#bottlenecks.set(bank, { up: new Bottleneck(up), down: new Bottleneck(down) });
+  }
+
+  /** Charges a packet to the rates of both banks, and returns the milliseconds for which they delay it. */
+  passPacket(from: string, to: string, bytes: number): number {
+    if (from === to) return 0;
+    const { now } = this.scheduler;
+    const upMs = this.#bottlenecks.get(from)?.up.pass(now, bytes) ?? 0;
+    const downMs = this.#bottlenecks.get(to)?.down.pass(now, bytes) ?? 0;
+    return Math.max(upMs, downMs);
   }
 
   latency(): number {
