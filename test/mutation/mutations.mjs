@@ -10,6 +10,7 @@ import { integrity } from './mutations/integrity.mjs';
 import { log } from './mutations/log.mjs';
 import { oprf } from './mutations/oprf.mjs';
 import { recovery } from './mutations/recovery.mjs';
+import { recoveryChecks } from './mutations/recovery-checks.mjs';
 import { resolution } from './mutations/resolution.mjs';
 import { validity } from './mutations/validity.mjs';
 
@@ -22,6 +23,7 @@ export const MUTATIONS_BY_SUBJECT = {
   Confidentiality: confidentiality,
   Freshness: freshness,
   'Recovery and reconfiguration': recovery,
+  'The checks of a recovery': recoveryChecks,
   'The OPRF': oprf,
   'The OPRF key': dkg,
   Decisions: decisions,

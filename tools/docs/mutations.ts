@@ -18,7 +18,7 @@ export function mutationsPage(): string {
   return [
     '# Mutations',
     '',
-    `These ${mutations.length} deliberate faults are what [the mutation tests](../explanation/testing.md#mutation-tests) must catch. Each breaks one rule on which safety or privacy rests.`,
+    `These ${mutations.length} deliberate faults are what [the mutation tests](../explanation/testing.md#mutation-tests) must catch. Each breaks one rule on which safety or privacy rests, or removes one check of a recovery.`,
     '`npm run mutation -- --only NAME` runs one, and prints the seed and the alarm that caught it.',
     ...sections,
     '',

@@ -48,16 +48,6 @@ export const recovery = [
     alarm: /^integrity: a lost log/,
   },
   {
-    name: 'recovery-ends-log-unasked',
-    fault: 'prepares a recovery that ends the replicated log without consent',
-    file: 'node/setup/recovery.ts',
-    find: 'node.config.replication?.machine && !endLog',
-    replace: 'false',
-    campaign: 'setup',
-    attack: 'a recovery of a replicated log',
-    alarm: /^durability: a recovery/,
-  },
-  {
     name: 'reconfiguration-ignored',
     fault: 'continues under a manifest after signing its successor',
     file: 'protocol/wire/write-ahead-log.ts',
