@@ -151,8 +151,8 @@ export class ReconciliationJob implements MainJob {
     this.#isOpen = true;
   }
 
-  resend(): void {
-    this.#session?.node?.add({ type: 'resend' });
+  resend(peer: number): void {
+    this.#session?.node?.add({ type: 'resend', peer });
   }
 
   /** Looks for the mark that a read of the records, of a result or of a receipt leaves, in any process. */

@@ -106,7 +106,7 @@ export interface Job<JobPanel = Panel> {
   /** Opens the job's stores, recovers its position and starts its transport. Jobs are opened in the order of their list. */
   open(options: OpenJobOptions): Promise<void>;
   /** Tells the job that a peer may have missed messages. */
-  resend?(): void;
+  resend?(peer: number): void;
   /** Describes damage to the job's files that opening it again repairs. Returns null if there is none. */
   damage?(consortium: ConsortiumConfiguration): string | null;
   /** Throws if the job could not go on under a successor. A node asks before it consents. */

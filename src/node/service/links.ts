@@ -36,8 +36,8 @@ interface LinksOptions {
   readonly channels: readonly Channel[];
   readonly log: NodeLog;
   readonly monitor: Monitor;
-  /** Called when a peer may have missed messages. */
-  readonly resend: () => void;
+  /** Called with the index of a peer that may have missed messages. */
+  readonly resend: (peer: number) => void;
 }
 
 /** Passes each frame to the job that serves its channel, counts the traffic, and logs the events of the links. */
@@ -99,17 +99,17 @@ export class SessionLinks {
 
   /** Logs and counts an event of a link. */
   report(event: LinkEvent): void {
-    const { log, monitor, resend } = this.options;
+    const { log, monitor } = this.options;
     const peer = event.bank;
     if (event.type === 'up') {
       log.throttled('info', 'link up', { peer, address: event.address }, MAX_LOGGED_FLAPS);
-      resend();
+      this.#resend(peer);
     } else if (event.type === 'down') {
       log.throttled('warn', 'link down', { peer, code: event.reason }, MAX_LOGGED_FLAPS);
       monitor.notice('info', `The link to ${peer} went down (${event.reason}).`);
     } else {
       const { reason: code, address, count, cause } = event;
-      if (code === 'queue-full') resend();
+      if (code === 'queue-full') this.#resend(peer);
       monitor.linkRefused(code, count);
       if (code === 'second-copy' || code === 'own-second-copy') {
         log.alert('error', 'second copy', { peer, address, code, reason: LINK_REFUSALS[code] });
@@ -127,6 +127,12 @@ export class SessionLinks {
 
   async stop(): Promise<void> {
     if (this.#started) await this.#links.stop();
+  }
+
+  #resend(peer: string | null): void {
+    // Links under the previous or the next manifest also report banks that this one lacks.
+    const index = peer === null ? -1 : this.options.manifest.indexOf(peer);
+    if (index >= 0) this.options.resend(index);
   }
 
   #receive(from: number, bytes: Uint8Array): void {

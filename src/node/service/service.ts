@@ -293,8 +293,8 @@ export class NodeService {
       secrets,
       transport: this.setup.transport,
       channels: this.jobs.flatMap(({ channels }) => channels),
-      resend: () => {
-        for (const job of this.jobs) job.resend?.();
+      resend: (peer) => {
+        for (const job of this.jobs) job.resend?.(peer);
       },
     });
   }

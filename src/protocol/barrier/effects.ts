@@ -71,8 +71,8 @@ export type BarrierInput =
   | BarrierTick
   /** Bytes that arrived from a bank on the channel `start-barrier`. They may be arbitrary. */
   | { readonly type: 'message'; readonly from: number; readonly bytes: Uint8Array }
-  /** A link has come up or has dropped messages. */
-  | { readonly type: 'resend' }
+  /** The link to `peer`, or else every link, has come up or has dropped messages. */
+  | { readonly type: 'resend'; readonly peer?: number }
   /** The answer to `read`. The records are too old after the wall clock time `expiresAt`, if there is one. */
   | { readonly type: 'records'; readonly expiresAt: number | null }
   /** The answer to `read` if the export is missing, invalid or too old. */

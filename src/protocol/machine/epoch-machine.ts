@@ -159,6 +159,9 @@ export class EpochMachine {
         oprf?.handle(input);
         return;
       case 'resend':
+        oprf?.onReconnected(input.peer);
+        this.#tellBarrier(input);
+        return;
       case 'assembled':
       case 'forwarded':
       case 'forwarded-checked':

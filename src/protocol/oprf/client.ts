@@ -77,7 +77,7 @@ class PendingBatch {
   isOverdue = false;
   /** Each server's answer. */
   readonly answers = new Map<number, ShareEvaluation>();
-  /** The servers that have been sent a request or a progress report since the last tick. */
+  /** The servers that have been sent a request or a progress report, and are not due to get it again. */
   readonly asked = new Set<number>();
   /** The servers that are to evaluate the batch. The others get a progress report. The set only grows. */
   readonly chosen = new Set<number>();
@@ -103,6 +103,11 @@ class PendingBatch {
  */
 const MAX_CORRECTIONS = 2 * MAX_JOBS;
 
+/** The milliseconds that each element in flight adds to the pause before a repetition: a minute for a full window. */
+const ELEMENT_MS = 30;
+/** The pause before unanswered requests are repeated doubles at most this often. */
+const MAX_DOUBLINGS = 4;
+
 /**
  * The client's state for one server, based on that server's replies. It affects only the requests to that
  * server, and whether another is asked in its place.
@@ -116,6 +121,12 @@ class ServerState {
   readonly awaited = new Set<string>();
   /** The tokens that the server has reported, less the batches finished since. Null if it has reported none. */
   available: number | null = null;
+  /** The time for which requests have been awaited, since the server last granted one or they were repeated. */
+  quietMs = 0;
+  /** The number of times that the pause has doubled. It lasts until the client is idle, because a link stays slow. */
+  doublings = 0;
+  /** True if the link may have lost an awaited request or its reply. */
+  mayHaveMissed = false;
   #sequence = 0;
   #corrections = 0;
 
@@ -137,6 +148,17 @@ class ServerState {
     this.#corrections = 0;
     for (const id of this.awaited) if (!open.has(id)) this.awaited.delete(id);
     if (this.awaited.size > 0) this.isResponsive = false;
+  }
+
+  /** Adds to the time without a grant, and returns whether the awaited requests now count as lost. */
+  wait(waitedMs: number, firstPauseMs: number): boolean {
+    this.quietMs = this.awaited.size > 0 ? this.quietMs + waitedMs : 0;
+    const isOverdue = this.quietMs >= firstPauseMs * 2 ** this.doublings;
+    if (!isOverdue && !this.mayHaveMissed) return false;
+    if (isOverdue) this.doublings = Math.min(this.doublings + 1, MAX_DOUBLINGS);
+    this.quietMs = 0;
+    this.mayHaveMissed = false;
+    return true;
   }
 }
 
@@ -270,14 +292,29 @@ export class OprfClient {
     return this.tick();
   }
 
-  /** Retries after a timeout: repeats the inquiry, or asks all servers for the unfinished batches at no further charge. */
-  tick(): OprfEffect[] {
+  /** Makes the next tick repeat the requests that a server has not answered, because its link was interrupted. */
+  onReconnected(server: number): void {
+    const state = this.#servers[server]!;
+    state.mayHaveMissed = state.awaited.size > 0;
+  }
+
+  /**
+   * Retries after a timeout, at no further charge: repeats the inquiry and the refused requests, and turns to the
+   * servers that were not chosen. An unanswered request is repeated only after a pause that doubles, because on a slow
+   * link the copy would queue behind the original and delay every later batch.
+   * @param waitedMs the length of the timeout. Without it, every unanswered request counts as lost.
+   */
+  tick(waitedMs = Number.POSITIVE_INFINITY): OprfEffect[] {
     const open = new Set(this.#batches.map((pending) => pending.request?.id));
-    for (const state of this.#servers) state.tick(open);
-    for (const pending of this.#batches) {
-      pending.isOverdue = pending.isBegun;
-      pending.asked.clear();
+    const elements = this.#batches.reduce((sum, { cost }) => sum + cost, 0);
+    const firstPauseMs = 2 * this.#party.manifest.parameters.delta + ELEMENT_MS * elements;
+    for (const [server, state] of this.#servers.entries()) {
+      state.tick(open);
+      const isLost = state.wait(waitedMs, firstPauseMs);
+      for (const { request, asked } of this.#batches)
+        if (request && (isLost || !state.awaited.has(request.id))) asked.delete(server);
     }
+    for (const pending of this.#batches) pending.isOverdue = pending.isBegun;
     if (this.#inquiry) this.#inquiry = { id: this.#inquiry.id, isSent: false, isOverdue: true };
     return this.#advance();
   }
@@ -299,6 +336,8 @@ export class OprfClient {
       state.available = body.left + body.paid;
       return this.#advance();
     }
+    // Refusals do not postpone a repetition, because each tick can cause another one.
+    if (body.type !== 'refusal') state.quietMs = 0;
     // A request has replaced the progress report, so the reply to that request is still awaited.
     const isChosen = this.#batches.some(({ request, chosen }) => request?.id === id && chosen.has(from));
     if (body.type === 'acknowledgement' && isChosen) return [];
@@ -388,12 +427,15 @@ export class OprfClient {
     return this.#effects.splice(0);
   }
 
-  /** Forgets the balances, because the next requests must be funded on their own. */
+  /** Forgets the pauses, and also the balances, because the next requests must be funded on their own. */
   #reset(): void {
     this.#isFunded = false;
     this.#inquiry = null;
     this.#reserve = 0;
-    for (const state of this.#servers) state.available = null;
+    for (const state of this.#servers) {
+      state.available = null;
+      state.doublings = 0;
+    }
   }
 
   /** Inquires about the balances, and ends the saving once 2f + 1 servers can pay. */

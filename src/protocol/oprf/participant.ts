@@ -227,6 +227,12 @@ export class OprfParticipant {
     this.#applyClient(effects);
   }
 
+  /** Repeats unanswered requests at the next timeout: those to one bank, or those to all. */
+  onReconnected(peer?: number): void {
+    for (const server of peer === undefined ? this.options.manifest.banks.keys() : [peer])
+      this.#client.onReconnected(server);
+  }
+
   handle(input: OprfInput): void {
     if (input.type === 'top-up') this.#apply('server', this.#server?.topUp(input.client, input.tokens) ?? []);
     else if (input.type === 'transcript-request') {

@@ -17,7 +17,7 @@ interface OprfRetryOptions {
   readonly setTimer: (after: number) => void;
 }
 
-/** Makes a client repeat its requests or inquiries with exponential backoff, up to a third of `patienceMs`. */
+/** Makes a client that completes no batch tick with exponential backoff, up to a third of `patienceMs`. */
 export class OprfRetryTimer {
   /** The time since a batch was last completed. */
   quietMs = 0;
@@ -47,13 +47,14 @@ export class OprfRetryTimer {
   /** @param isWorking whether a job of the client is running, in which case the delay is not the servers' */
   expire(isWorking: boolean): OprfEffect[] {
     const { faults } = this.options.manifest;
+    const waitedMs = this.#pauseMs;
     if (!isWorking) {
       const hasQuorumReplied = this.quietMs > 0 && this.client.status.silent.length <= faults;
-      this.refusedMs = hasQuorumReplied ? this.refusedMs + this.#pauseMs : 0;
-      this.quietMs += this.#pauseMs;
+      this.refusedMs = hasQuorumReplied ? this.refusedMs + waitedMs : 0;
+      this.quietMs += waitedMs;
     }
     this.#schedule();
-    return isWorking ? [] : this.client.tick();
+    return isWorking ? [] : this.client.tick(waitedMs);
   }
 
   #schedule(): void {

@@ -350,6 +350,8 @@ class CheckedOprf extends VirtualOprf {
       const faultsMs = (oprf?.crashes ?? []).reduce((sum, { downMs }) => sum + downMs, healedAtMs(network));
       if (this.#idle.ms > faultsMs && ++this.#idle.retries > MAX_IDLE_RETRIES) this.#round.isAsking = false;
       if (!this.#round.isAsking) return;
+      // This network has no connections, so wherever it can lose a message, each timeout counts as a reconnection.
+      if (oprf?.crashes?.length || faultsMs > 0 || network.loss > 0) this.onReconnected();
       this.#event = {};
     }
     super.expire(timer);
