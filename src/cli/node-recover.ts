@@ -1,7 +1,7 @@
 /** `concordat node recover`: the three steps that take a consortium out of a dead end. */
 
 import { type Command, Option } from 'commander';
-import { leastFirstEpoch } from '../consortium/reconfiguration/recovery.js';
+import { MAX_RECOVERY_GAP } from '../consortium/reconfiguration/recovery.js';
 import { toHex } from '../crypto/encoding/bytes.js';
 import { readNode } from '../node/jobs/read-node.js';
 import { shortId } from '../node/service/config.js';
@@ -36,7 +36,7 @@ import { SETTINGS } from './settings.js';
 const HELP = `
 A quorum of the banks stop their nodes, and each runs three commands:
 
-1. Without options, it prints this bank's least first epoch.
+1. Without options, it prints the first epoch that this bank proposes.
 2. With --from and the greatest of those epochs, it makes a new manifest with
    the other banks, and prints a code. This step binds nobody. It takes the
    options for members and terms, which all banks must give alike.
@@ -102,19 +102,24 @@ async function recover(flags: RecoverFlags): Promise<void> {
 
 async function printPosition(node: RecoveringNode, flags: RecoverFlags): Promise<void> {
   const { config, consortium } = node;
-  const position = await startingPosition(node);
+  const { seal, isLogLost, least, proposed } = await startingPosition(node);
   const consortiumId = toHex(consortium.manifest.consortiumId);
-  const highestSeal = position.seal?.epoch ?? null;
-  const from = leastFirstEpoch(position);
-  printFacts(flags, { bank: config.bank, consortiumId, highestSeal, from }, [
-    ['Manifest', `${consortiumId}, in force from epoch ${consortium.chain.epoch}`],
-    ['Last seal', highestSeal === null ? 'none under this manifest' : `epoch ${highestSeal}`],
-    ['First epoch', `${from} or later`],
+  const highestSeal = seal?.epoch ?? null;
+  const warning = `this bank’s log is lost or missing, so it cannot know the last epoch; it proposes a gap of ${MAX_RECOVERY_GAP} epochs, which is the limit; ask all banks and auditors for their highest seal, because a seal from the first epoch on stops being valid`;
+  printFacts(
+    flags,
+    { bank: config.bank, consortiumId, highestSeal, from: proposed, leastFrom: least, isLogLost },
     [
-      'Next',
-      `check that all banks have this manifest, and take the greatest of their first epochs; then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+      ['Manifest', `${consortiumId}, in force from epoch ${consortium.chain.epoch}`],
+      ['Last seal', highestSeal === null ? 'none under this manifest' : `epoch ${highestSeal}`],
+      ['First epoch', `${least} or later; this bank proposes ${proposed}`],
+      ['Warning', isLogLost ? warning : null],
+      [
+        'Next',
+        `check that all banks have this manifest, and take the greatest of their proposals; then each runs \`concordat node recover --config ${flags.config} --from EPOCH\``,
+      ],
     ],
-  ]);
+  );
 }
 
 async function prepare(
@@ -126,7 +131,7 @@ async function prepare(
   expectPreparable(node, flags);
   const change = { ...changeOf(flags), recoverFrom, endLog: flags.endLog };
   const { addresses } = await reviewChange(node, change, flags);
-  const { link, code } = await prepareRecovery(node, change, addresses);
+  const { link, code, indispensable } = await prepareRecovery(node, change, addresses);
   const { successor, epoch, recovery } = link;
   const highestSeal = recovery!.lastSeal?.epoch ?? null;
   const voided = [...new Set(recovery!.voided.map((each) => shortId(each.successor)))];
@@ -142,13 +147,25 @@ async function prepare(
       `disclosure penalties and proven faults${successor.oprf ? '; OPRF budgets refill, so every member can test more guesses' : ''}`,
     ],
     ['Log', replication?.machine && 'the replicated log ends, and its file is kept; a new one begins empty'],
+    [
+      'Order',
+      indispensable.length > 0 ? `${indispensable.join(', ')} must confirm before any other bank does` : null,
+    ],
     ['Code', code],
     [
       'Next',
       `compare the code with every bank by phone; only if all have the same, run \`concordat node recover --config ${flags.config} --exchange ${flags.exchange} --confirm CODE\`, which cannot be undone`,
     ],
   ];
-  const json = { bank, consortiumId: toHex(successor.consortiumId), epoch, highestSeal, voided, code };
+  const json = {
+    bank,
+    consortiumId: toHex(successor.consortiumId),
+    epoch,
+    highestSeal,
+    voided,
+    indispensable,
+    code,
+  };
   printPage(flags, json, (paint) => [
     '',
     ...consortiumLines(successor.body, paint),
@@ -158,11 +175,11 @@ async function prepare(
 
 async function confirm(node: RecoveringNode, code: string, flags: RecoverFlags): Promise<void> {
   const { bank } = node.config;
-  const { inForce, addresses, hasStore } = await confirmRecovery(node, code);
+  const { inForce, addresses, mustStateLoss } = await confirmRecovery(node, code);
   addPeers(flags.config, addresses);
-  const start = hasStore
-    ? 'start the node, without --log lost unless you have restored a backup since the second step'
-    : 'the new store is gone, so start the node once with --log lost';
+  const start = mustStateLoss
+    ? 'the new store is gone, so start the node once with --log lost'
+    : 'start the node, without --log lost unless you have put back a copy of its state folder since the second step';
   const advice =
     inForce.manifest.indexOf(bank) < 0
       ? 'this bank is no longer a member'

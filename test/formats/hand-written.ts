@@ -33,7 +33,7 @@ function abridgedTables(): Uint8Array[] {
 }
 
 /** The protocol version that added each hash domain that protocol 8 does not have. */
-const ADDED_DOMAINS: Readonly<Record<string, number>> = { recovery: 9 };
+const ADDED_DOMAINS: Readonly<Record<string, number>> = { recovery: 9, 'recovery-position': 10 };
 
 /** The hash domains of bilateral matching, which the recorded hash of protocol 9 includes. */
 const REMOVED_DOMAINS = [

@@ -13,7 +13,11 @@ import { readManifest } from '../../src/consortium/manifest/documents.js';
 import { loadSuite } from '../../src/consortium/manifest/load-suite.js';
 import { parametersCodec } from '../../src/consortium/manifest/parameters.js';
 import { reconfigurationDigest } from '../../src/consortium/reconfiguration/reconfiguration.js';
-import { recoveryCodec, recoveryDigest } from '../../src/consortium/reconfiguration/recovery.js';
+import {
+  positionDigest,
+  recoveryCodec,
+  recoveryDigest,
+} from '../../src/consortium/reconfiguration/recovery.js';
 import { statementCodec, statementDigest } from '../../src/consortium/signing/statement.js';
 import { bitmapCodec } from '../../src/crypto/encoding/bitmap.js';
 import { concatBytes, fromHex, toHex, utf8 } from '../../src/crypto/encoding/bytes.js';
@@ -131,6 +135,7 @@ function historyExamples() {
     successorId: second.manifest.consortiumId,
     'linkDigest, change': reconfigurationDigest(second.link),
     'seed after the change': second.chain.seed,
+    positionDigest: positionDigest(first.consortiumId, 2, 'abcd', recovery),
     Recovery: encode(recoveryCodec, recovery),
     'linkDigest, recovery': recoveryDigest(first.consortiumId, 2, repeated(0x22), recovery),
   };

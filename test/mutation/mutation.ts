@@ -73,6 +73,7 @@ export interface ScriptedCampaign {
     | 'resolution'
     | 'runs'
     | 'restart'
+    | 'positions'
     | 'setup'
     | 'voting';
   /** The attack's title, or its beginning. */

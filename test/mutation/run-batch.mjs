@@ -36,6 +36,7 @@ const NODE_ATTACKS = {
   feeds: 'attacks/feeds.ts',
   nodes: '../campaign/nodes/regressions.ts',
   restart: '../node/restart-attacks.ts',
+  positions: 'attacks/positions.ts',
   setup: 'attacks/setup.ts',
 };
 

@@ -7,7 +7,7 @@
  * pure rules, which the model checker runs. docs/explanation/security.md has the argument.
  */
 
-import { equalBytes, uint64 } from '../../crypto/encoding/bytes.js';
+import { equalBytes, uint64, utf8 } from '../../crypto/encoding/bytes.js';
 import { encode, fixed, list, nullable, struct, u16, u53 } from '../../crypto/encoding/encoding.js';
 import { hash } from '../../crypto/hashes/hash.js';
 import { formerIndex } from '../dkg/resharing-rules.js';
@@ -62,6 +62,19 @@ export const recoveryDigest = (
   recovery: Recovery,
 ): Uint8Array => hash('recovery', predecessor, uint64(epoch), successor, encode(recoveryCodec, recovery));
 
+/**
+ * Returns the digest by which a bank signs its position, 32 bytes. The signature confirms nothing.
+ * @param change the digest of the successor's members and terms, as text
+ * @param own that bank's last seal and declarations
+ */
+export const positionDigest = (
+  predecessor: Uint8Array,
+  epoch: number,
+  change: string,
+  own: Recovery,
+): Uint8Array =>
+  hash('recovery-position', predecessor, uint64(epoch), utf8(change), encode(recoveryCodec, own));
+
 /** The part of a bank's state under the old manifest that decides which recoveries it may confirm. */
 export interface Position {
   /** The first epoch whose seal the bank lacks. */
@@ -71,7 +84,7 @@ export interface Position {
   readonly voided: readonly VoidSuccessor[];
 }
 
-/** Returns the least first epoch that a bank proposes. It skips the first unsealed epoch, whose seal may exist unseen. */
+/** Returns the least first epoch that a bank accepts. It skips the first unsealed epoch, whose seal may exist unseen. */
 export const leastFirstEpoch = ({ firstUnsealed, lastSigned }: Position): number =>
   Math.max(firstUnsealed, lastSigned) + 1;
 
@@ -127,6 +140,10 @@ export const isBlocked = ({ members, needed }: VoidSuccessor, confirmers: readon
  */
 export const countedConfirmers = ({ voided }: Recovery, confirmers: readonly number[]): number[] =>
   confirmers.filter((bank) => voided.every((each) => each.bank !== bank || isBlocked(each, confirmers)));
+
+/** Returns those of these old banks without which the confirmations of all the others miss the quorum. */
+export const indispensableBanks = (recovery: Recovery, banks: readonly number[], quorum: number): number[] =>
+  banks.filter((_, i) => countedConfirmers(recovery, banks.toSpliced(i, 1)).length < quorum);
 
 /**
  * Returns whether a verifier may ignore the link to an ordinary successor in favour of a recovery. More than f confirmers must

@@ -54,7 +54,7 @@ export function refuseMatching(): never {
 
 const MATCHING_FORMAT = /^concordat-(match-proofs|match-receipt|pair-result)$/;
 
-/** The released versions of each JSON document, oldest first, by its `format`. A format never loses a version. */
+/** The released versions of each JSON document, oldest first, by its `format`. Only a format that lasts for one procedure ever loses a version. */
 export const DOCUMENT_VERSIONS: Readonly<Record<string, readonly [number, ...number[]]>> = {
   'concordat-audit': [2],
   'concordat-ceremony': [1],
@@ -68,7 +68,7 @@ export const DOCUMENT_VERSIONS: Readonly<Record<string, readonly [number, ...num
   'concordat-public-keys': [1],
   'concordat-receipt': [1],
   'concordat-recovery-confirmation': [1],
-  'concordat-recovery-position': [1],
+  'concordat-recovery-position': [2],
   'concordat-refresh': [1],
   'concordat-reveal': [1],
   'concordat-root-signatures': [1],

@@ -105,6 +105,8 @@ export const HASH_DOMAINS = [
   'base-gap',
   /** The link of a recovery: the predecessor's id, the first epoch, the successor's id, and the last seal with the void successors. */
   'recovery',
+  /** One bank's position in a recovery: the predecessor's id, the first epoch, the change, and its own last seal and void successors. */
+  'recovery-position',
   /** A proposed manifest, before its seed shares are opened. */
   'proposal',
   /**

@@ -11,7 +11,7 @@ import type { PeerTransport } from '../../host/transport/types.js';
 import type { Schedule } from '../../protocol/barrier/time.js';
 import { signRoot } from '../../protocol/seal/receipts/cose.js';
 import { extendChain, sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { lastLostEpoch, logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { existsSync } from '../../system/files.js';
 import { Node, type NodeOptions } from '../epochs/node.js';
 import type { NodeOprfEvent, OprfOptions } from '../oprf/types.js';
@@ -191,12 +191,8 @@ export async function logStateOf(
   const store = await BankStore.open({ directory: storeFolder(directory, chain.epoch), manifest, bank });
   await store.close();
   const codec = logEntryCodec(manifest.size);
-  let isLost = false;
-  for (const entry of store.entries.map((bytes) => decode(codec, bytes))) {
-    if (entry.type === 'amnesia') isLost = true;
-    else if (entry.type === 'abstained') isLost = entry.through >= consortium.chain.epoch;
-  }
-  return isLost ? 'lost' : 'init';
+  const entries = store.entries.map((bytes) => decode(codec, bytes));
+  return lastLostEpoch(entries) >= consortium.chain.epoch ? 'lost' : 'init';
 }
 
 /**

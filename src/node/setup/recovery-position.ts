@@ -13,7 +13,7 @@ import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal, type SealDocument, sealDocument } from '../../protocol/seal/documents.js';
 import type { Seal } from '../../protocol/seal/seal.js';
 import { sealedEpochCodec } from '../../protocol/seal/sealed-epoch.js';
-import { logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
+import { lastLostEpoch, logEntryCodec } from '../../protocol/wire/write-ahead-log.js';
 import { asInput, inputError, usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
@@ -22,12 +22,27 @@ import { folderWithSeal, sealedEpochs } from '../ledger/files.js';
 import { hasLog, storeFolder } from '../service/config.js';
 import type { NodeSetup } from '../service/job.js';
 import { consentFile, offeredFile, readManifestFile } from '../service/reconfiguration.js';
+import { lostLogsUpTo } from '../storage/lost-logs.js';
 import { storeFolderNames, withStoresLocked } from '../storage/state-version.js';
 import { openHistory, openLog } from '../storage/store.js';
 import { readOnly } from '../storage/verify-store.js';
 
 /** The files of a node that does not run. */
 export type StoppedNode = Pick<NodeSetup, 'config' | 'consortium' | 'suite'>;
+
+/** A bank's position, as its files show it. */
+export interface StoredPosition extends Position {
+  /** The bank's highest seal under the manifest in force, which is verified. */
+  readonly seal: SealDocument | null;
+  /** Whether the log is missing, or may lack statements that the bank has signed since that seal. */
+  readonly isLogLost: boolean;
+  /** Whether the operator consents to a successor for which an intact log has no signature that could still count. */
+  readonly hasUnsignedConsent: boolean;
+}
+
+/** Returns whether the node will open its log as lost without being told to, as it does after a restore. */
+export const isMarkedLost = ({ config, consortium }: StoppedNode): boolean =>
+  lostLogsUpTo(config.directory, consortium.chain.epoch).length > 0;
 
 /**
  * Runs a step of a recovery with the locks of all the bank's stores held, so that no node runs meanwhile.
@@ -42,10 +57,10 @@ export function whileStopped<T>(node: StoppedNode, step: () => Promise<T>): Prom
 }
 
 /**
- * Returns the bank's position and its highest seal, which is verified. It changes no file. Call it in {@link whileStopped}.
+ * Returns the bank's position. It changes no file. Call it in {@link whileStopped}.
  * @throws `INPUT_UNREADABLE`, `LogError`
  */
-export async function readPosition(node: StoppedNode): Promise<Position & { seal: SealDocument | null }> {
+export async function readPosition(node: StoppedNode): Promise<StoredPosition> {
   const { config, consortium, suite } = node;
   const { manifest, chain } = consortium;
   const store = await readStore(node);
@@ -61,21 +76,25 @@ export async function readPosition(node: StoppedNode): Promise<Position & { seal
   const firstUnsealed = Math.max(store.epoch, (seal?.header.epoch ?? -1) + 1);
   // A seal under the old manifest shows that a successor of that epoch never had a quorum.
   const signedFor = store.signed.find(({ type, epoch }) => type === 'succession' && epoch >= firstUnsealed);
+  const successors = openSuccessors(node, signedFor?.body);
+  const isLogLost = isMarkedLost(node) || store.lostThrough >= firstUnsealed;
   return {
+    isLogLost,
+    hasUnsignedConsent: !isLogLost && successors.length > (signedFor ? 1 : 0),
     seal: seal && sealDocument(manifest, seal),
     firstUnsealed,
     lastSigned: store.signed.reduce((last, { epoch }) => Math.max(last, epoch), -1),
-    voided: openSuccessors(node, signedFor?.body).map((successor) =>
-      voidSuccessor(manifest, manifest.indexOf(config.bank), successor),
-    ),
+    voided: successors.map((successor) => voidSuccessor(manifest, manifest.indexOf(config.bank), successor)),
   };
 }
 
 /**
- * Checks that this release can recover the consortium, and that the bank has its state folder.
+ * Checks that this release can recover the consortium, and that the bank has its state folder or has stated its loss.
  * @throws `USAGE_INVALID`, with the remedy that applies instead
  */
-export function expectRecoverable({ config, consortium: { manifest } }: StoppedNode): void {
+export function expectRecoverable(node: StoppedNode): void {
+  const { config } = node;
+  const { manifest } = node.consortium;
   if (!kindOf(manifest.schema).takesRecords)
     usageError(
       'a consortium without a table has no chain of epochs to recover: a bank that has lost its state starts once with --log lost; if the log can never go on, create a new consortium with `concordat node init`',
@@ -83,19 +102,23 @@ export function expectRecoverable({ config, consortium: { manifest } }: StoppedN
   const fault = protocolFault(manifest.protocol);
   if (fault) usageError(`${fault}: recover with Concordat ${RAISING_RELEASE}, which also raises the version`);
   if (manifest.indexOf(config.bank) < 0) usageError(`${config.bank} is not a bank of the manifest in force`);
-  if (storeFolderNames(config.directory).length === 0)
+  if (storeFolderNames(config.directory).length === 0 && !isMarkedLost(node))
     usageError(
       `${config.directory} has no log: mount it; or, if it is lost, start the node once with --log lost, and stop it again`,
     );
 }
 
-/** Reads the log's epoch, its signed statements, and the history's last seal. A node that never switched to the manifest has none. */
+/**
+ * Reads the log's epoch, its signed statements, the last epoch for which it may lack some, and the history's last seal. A node
+ * that was restored, or never switched to the manifest, has no log.
+ */
 async function readStore({
   config,
   consortium,
-}: StoppedNode): Promise<{ epoch: number; signed: Statement[]; seal: Seal | null }> {
+}: StoppedNode): Promise<{ epoch: number; signed: Statement[]; lostThrough: number; seal: Seal | null }> {
   const { manifest, chain } = consortium;
-  if (!hasLog(config.directory, chain.epoch)) return { epoch: chain.epoch, signed: [], seal: null };
+  if (!hasLog(config.directory, chain.epoch))
+    return { epoch: chain.epoch, signed: [], lostThrough: Infinity, seal: null };
   const fs = readOnly(nodeFileSystem);
   const options = { directory: storeFolder(config.directory, chain.epoch), manifest, bank: config.bank };
   const log = await openLog(fs, options.directory, options);
@@ -105,6 +128,7 @@ async function readStore({
   const entries = log.entries.map((bytes) => decode(logEntryCodec(manifest.size), bytes));
   return {
     epoch: log.chain.epoch,
+    lostThrough: lastLostEpoch(entries),
     signed: entries.flatMap((entry) => (entry.type === 'signed' ? [entry.statement] : [])),
     seal: last ? decode(sealedEpochCodec(manifest.size), last).seal : null,
   };

@@ -1,7 +1,7 @@
 /**
  * The files of `concordat node recover`. `consortium/reconfiguration/recovery.ts` has the rules.
  *
- * *Preparing* binds nobody. The old banks exchange their positions, all banks run the ordinary setup, and each old one keeps the
+ * *Preparing* binds nobody. The old banks exchange their signed positions, all banks run the ordinary setup, and each old one keeps the
  * unsigned link. When an attempt begins, and so before its manifest can exist, a bank creates an empty folder for its new store.
  * That folder is afterwards only renamed, or deleted with a lost log, so it shows that the bank has not run under the successor.
  *
@@ -26,14 +26,19 @@ import {
 import {
   confirmationFault,
   countedConfirmers,
+  indispensableBanks,
   isBlocked,
   leastFirstEpoch,
+  MAX_RECOVERY_GAP,
   MAX_VOID_SUCCESSORS,
+  positionDigest,
   type Recovery,
 } from '../../consortium/reconfiguration/recovery.js';
 import { signBody } from '../../consortium/setup/setup.js';
+import type { Suite } from '../../consortium/signing/suite.js';
 import { equalBytes, fromHex, toHex } from '../../crypto/encoding/bytes.js';
 import { unlessRefused } from '../../crypto/encoding/error.js';
+import type { BankSecrets } from '../../crypto/keys/keys.js';
 import { checkSeal } from '../../protocol/seal/check-seal.js';
 import { readSeal } from '../../protocol/seal/documents.js';
 import { partitionBodies } from '../../protocol/seal/partitions.js';
@@ -54,6 +59,7 @@ import { address, hasLog, readConfig, shortId, storeFolder } from '../service/co
 import type { Keyring } from '../service/keyring.js';
 import {
   type ConsortiumConfiguration,
+  consentFile,
   expectNotRetired,
   nextConfiguration,
   readManifestFile,
@@ -71,7 +77,14 @@ import { awaitBanks, type Exchange, exchangeSignatures, POLL_MS, runSetupExchang
 import { admissionFile, invite } from './invitation.js';
 import { changeDigest, type ManifestChange, successorTerms } from './membership.js';
 import { partitionConfig } from './partitions.js';
-import { expectRecoverable, readPosition, type StoppedNode, whileStopped } from './recovery-position.js';
+import {
+  expectRecoverable,
+  isMarkedLost,
+  readPosition,
+  type StoppedNode,
+  type StoredPosition,
+  whileStopped,
+} from './recovery-position.js';
 
 /** A stopped node with its keys, and its operator's way to the other banks. */
 export interface RecoveringNode extends StoppedNode {
@@ -95,9 +108,9 @@ const CONFIRMATION_FORMAT = 'concordat-recovery-confirmation';
 const bankIndex = integerIn(0, MAX_BANKS - 1);
 const listOf = <S extends v.GenericSchema>(item: S, most: number) => v.pipe(v.array(item), v.maxLength(most));
 
-/** A position needs no signature: its seal verifies itself, and altered declarations give their bank another code than the rest. */
 const positionShape = v.object({
   ...header(POSITION_FORMAT),
+  version: v.literal(2),
   predecessor: hexOf(32),
   change: v.string(),
   seal: v.unknown(),
@@ -105,6 +118,7 @@ const positionShape = v.object({
     v.object({ successor: hex(32), members: listOf(bankIndex, MAX_BANKS), needed: bankIndex }),
     MAX_VOID_SUCCESSORS,
   ),
+  signature: hex(64),
 });
 
 const confirmationShape = v.object({
@@ -149,12 +163,19 @@ export function attemptFiles(own: string, bank: string, firstPublished: string):
 }
 
 /**
- * Returns the position from which the operators choose a recovery's first epoch.
+ * Returns the position from which the operators choose a recovery's first epoch, with the `least` one that the bank accepts and
+ * the `proposed` one. A bank that has lost its log cannot know how far the chain went. It proposes the widest gap that is
+ * allowed, like etcd's `--bump-revision`, so that no epoch within that gap is sealed twice.
  * @throws `USAGE_INVALID` if the node runs, or the bank has already confirmed a recovery
  */
-export function startingPosition(node: StoppedNode): ReturnType<typeof readPosition> {
+export async function startingPosition(
+  node: StoppedNode,
+): Promise<StoredPosition & { least: number; proposed: number }> {
   expectNotRetired(node.consortium, node.config.successors);
-  return whileStopped(node, () => readPosition(node));
+  const position = await whileStopped(node, () => readPosition(node));
+  const least = leastFirstEpoch(position);
+  const widest = (position.seal?.epoch ?? node.consortium.chain.epoch) + MAX_RECOVERY_GAP;
+  return { ...position, least, proposed: position.isLogLost ? Math.max(least, widest) : least };
 }
 
 /**
@@ -171,7 +192,8 @@ export function expectPreparable(node: StoppedNode, { endLog }: Pick<RecoveryCha
 }
 
 /**
- * Makes the successor together with the other banks. Returns the unsigned link and its code.
+ * Makes the successor together with the other banks. Returns the unsigned link, its code, and the old banks without
+ * whose confirmations the others that stay cannot complete it.
  * @param addresses the addresses of the banks that are added
  * @throws `USAGE_INVALID`, `INPUT_UNREADABLE`, `OUTPUT_FAILED`, or an error of the setup
  */
@@ -179,7 +201,7 @@ export function prepareRecovery(
   node: RecoveringNode,
   change: RecoveryChange,
   addresses: Readonly<Record<string, string>> = {},
-): Promise<{ link: Reconfiguration; code: string }> {
+): Promise<{ link: Reconfiguration; code: string; indispensable: string[] }> {
   expectPreparable(node, change);
   return whileStopped(node, async () => {
     const { config, consortium, suite } = node;
@@ -188,6 +210,11 @@ export function prepareRecovery(
     const epoch = change.recoverFrom;
     expectNotRetired(consortium, config.successors);
     const position = await readPosition(node);
+    // Declaring such a consent could make a bank indispensable for nothing, and omitting it would let the node sign later.
+    if (position.hasUnsignedConsent)
+      usageError(
+        `this bank consents to a successor for which its log has no pending signature: if this folder was restored from a copy or a snapshot, start the node once with --log lost, and stop it again; otherwise withdraw the consent by deleting ${consentFile(config.successors, consortium)}`,
+      );
     const { ids, ...terms } = successorTerms(inForce, change);
     if (epoch < leastFirstEpoch(position))
       usageError(
@@ -216,7 +243,11 @@ export function prepareRecovery(
         'every bank gives the same options; to go on without a bank, all start again in an empty --exchange with --remove BANK',
       beforeSigning: (id) => moveFolder(reserved, emptyStoreFolder(config.directory, epoch, id)),
     };
-    const { recovery, seal } = await exchangePositions(node, among, position, digest);
+    const { recovery, seal, indispensable } = await exchangePositions(node, among, position, {
+      epoch,
+      change: digest,
+      secrets,
+    });
     const fault = confirmationFault(position, epoch, recovery, chain.epoch);
     if (fault) usageError(`--from ${epoch}: ${fault}`);
     invite(node, change, addresses);
@@ -227,7 +258,11 @@ export function prepareRecovery(
     const link = { predecessor: inForce.consortiumId, epoch, successor, signatures: [], recovery };
     const code = toHex(reconfigurationDigest(link));
     replaceFile(preparedFile(node, code), jsonText({ ...reconfigurationDocument(link, seal), addresses }));
-    return { link, code };
+    if (indispensable.length > 0)
+      node.onStatus(
+        `indispensable: ${indispensable.join(', ')}; if such a bank never confirms, those that have confirmed can neither finish nor go back`,
+      );
+    return { link, code, indispensable };
   });
 }
 
@@ -249,22 +284,34 @@ function partitionBody({ config, consortium, suite }: StoppedNode, change: Recov
   return partitionBodies(readManifestFile(file, suite))[partition.index]!;
 }
 
-/** Publishes the bank's position, and combines those of all old banks that stay into the terms of the recovery. */
+/** Verifies the document of a position's seal, which may be null, and returns the part of it that a recovery names. */
+export function lastSealOf(document: unknown, manifest: Manifest, suite: Suite): Recovery['lastSeal'] {
+  if (document === null) return null;
+  const { epoch, next } = checkSeal(manifest, readSeal(document, manifest), suite);
+  return { epoch, next: fromHex(next) };
+}
+
+/** Publishes the bank's signed position, and combines those of all old banks that stay into the terms of the recovery. */
 async function exchangePositions(
   { consortium: { manifest, chain }, suite }: StoppedNode,
   among: Exchange,
-  own: Awaited<ReturnType<typeof readPosition>>,
-  change: string,
-): Promise<{ recovery: Recovery; seal: unknown }> {
+  own: StoredPosition,
+  { epoch, change, secrets }: { epoch: number; change: string; secrets: BankSecrets },
+): Promise<{ recovery: Recovery; seal: unknown; indispensable: string[] }> {
   const predecessor = toHex(manifest.consortiumId);
   const fileOf = (id: string): string => fileOfBank(among.exchange, id, 'position');
   const voided = own.voided.map((each) => ({ ...each, successor: toHex(each.successor) }));
+  const digestOf = (terms: Recovery) => positionDigest(manifest.consortiumId, epoch, change, terms);
+  const stored = { seal: own.seal, lastSeal: lastSealOf(own.seal, manifest, suite), voided: own.voided };
+  const signature = toHex(secrets.sign(digestOf(stored), suite.identity));
   replaceFile(
     fileOf(among.bank),
-    jsonText({ format: POSITION_FORMAT, version: 1, predecessor, change, seal: own.seal, voided }),
+    jsonText({ format: POSITION_FORMAT, version: 2, predecessor, change, seal: own.seal, voided, signature }),
   );
   const ids = among.ids.filter((id) => manifest.indexOf(id) >= 0);
   const positions = await awaitBanks({ ...among, ids }, fileOf, (file, id) => {
+    // Whoever keeps the exchange folder could put back the position that this bank signed in an earlier attempt.
+    if (id === among.bank) return stored;
     const { seal, ...position } = readJsonAs(positionShape, file);
     if (position.predecessor !== predecessor)
       inputError(
@@ -272,26 +319,24 @@ async function exchangePositions(
         'it is for another manifest: the bank that is behind needs the files successors/*.succession.json of the other',
       );
     if (position.change !== change) inputError(file, 'it is for other members or terms');
-    const verified =
-      seal === null ? null : asInput(file, () => checkSeal(manifest, readSeal(seal, manifest), suite));
+    const lastSeal = asInput(file, () => lastSealOf(seal, manifest, suite));
     const bank = manifest.indexOf(id);
-    // A Byzantine bank that can write to the exchange folder could otherwise declare a successor in this bank's name, and so
-    // make this bank's confirmation depend on its own.
-    const declared = id === among.bank ? own.voided : position.voided;
-    return { seal, verified, voided: declared.map((each) => ({ ...each, bank })) };
+    const declared = position.voided.map((each) => ({ ...each, bank }));
+    const received = { seal, lastSeal, voided: declared };
+    if (!suite.identity.verify(manifest.banks[bank]!.identity, digestOf(received), position.signature))
+      inputError(
+        file,
+        'its signature is invalid, so it may have been altered on its way, or be for another --from: ask for it again',
+      );
+    return received;
   });
-  const highest = Math.max(chain.epoch, ...positions.map(({ verified }) => verified?.epoch ?? -1));
-  const { seal = null, verified = null } = positions.find((each) => each.verified?.epoch === highest) ?? {};
-  const recovery = {
-    lastSeal: verified && { epoch: highest, next: fromHex(verified.next) },
-    voided: positions.flatMap((position) => position.voided),
-  };
-  expectEnoughConfirmers(
-    manifest,
-    recovery,
-    ids.map((id) => manifest.indexOf(id)),
-  );
-  return { recovery, seal };
+  const highest = Math.max(chain.epoch, ...positions.map(({ lastSeal }) => lastSeal?.epoch ?? -1));
+  const { seal = null, lastSeal = null } = positions.find((each) => each.lastSeal?.epoch === highest) ?? {};
+  const recovery = { lastSeal, voided: positions.flatMap((position) => position.voided) };
+  const staying = ids.map((id) => manifest.indexOf(id));
+  expectEnoughConfirmers(manifest, recovery, staying);
+  const indispensable = indispensableBanks(recovery, staying, manifest.quorum);
+  return { recovery, seal, indispensable: indispensable.map((bank) => manifest.banks[bank]!.id) };
 }
 
 /** Refuses a recovery that these old banks could not complete, before any of them retires its manifest. */
@@ -303,13 +348,13 @@ function expectEnoughConfirmers(
   if (countedConfirmers(recovery, staying).length >= quorum) return;
   const { bank, successor, members, needed } = recovery.voided.find((each) => !isBlocked(each, staying))!;
   usageError(
-    `${banks[bank]!.id} may have signed for the manifest ${shortId(successor)}, which could still seal unless ${needed} of ${members.map((member) => banks[member]?.id).join(', ')} take part: include them, or complete that change; a bank that never signed for it can delete its successors/after-*.manifest.json`,
+    `${banks[bank]!.id} may have signed for the manifest ${shortId(successor)}, which could still seal unless ${needed} of ${members.map((member) => banks[member]?.id).join(', ')} take part: include them, or complete that change`,
   );
 }
 
 /**
  * Retires the old manifest, signs the prepared recovery with this code, and installs it once a quorum has signed.
- * @returns the configuration that it brings into force, the addresses of the banks that it adds, and whether the bank still has its new store
+ * @returns the configuration that it brings into force, the addresses of the banks that it adds, and whether the bank has lost its new store and has yet to state that
  * @throws `USAGE_INVALID`, in which case nothing has changed; `INPUT_UNREADABLE`, `OUTPUT_FAILED`
  */
 export async function confirmRecovery(node: RecoveringNode, code: string) {
@@ -355,7 +400,8 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
     for (const { id } of link.successor.banks)
       if (previous.manifest.indexOf(id) < 0)
         node.onStatus(`send ${admission} to ${id}, unless another member has`);
-    return { inForce, addresses, hasStore: hasLog(config.directory, inForce.chain.epoch) };
+    const mustStateLoss = !hasLog(config.directory, inForce.chain.epoch) && !isMarkedLost(node);
+    return { inForce, addresses, mustStateLoss };
   });
 }
 

@@ -142,6 +142,13 @@ export function recoveryLog(banks: number): Uint8Array[] {
   return [encode(logEntryCodec(banks), { type: 'amnesia' })];
 }
 
+/** Returns the last epoch for which a log may lack signed statements: −1 if it was never lost, and Infinity if that is not known yet. */
+export function lastLostEpoch(entries: readonly LogEntry[]): number {
+  const loss = entries.findLast(({ type }) => type === 'amnesia' || type === 'abstained');
+  if (!loss) return -1;
+  return loss.type === 'abstained' ? loss.through : Infinity;
+}
+
 /** Whether an entry must be kept after a later epoch has started. */
 export function outlivesItsEpoch(entry: LogEntry): boolean {
   if (entry.type === 'signed') return entry.statement.type === 'succession';

@@ -61,6 +61,12 @@ describe('operators who follow the advice of their nodes recover', () => {
     expect([violations, coverage['a recovery with a newcomer']]).toEqual([[], true]);
   });
 
+  it('beside a bank that signs an invented declaration', async () => {
+    const { violations, coverage } = await run({ saboteur: { bank: 'd', sabotage: 'invented-successor' } });
+    expect(violations).toEqual([]);
+    expect(coverage).toMatchObject({ 'a recovery': true, 'a recovery with a newcomer': false });
+  });
+
   it('if a member is gone just after all have signed for a successor', async () => {
     const { violations, coverage } = await run({
       gone: 'd',

@@ -4,7 +4,6 @@ import { basename } from 'node:path';
 import * as v from 'valibot';
 import { asOption } from '../../../src/cli/settings.js';
 import { Manifest, manifestDigest } from '../../../src/consortium/manifest/manifest.js';
-import { leastFirstEpoch } from '../../../src/consortium/reconfiguration/recovery.js';
 import { BankSecrets } from '../../../src/crypto/keys/keys.js';
 import { sideJobs } from '../../../src/node/jobs/registry.js';
 import { readShare } from '../../../src/node/oprf/share-file.js';
@@ -12,8 +11,12 @@ import { keystoreFile } from '../../../src/node/service/config.js';
 import { POLL_MS } from '../../../src/node/setup/exchange.js';
 import { acceptInvitation, type Newcomer } from '../../../src/node/setup/join.js';
 import { fingerprintOf } from '../../../src/node/setup/membership.js';
-import { confirmRecovery, prepareRecovery, type RecoveringNode } from '../../../src/node/setup/recovery.js';
-import { readPosition, whileStopped } from '../../../src/node/setup/recovery-position.js';
+import {
+  confirmRecovery,
+  prepareRecovery,
+  type RecoveringNode,
+  startingPosition,
+} from '../../../src/node/setup/recovery.js';
 import {
   type Consortium,
   type ConsortiumOptions,
@@ -93,11 +96,10 @@ export class RecoveryAttempt {
     deferSignals(() => '');
   }
 
-  /** Runs the first step at these banks, and returns the greatest of their least first epochs. */
-  async firstEpoch(banks: Iterable<string>): Promise<number> {
-    const read = (node: RecoveringNode) => whileStopped(node, () => readPosition(node));
-    const positions = await Promise.all([...banks].map((bank) => this.run(bank, read)));
-    return Math.max(...positions.map(leastFirstEpoch));
+  /** Runs the first step at these banks, and returns the greatest of their least or proposed first epochs. */
+  async firstEpoch(banks: Iterable<string>, choice: 'least' | 'proposed' = 'least'): Promise<number> {
+    const positions = await Promise.all([...banks].map((bank) => this.run(bank, startingPosition)));
+    return Math.max(...positions.map((position) => position[choice]));
   }
 
   /** Runs the second step, and returns the code. */

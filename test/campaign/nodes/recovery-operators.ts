@@ -6,13 +6,14 @@
 import { basename } from 'node:path';
 import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
 import { isConcordatError } from '../../../src/crypto/encoding/error.js';
-import type { ConsortiumConfiguration } from '../../../src/node/service/reconfiguration.js';
+import { type ConsortiumConfiguration, consentFile } from '../../../src/node/service/reconfiguration.js';
+import { startingPosition } from '../../../src/node/setup/recovery.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import type { DeadEnd } from './dead-end.js';
-import { filesOf, readSimulatedNode } from './files.js';
+import { filesOf, loseFiles, readSimulatedNode } from './files.js';
 import { RecoveryAttempt } from './recovery-attempt.js';
 import type { RecoveryChecker } from './recovery-checker.js';
-import { dealBadly, SABOTAGE } from './sabotage.js';
+import { dealBadly, SABOTAGE, signPosition } from './sabotage.js';
 
 /** The name of the bank that takes the place of a removed one. */
 export const NEWCOMER = 'substitute';
@@ -79,10 +80,18 @@ export class RecoveryOperators {
   /** Runs the first two steps in an empty folder. If that fails, it runs them once more without the bank that is to blame. */
   async #prepare(): Promise<Prepared> {
     const { manifest } = this.#inForce;
-    const attempt = this.#newAttempt(manifest);
+    const attempt = new RecoveryAttempt(this.cluster, `exchange-${this.attempts.length}`);
+    this.attempts.push(attempt);
     const staying = this.#members.filter(({ name }) => name !== this.removed);
+    await Promise.all(staying.map((node) => this.#withdrawUnsignedConsent(attempt, node)));
     const checkFiles = this.checker.watchFiles(this.#honest);
-    const from = await attempt.firstEpoch(this.#honest.map(({ name }) => name));
+    // A wide gap would hide a least epoch that is too low, so only some operators take it.
+    const choice = this.deadEnd.damage === 'restored-backup' ? 'proposed' : 'least';
+    const from = await attempt.firstEpoch(
+      this.#honest.map(({ name }) => name),
+      choice,
+    );
+    this.#interceptFiles(attempt, manifest, from);
     const terms = { from, add: this.removed ? [NEWCOMER] : [], remove: this.removed ? [this.removed] : [] };
     this.#armPowerCuts(attempt, 'prepare');
     const { saboteur } = this.deadEnd;
@@ -109,17 +118,30 @@ export class RecoveryOperators {
     return this.#prepare();
   }
 
-  #newAttempt(old: Manifest): RecoveryAttempt {
+  /** Withdraws a consent that the second step would refuse. */
+  async #withdrawUnsignedConsent(attempt: RecoveryAttempt, node: SimulatedNode): Promise<void> {
+    const file = consentFile('successors', this.#inForce);
+    if (node.read(file) && (await attempt.run(node.name, startingPosition)).hasUnsignedConsent)
+      loseFiles(node, RegExp(`^${file}$`));
+  }
+
+  /** Shows the honest banks' confirmations to the checker, and lets the saboteur alter its own files. */
+  #interceptFiles(attempt: RecoveryAttempt, old: Manifest, epoch: number): void {
+    const { cluster } = this;
     const { saboteur } = this.deadEnd;
-    const attempt = new RecoveryAttempt(this.cluster, `exchange-${this.attempts.length}`);
+    const { keyNames } = cluster.generations.at(-1)!;
     attempt.deliver = (delivery) => {
       const { from, to, kind, text } = delivery;
-      if (from === saboteur?.bank) return SABOTAGE[saboteur.sabotage](delivery, to === this.#honest[0]!.name);
-      if (kind === 'confirmation') this.checker.onConfirmation(old, from, text);
-      return text;
+      if (from !== saboteur?.bank) {
+        if (kind === 'confirmation') this.checker.onConfirmation(old, from, text);
+        return text;
+      }
+      const sent = SABOTAGE[saboteur.sabotage](delivery, to === this.#honest[0]!.name);
+      if (kind !== 'position' || sent === null || sent === text) return sent;
+      const { secrets } = cluster.keysOf(keyNames.get(from)!);
+      const { suite } = cluster.options;
+      return signPosition(sent, epoch, { manifest: old, suite, bank: old.indexOf(from), secrets });
     };
-    this.attempts.push(attempt);
-    return attempt;
   }
 
   #armPowerCuts(attempt: RecoveryAttempt, step: 'prepare' | 'confirm'): void {

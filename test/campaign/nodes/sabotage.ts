@@ -2,9 +2,14 @@
 
 import { Dkg } from '../../../src/consortium/dkg/dkg.js';
 import { dkgDealingCodec } from '../../../src/consortium/dkg/messages.js';
-import { joinBytes } from '../../../src/crypto/encoding/bytes.js';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { positionDigest } from '../../../src/consortium/reconfiguration/recovery.js';
+import type { Suite } from '../../../src/consortium/signing/suite.js';
+import { fromHex, joinBytes, toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { identity } from '../../../src/crypto/keys/identity.js';
+import type { BankSecrets } from '../../../src/crypto/keys/keys.js';
+import { lastSealOf } from '../../../src/node/setup/recovery.js';
 import type { Delivery } from './recovery-attempt.js';
 
 /** Returns the text that arrives, or null. One honest bank is the favoured receiver. */
@@ -60,6 +65,30 @@ export const SABOTAGE = {
 } satisfies Record<string, Sabotage>;
 
 export type SabotageName = keyof typeof SABOTAGE;
+
+/** Signs an altered position again, as the Byzantine bank with this index can. */
+export function signPosition(
+  text: string,
+  epoch: number,
+  {
+    manifest,
+    suite,
+    bank,
+    secrets,
+  }: { manifest: Manifest; suite: Suite; bank: number; secrets: BankSecrets },
+): string {
+  const position = JSON.parse(text);
+  const { change, seal, voided } = position;
+  const digest = positionDigest(manifest.consortiumId, epoch, change, {
+    lastSeal: lastSealOf(seal, manifest, suite),
+    voided: voided.map((each: { successor: string }) => ({
+      ...each,
+      bank,
+      successor: fromHex(each.successor),
+    })),
+  });
+  return JSON.stringify({ ...position, signature: toHex(secrets.sign(digest, suite.identity)) });
+}
 
 /** Makes a bank sign dealings with a wrong share for its neighbour. Returns a function that ends this. */
 export function dealBadly(bank: string): () => void {

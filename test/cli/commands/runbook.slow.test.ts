@@ -53,6 +53,7 @@ async function refusal(line: string | undefined): Promise<string> {
   return output;
 }
 
+/** Takes the least epoch that all accept, as operators may who know the last seal. */
 async function agreeOnEpoch(banks: readonly string[]): Promise<number[]> {
   const epochs = (await atEach(banks, position)).map((output) => Number(/(\d+) or later/.exec(output)![1]));
   variables.EPOCH = String(Math.max(...epochs));
@@ -107,7 +108,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     for (const bank of restored) expect(await withArchive(restore, bank)).toContain('more than f = 1 banks');
     expect(existsSync(folder.at('east/shares'))).toBe(false);
     expect(readdirSync(folder.at('east/state'))).toEqual(['lost.json', 'oprf', 'version.json']);
-    expect(await outputOf(start(position, 'east'), 2)).toContain('start the node once with --log lost');
+    expect(await outputOf(start(position, 'east'))).toMatch(/proposes 1000\s+Warning.*cannot\s+know/s);
 
     // A node reports a halt only once the time for gathering has passed.
     folder.alter('north/node.json', { epochs: {} });

@@ -9,6 +9,7 @@ import { quorum } from '../../../src/consortium/manifest/quorum.js';
 import {
   confirmationFault,
   countedConfirmers,
+  indispensableBanks,
   leastFirstEpoch,
   type Position,
   type Recovery,
@@ -51,6 +52,8 @@ const RULES = {
   confirmationFault,
   countedConfirmers,
   voidSuccessor,
+  indispensableBanks,
+  declaresConsents: true,
   retires: true,
   confirmsOnce: true,
   avoidsVoidSuccessors: true,
@@ -61,10 +64,23 @@ type Violation =
   | 'two recoveries'
   | 'an old seal from the first epoch on'
   | 'a seal under a void successor'
+  | 'an unnamed bank is indispensable'
   | 'the honest banks cannot recover';
 
 /** Changes to the rules, each with a successor under which it breaks an invariant. */
 export const RECOVERY_WEAKENINGS: readonly (readonly [string, string, Partial<Rules>, Violation])[] = [
+  [
+    'an unsigned consent stays, and is not declared',
+    'abcz',
+    { declaresConsents: false },
+    'an unnamed bank is indispensable',
+  ],
+  [
+    'the indispensable banks are named without the declarations',
+    'abzn',
+    { indispensableBanks: (recovery, ...rest) => indispensableBanks({ ...recovery, voided: [] }, ...rest) },
+    'an unnamed bank is indispensable',
+  ],
   ['a bank confirms twice', 'abcz', { confirmsOnce: false }, 'two recoveries'],
   ['a confirmer goes on voting', 'abcz', { retires: false }, 'an old seal from the first epoch on'],
   [
@@ -118,6 +134,8 @@ export function searchRecovery(epochs: number, members: string, changes: Partial
   const declarations = HONEST.map((bank) => rules.voidSuccessor(OLD, bank, successor));
   const invented = rules.voidSuccessor(OLD, BYZANTINE, manifestOf('wxyz'));
   const sealOf = (epoch: number) => (epoch < 0 ? null : { epoch, next: new Uint8Array(32) });
+  const lastSealOf = (banks: readonly Bank[]) =>
+    sealOf(Math.max(...banks.map((bank) => bank.firstUnsealed)) - 1);
   const links: Link[] = [];
   for (let sealed = -1; sealed < epochs - 1; sealed++)
     for (let epoch = 0; epoch <= epochs; epoch++)
@@ -139,12 +157,34 @@ export function searchRecovery(epochs: number, members: string, changes: Partial
   function canRecover(banks: readonly Bank[]): boolean {
     const positions = banks.map(positionOf);
     const recovery = {
-      lastSeal: sealOf(Math.max(...banks.map((bank) => bank.firstUnsealed)) - 1),
+      lastSeal: lastSealOf(banks),
       voided: [...positions.flatMap(({ voided }) => voided), invented],
     };
     const epoch = Math.max(...positions.map(leastFirstEpoch));
     const confirmers = HONEST.filter((i) => !rules.confirmationFault(positions[i]!, epoch, recovery, 0));
     return rules.countedConfirmers(recovery, confirmers).length >= OLD.quorum;
+  }
+
+  /**
+   * Returns whether any one bank that the second step does not name may stay away, if all four prepare a recovery now.
+   * @param consents the honest banks that keep a consent, as bits; their nodes sign for it before the third step
+   * @param byzantine the declarations of the Byzantine bank
+   */
+  function survivesAbsence(banks: readonly Bank[], consents: number, byzantine: Recovery['voided']): boolean {
+    const positions = banks.map(positionOf);
+    const later = banks.map((bank, i) =>
+      positionOf((consents >> i) & 1 ? { ...bank, signedFor: bank.firstUnsealed } : bank, i),
+    );
+    const declared = (rules.declaresConsents ? later : positions).flatMap(({ voided }) => voided);
+    const recovery = { lastSeal: lastSealOf(banks), voided: [...declared, ...byzantine] };
+    const epoch = Math.max(...positions.map(leastFirstEpoch));
+    const all = [...HONEST, BYZANTINE];
+    const named = rules.indispensableBanks(recovery, all, OLD.quorum);
+    const able = all.filter((i) => i === BYZANTINE || !confirmationFault(later[i]!, epoch, recovery, 0));
+    return all.every((absent) => {
+      const confirmers = able.filter((bank) => bank !== absent);
+      return named.includes(absent) || countedConfirmers(recovery, confirmers).length >= OLD.quorum;
+    });
   }
 
   function violationIn(banks: readonly Bank[]): Violation | null {
@@ -158,10 +198,12 @@ export function searchRecovery(epochs: number, members: string, changes: Partial
     // The Byzantine bank and the newcomer run the successor as soon as its link exists.
     const running = banks.filter((bank) => bank.runsSuccessor).length + members.replace(/[abc]/g, '').length;
     if (valid.length > 0 && running >= successor.quorum) return 'a seal under a void successor';
+    if (banks.some((bank) => bank.runsSuccessor || bank.confirmed.length > 0)) return null;
+    for (let consents = 0; consents < 2 ** HONEST.length; consents++)
+      for (const byzantine of [[], [invented], [voidSuccessor(OLD, BYZANTINE, successor)]])
+        if (!survivesAbsence(banks, consents, byzantine)) return 'an unnamed bank is indispensable';
     // A successor without bank c could seal although all honest banks confirm, so it must be completed instead.
-    const isOpen =
-      members.includes('c') && banks.every((bank) => !bank.runsSuccessor && !bank.confirmed.length);
-    return isOpen && !canRecover(banks) ? 'the honest banks cannot recover' : null;
+    return members.includes('c') && !canRecover(banks) ? 'the honest banks cannot recover' : null;
   }
 
   function* stepsOf(banks: readonly Bank[], i: number): Iterable<Partial<Bank>> {

@@ -10,6 +10,7 @@ import {
 } from '../../campaign/nodes/recovery-attempt.js';
 import { auditLedger, RecoveryChecker } from '../../campaign/nodes/recovery-checker.js';
 import { MACHINE } from '../../campaign/nodes/replication-client.js';
+import { attack, markRestored, POSITION_ATTACKS } from '../../mutation/attacks/positions.js';
 import { BANKS, SIZE, TableCluster } from '../bank/table-cluster.js';
 
 const PRIVATE = { oprf: {} };
@@ -60,7 +61,7 @@ async function expectSeal(cluster: TableCluster, epoch: number, banks = BANKS) {
     for await (const { k, v } of value.rows) values[Number(k)] = v;
     // Bank b's wrong row is outvoted only if three others take part.
     expect(values.with(20, 'old')).toEqual(
-      Array.from({ length: SIZE }, (_, k) => (k <= epoch ? 'new' : 'old')),
+      Array.from({ length: SIZE }, (_, k) => (k <= epoch && k !== 20 ? 'new' : 'old')),
     );
     await checker.checkHistory(cluster.node(bank));
   }
@@ -91,6 +92,8 @@ function checkpoint(cluster: TableCluster): () => void {
   };
 }
 
+it.each(Object.keys(POSITION_ATTACKS))('the first two steps are safe if %s', (title) => attack(title));
+
 describe('a recovery lets the banks seal again', () => {
   it.each([
     ['two banks have restored a backup', 'restored-backup', 'cd'],
@@ -110,6 +113,26 @@ describe('a recovery lets the banks seal again', () => {
     expect([...BANKS].map((bank) => cluster.problems(bank)).join('')).toBe('');
     expect(await resultsUpTo(cluster, 'a', 3)).toEqual([0, 1, 3]);
     expect(await auditLedger(cluster, cluster.node('a'))).toMatchObject({ seals: 3, missing: 0 });
+  });
+
+  it('beyond every forgotten epoch, if all have restored old backups and have not started since', async () => {
+    const cluster = await running(1, { ...PRIVATE, machine: MACHINE });
+    const backups = [...cluster.nodes.values()].map((node) => ({ node, backup: node.backUp() }));
+    for (const epoch of [1, 2]) await cluster.seal(epoch);
+    const auditor = new RecoveryChecker(cluster, (violation) => expect.fail(violation));
+    auditor.collectSeals();
+    for (const { node, backup } of backups) node.replaceDisk(backup);
+    for (const { node } of backups) {
+      loseFiles(node, /^(state|shares)/);
+      await markRestored(cluster, node.name);
+    }
+    const from = await new RecoveryAttempt(cluster).firstEpoch(BANKS, 'proposed');
+    expect(from).toBe(1000);
+    await (await prepare(cluster, undefined, { from })).confirm();
+    await cluster.start();
+    await expectSeal(cluster, from);
+    expect([...BANKS].map((bank) => cluster.problems(bank)).join('')).toBe('');
+    await auditor.checkHistory(cluster.node('a'));
   });
 
   it('under guarded, and keeps that profile', async () => {
@@ -216,24 +239,6 @@ describe('a power cut at any write can be resumed', () => {
 });
 
 describe('an unconfirmed attempt', () => {
-  it('gives a bank another code if somebody adds a declaration to every copy of its position', async () => {
-    const cluster = await running(0);
-    cluster.kill();
-    const attempt = new RecoveryAttempt(cluster);
-    const codes = Promise.all([...BANKS].map((bank) => attempt.prepare(bank, { from: 1 })));
-    const victim = cluster.node('a');
-    const file = 'exchange/recover-from-1/a.position.json';
-    // With this declaration, bank a's confirmation would count only together with that of bank d.
-    const voided = [{ successor: 'ab'.repeat(32), members: [3], needed: 1 }];
-    victim.computer.onDiskChange = () => {
-      const text = victim.read(file);
-      if (text) victim.write(file, JSON.stringify({ ...JSON.parse(text), voided }));
-    };
-    const [own, ...others] = await codes;
-    expect(new Set(others).size).toBe(1);
-    expect(others).not.toContain(own);
-  });
-
   it('lets the old manifest seal, and an ordinary successor begin at the same epoch', async () => {
     const cluster = await running(1, PRIVATE);
     const { from, confirm } = await prepare(cluster);
