@@ -30,7 +30,7 @@ import {
 } from './node-setup.js';
 import { wholeNumber } from './options.js';
 import { printFacts, printPage } from './output.js';
-import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
+import { keystoreTerminal, NODE_PASSWORD_HELP } from './secret-input.js';
 import { SETTINGS } from './settings.js';
 
 const HELP = `
@@ -44,7 +44,7 @@ A quorum of the banks stop their nodes, and each runs three commands:
    the old manifest for good, and signs the link to the new one.
 
 You can stop each step and run it again. See docs/guides/runbook.md.
-${PASSWORD_HELP}`;
+${NODE_PASSWORD_HELP}`;
 
 interface RecoverFlags extends ChangeFlags {
   readonly from?: number;

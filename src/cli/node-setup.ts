@@ -55,7 +55,7 @@ import { expectName, newKeystore, openKeystore, showMnemonic } from './keystore.
 import { type AllowanceFlags, addAllowanceOptions, bankName, wholeNumber } from './options.js';
 import { type JsonFlag, printPage, warn } from './output.js';
 import { progressOn } from './progress.js';
-import { keystoreTerminal, PASSWORD_HELP } from './secret-input.js';
+import { keystoreTerminal, NODE_PASSWORD_HELP, PASSWORD_HELP } from './secret-input.js';
 import { asMember, asOption, SETTINGS, settingMembers } from './settings.js';
 
 const INIT_HELP = `
@@ -87,7 +87,7 @@ Every remaining bank runs this command, while its node is
 running. It exchanges three rounds of public files, hands the new manifest to
 the node, and ends when the node has switched to it. You can stop it and run it
 again. Whatever the command does not name stays as it is, in place of any default.
-${PASSWORD_HELP}`;
+${NODE_PASSWORD_HELP}`;
 
 /** Adds the options of every command that exchanges files with other banks. */
 export const exchanging = (command: Command): Command =>

@@ -23,6 +23,12 @@ ${PASSWORD_VARIABLE}, else from a prompt on the terminal. It is never an argumen
 because other users of the machine could see that. The PIN of a hardware token
 is read in the same way, from --pin-file or ${PIN_VARIABLE}.`;
 
+/** The same help text for a command that takes the keystore from a node's configuration. */
+export const NODE_PASSWORD_HELP = `
+The password is read from the configuration's keys.passwordFile if that exists,
+else from ${PASSWORD_VARIABLE}, else from a prompt. The PIN of a hardware token is
+read in the same way, from keys.pinFile or ${PIN_VARIABLE}.`;
+
 /**
  * Reads the password of a keystore as {@link findPassword} does, with a prompt on the terminal.
  * @param isNew whether the password is for a new keystore: the prompt then asks twice, and a short password

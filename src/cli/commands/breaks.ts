@@ -12,6 +12,7 @@ import { loadPersonKey, publicKeyHex } from '../../node/ledger/person-keys.js';
 import { type JournalAction, ledgerError, peopleShape } from '../../node/ledger/statements.js';
 import { ledgerOptionsOf } from '../../node/reconciliation/result-writer.js';
 import { keystoreFile } from '../../node/service/config.js';
+import { withoutAbsentFiles } from '../../node/service/keyring.js';
 import { failureLine } from '../../report/terminal/failure.js';
 import { drawTable } from '../../report/text/layout.js';
 import { usageError } from '../../system/errors.js';
@@ -106,7 +107,7 @@ async function open(
   const { config, suite, consortium: current } = await readNode(flags.config);
   const ledger = new Ledger(ledgerOptionsOf(config, current, suite));
   await ledger.refresh();
-  const unlock = { ...config.keys, ...flags };
+  const unlock = { ...withoutAbsentFiles(config.keys), ...flags };
   const asBank = <T>(use: (sign: SignFunction) => T): Promise<T> => {
     const keystore = keystoreFile(config, current);
     expectPermissions(keystore, 'secret');

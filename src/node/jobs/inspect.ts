@@ -88,7 +88,7 @@ export async function inspectNode(
   if (consortium) checkBanks(checked, consortium);
   const keyring =
     bank && keys && successors ? new Keyring({ bank, keys, successors }, suite, terminal, options) : null;
-  await checkKeys(checked, consortium, keyring, options);
+  await checkKeys(checked, consortium, keyring, options, terminal);
   await checkState(checked, options);
   const log = await statedLogOf(checked, consortium, options);
   let proving: NodeSetup['proving'] = {};
@@ -292,6 +292,7 @@ async function checkKeys(
   consortium: ConsortiumConfiguration | undefined,
   keyring: Keyring | null,
   options: InspectOptions,
+  terminal: KeystoreTerminal | undefined,
 ): Promise<void> {
   const { keys, bank, successors } = checked.valid;
   if (!keys) return;
@@ -305,6 +306,10 @@ async function checkKeys(
     if (!file) continue;
     await checked.check(member, () => expectPermissions(file, 'secret'));
     if (existsSync(file)) continue;
+    if (terminal) {
+      options.onNotice?.(`${member}: ${file} is not there, so it must be provided when the node starts`);
+      continue;
+    }
     checked.report(member, `${file} is not there`);
     areFilesThere = false;
   }

@@ -15,7 +15,7 @@ export interface InspectOptions {
    * upcoming manifests.
    */
   readonly thorough?: boolean;
-  /** Receives each finding of a thorough check that is a problem only if other banks differ from this one. */
+  /** Receives each finding of a thorough check that need not be a problem, such as a password file that is absent for now. */
   readonly onNotice?: (notice: string) => void;
   /** Whether the node is about to run. A removed bank may then have to finish its work under the previous manifest. */
   readonly isStarting?: boolean;

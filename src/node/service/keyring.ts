@@ -1,6 +1,14 @@
 import type { Suite } from '../../consortium/signing/suite.js';
 import type { BankSecrets } from '../../crypto/keys/keys.js';
-import { type KeystoreTerminal, keystoreOpener, type UnlockOptions } from '../../host/keys/keystore.js';
+import {
+  type KeystoreTerminal,
+  keystoreOpener,
+  PASSWORD_VARIABLE,
+  PIN_VARIABLE,
+  type UnlockOptions,
+} from '../../host/keys/keystore.js';
+import { usageError } from '../../system/errors.js';
+import { existsSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
 import { facility } from '../../system/platform.js';
 import { ownIndex } from '../epochs/own-keys.js';
@@ -13,6 +21,31 @@ import type { ConsortiumConfiguration } from './reconfiguration.js';
 export const keystores = facility(keystoreOpener);
 
 /**
+ * Returns `keys` without a password or PIN file that is absent, so that an operator's command uses the environment or a
+ * prompt. systemd provides such a file only while its unit runs.
+ */
+export function withoutAbsentFiles(keys: NodeConfig['keys']): UnlockOptions {
+  const ifPresent = (file?: string) => (file && existsSync(file) ? file : undefined);
+  return { ...keys, passwordFile: ifPresent(keys.passwordFile), pinFile: ifPresent(keys.pinFile) };
+}
+
+/** Returns a terminal that, if there is nobody to ask, throws an error that names the member of `keys` and the variable. */
+function withRemedies(terminal: KeystoreTerminal, keys: NodeConfig['keys']): KeystoreTerminal {
+  function refuse(secret: string, member: 'passwordFile' | 'pinFile', variable: string): never {
+    const cause = keys[member] ? `names ${keys[member]}, which is not there` : 'is not set';
+    return usageError(
+      `no ${secret}: keys.${member} ${cause}; set ${variable}, or run the command on a terminal`,
+    );
+  }
+  return {
+    ...terminal,
+    askPassword: async () =>
+      (await terminal.askPassword()) ?? refuse('password', 'passwordFile', PASSWORD_VARIABLE),
+    askPin: async () => (await terminal.askPin()) ?? refuse('PIN for the token', 'pinFile', PIN_VARIABLE),
+  };
+}
+
+/**
  * Opens each keystore of a node once, and caches its secrets. A password or PIN that did not come from a file stays
  * in memory, because nobody is there to type it when a reconfiguration brings a new keystore.
  */
@@ -22,7 +55,10 @@ export class Keyring {
   readonly #open = new Map<string, BankSecrets>();
   readonly #unlock: (file: string) => Promise<BankSecrets>;
 
-  /** @param given the password or PIN that a program gave, which takes the place of its file and the environment */
+  /**
+   * @param terminal the terminal of an operator's command, to which {@link withoutAbsentFiles} then applies
+   * @param given the password or PIN that a program gave, which takes the place of its file and the environment
+   */
   constructor(
     private readonly config: Pick<NodeConfig, 'bank' | 'keys' | 'successors'>,
     private readonly suite: Suite,
@@ -30,7 +66,12 @@ export class Keyring {
     { password, pin }: Pick<UnlockOptions, 'password' | 'pin'> = {},
   ) {
     const onTokenFailure = (failure: unknown): void => this.onTokenFailure(failure);
-    this.#unlock = keystores()({ ...config.keys, password, pin, onTokenFailure }, suite.bls, terminal);
+    const keys = terminal ? withoutAbsentFiles(config.keys) : config.keys;
+    this.#unlock = keystores()(
+      { ...keys, password, pin, onTokenFailure },
+      suite.bls,
+      terminal && withRemedies(terminal, config.keys),
+    );
   }
 
   /**
