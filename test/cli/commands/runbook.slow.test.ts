@@ -1,4 +1,7 @@
-/** Follows the runbook with real nodes under the default profile. Its commands run in a shell, as they are written. */
+/**
+ * Follows the runbook with real nodes under the default profile. Its commands run in a shell, as they are written, with an
+ * absolute `$BANK`. The nodes are configured and started as the example systemd unit says.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -13,9 +16,11 @@ import { freeAddresses } from '../../node/service/world.js';
 import { textOf } from '../../package/documents.js';
 import { build } from '../built.js';
 import { openShell, outputOf, type Run, said } from '../shell.js';
+import { configureForUnit, UNIT_COMMAND, withCredential } from '../systemd-unit.js';
 
 const BANKS = ['east', 'north', 'south', 'west'];
-const { folder, variables, start } = openShell();
+const shell = openShell();
+const { folder, variables } = shell;
 let addresses: string[];
 
 const commandsOf = (page: string): string[] =>
@@ -25,12 +30,18 @@ const [restore, startNode, position, prepare, confirm, verifyHistory, prepareWit
 const [join] = commandsOf('members');
 const replace = commandsOf('members').find((line) => line.includes('--replaces'));
 
+/** Starts a command at a bank. Only the unit's command gets the password file. */
+function start(line: string | undefined, bank = 'north'): Run {
+  const run = () => shell.start(line, folder.at(bank));
+  return line!.startsWith(UNIT_COMMAND) ? withCredential(folder, bank, run) : run();
+}
+
 const atEach = (banks: readonly string[], line: string | undefined) =>
   Promise.all(banks.map((bank) => outputOf(start(line, bank))));
-/** Runs a command with the absolute path of a bank's folder, and an archive for that bank alone. */
+/** Runs a command with a slash after a bank's folder, and an archive for that bank alone. */
 const withArchive = (line: string | undefined, bank: string) =>
-  outputOf(start(line!.replace('backup.tar.gz', folder.at(`${bank}.tar.gz`)), `${folder.at(bank)}/`));
-const runUntil = (epoch: number) => `npx concordat node --config $BANK/node.json --until ${epoch}`;
+  outputOf(shell.start(line!.replace('backup.tar.gz', folder.at(`${bank}.tar.gz`)), `${folder.at(bank)}/`));
+const runUntil = (epoch: number) => `${UNIT_COMMAND} --until ${epoch}`;
 const sealOf = (bank: string, epoch: number) =>
   folder.json(`${epochFolder(`${bank}/results`, epoch)}/seal.json`);
 
@@ -82,7 +93,8 @@ async function init(
 ): Promise<void> {
   const names = Object.keys(banks);
   folder.write('consortium.json', { schema: 'schema.json', banks, ...terms });
-  await atEach(names, `npx concordat node init consortium.json --bank $BANK --kdf-cost 10 ${options}`);
+  const line = `npx concordat node init consortium.json --out $BANK --kdf-cost 10 ${options}`;
+  await Promise.all(names.map((bank) => outputOf(start(`${line} --bank ${bank}`, bank))));
 }
 
 beforeAll(async () => {
@@ -96,6 +108,7 @@ beforeAll(async () => {
   });
   // The copies are a second consortium without a second setup. The two never run at the same time.
   for (const bank of BANKS) execFileSync('cp', ['-Rp', bank, `copy-${bank}`], { cwd: folder.path });
+  for (const bank of BANKS) for (const name of [bank, `copy-${bank}`]) configureForUnit(folder, name);
 });
 
 describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
@@ -150,7 +163,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     expect(sealOf('east', 3).inputs).toEqual(BANKS);
     expect(folder.text('north/results/000003/changes.csv')).toBe('change,account,balance\nchanged,2,25\n');
     expect(await outputOf(start(verifyHistory))).toMatch(/history is valid.*3 seals.*recovered at epoch 3/s);
-    expect(await outputOf(start('npx concordat breaks verify --config north/node.json'))).toContain(
+    expect(await outputOf(start('npx concordat breaks verify --config $BANK/node.json'))).toContain(
       '0 epochs are missing',
     );
   });
@@ -169,6 +182,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     await agreeOnEpoch(staying);
     compareCodes(await atEach(staying, `${prepareWithout} --name renamed`));
     await Promise.all([atEach(staying, confirm), outputOf(joining)]);
+    configureForUnit(folder, 'central');
     folder.alter('central/node.json', { epochs: { gatherMs: 600_000 } });
     await atEach(['central', ...staying], runUntil(5));
     expect(sealOf('central', 5).inputs).toEqual(['central', ...staying]);
@@ -176,9 +190,9 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
 
   it('replace a member that is gone, with an ordinary successor', async () => {
     const staying = ['central', 'east', 'north'];
-    const removal = start('npx concordat node remove-bank south --config north/node.json');
+    const removal = start('npx concordat node remove-bank south --config $BANK/node.json');
     expect(await outputOf(removal, 2)).toContain('--replaces');
-    const change = start('npx concordat node change --delta 999 --config north/node.json');
+    const change = start('npx concordat node change --delta 999 --config $BANK/node.json');
     const joining = await startJoining('fifth', addresses[2]!);
     await said([change], '--replaces');
     expect(change.output).toMatch(/waiting for .*south/);
@@ -189,6 +203,7 @@ describe('four banks that follow the runbook', { timeout: 400_000 }, () => {
     await said(replacing, 'for the node to switch');
     const nodes = atEach(staying, runUntil(6));
     await Promise.all([...replacing, joining].map((run) => outputOf(run)));
+    configureForUnit(folder, 'fifth');
     await Promise.all([nodes, atEach(['fifth'], runUntil(6))]);
     expect(sealOf('fifth', 6).inputs).toEqual(['central', 'east', 'fifth', 'north']);
     const history = JSON.parse(await outputOf(start(`${verifyHistory} --json`)));
@@ -214,7 +229,7 @@ describe('a backup that is taken while epochs run', { timeout: 400_000 }, () => 
     rmSync(folder.at('copy-west'), { recursive: true });
     await withArchive(restore, 'copy-west');
     expect(lastAt('copy-west')).toBe(lastEpoch);
-    const restored = start(`${startNode} --until 1000`, folder.at('copy-west'));
+    const restored = start(`${startNode} --until 1000`, 'copy-west');
     await said([restored], '"recovered"');
     // West may have contributed to the epoch in which it was killed.
     const interrupted = lastAt('copy-east') + 2;
@@ -225,7 +240,7 @@ describe('a backup that is taken while epochs run', { timeout: 400_000 }, () => 
       .toBe(true);
     await kill([...running, restored]);
     expect(sealOf('copy-west', lastAt('copy-west')).evidence).toEqual([]);
-    expect(await outputOf(start(verifyHistory, folder.at('copy-west')))).toContain('history is valid');
+    expect(await outputOf(start(verifyHistory, 'copy-west'))).toContain('history is valid');
   });
 });
 
