@@ -79,13 +79,15 @@ export const POSITION_ATTACKS: Readonly<Record<string, (cluster: Cluster) => Pro
   async 'a shared folder puts back the positions of an earlier attempt'(cluster) {
     await prepare(new RecoveryAttempt(cluster, 'earlier'));
     await runNodes(cluster, { seals: true });
+    // A command replaces `onDiskChange` when it starts.
+    const preparing = prepare(new RecoveryAttempt(cluster));
     for (const node of cluster.nodes.values()) {
       const file = `recover-from-3/${node.name}.position.json`;
       node.computer.onDiskChange = () => {
         if (node.read(`exchange/${file}`)) node.write(`exchange/${file}`, node.read(`earlier/${file}`)!);
       };
     }
-    const { result } = await prepare(new RecoveryAttempt(cluster));
+    const { result } = await preparing;
     ok(result!.link.recovery!.lastSeal!.epoch === 1, 'replay: a bank skips an epoch whose seal it holds');
   },
   async 'an intact log shows that a consent is unsigned'(cluster) {
