@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 
 const SOURCES = resolve(import.meta.dirname, '../../src');
 /** Matches a comment, a word, or any other character that is not white space. */
-const TOKEN = /\/\*[\s\S]*?\*\/|(?<!:)\/\/.*|\w+|\S/g;
+const TOKEN = /(?<!\w)\/\*[\s\S]*?\*\/|(?<!:)\/\/.*|\w+|\S/g;
 const CLOSING = new Set([')', ']', '}']);
 
 /** Splits code into tokens, without the comments and trailing commas that a formatter or an author may change freely. */
