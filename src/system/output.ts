@@ -37,6 +37,8 @@ export const PUBLIC_FILE = 0o644;
  * the file.
  */
 export const SECRET_FILE = 0o600;
+/** The mode of a folder that only its owner may list or enter. */
+export const SECRET_FOLDER = 0o700;
 
 const ALREADY_EXISTS = 'it exists already, and is not overwritten';
 

@@ -40,7 +40,7 @@ import type { Random } from '../protocol/local/random.js';
 import { type Adversary, checkedRecords } from '../sim/adversaries/adversary.js';
 import { existsSync, moduleImporter, readFileSync } from '../system/files.js';
 import { readJson } from '../system/input.js';
-import { makeDirectory, replaceFile, SECRET_FILE } from '../system/output.js';
+import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../system/output.js';
 import { CorruptibleBank } from './byzantine-bank.js';
 import { SimulatedComputer, type SimulatedProcess } from './computer.js';
 import { copyEntry, type DiskDirectory, directoryAt, setEntry, syncEntry } from './disk.js';
@@ -223,7 +223,7 @@ export class SimulatedNode {
   /** Creates a folder durably, and does an operator's work in it. */
   #operateIn(folder: string, work: () => void): void {
     this.computer.operate(() => {
-      makeDirectory(folder, 0o700);
+      makeDirectory(folder, SECRET_FOLDER);
       work();
     });
   }

@@ -10,7 +10,14 @@ import type { Fact } from '../../report/text/facts.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError, usageError } from '../../system/errors.js';
 import { expectPermissions, readJson } from '../../system/input.js';
-import { expectNew, makeDirectory, replaceFile, SECRET_FILE, writeNewFiles } from '../../system/output.js';
+import {
+  expectNew,
+  makeDirectory,
+  replaceFile,
+  SECRET_FILE,
+  SECRET_FOLDER,
+  writeNewFiles,
+} from '../../system/output.js';
 import { addUnlockOptions, newKeystore, openKeystore, pinFileOption, showMnemonic } from '../keystore.js';
 import { wholeNumber } from '../options.js';
 import { type JsonFlag, printFacts, printLines, withJsonFailure } from '../output.js';
@@ -67,7 +74,7 @@ async function enrol(keystore: string, flags: EnrolFlags): Promise<void> {
   if (!existsSync(module)) inputError(flags.module, 'there is no such file');
   expectPermissions(module, 'trusted');
   expectNew(backup);
-  if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), 0o700));
+  if (flags.new) asOutput(keystore, () => makeDirectory(dirname(keystore), SECRET_FOLDER));
   else expectEncryptedKeystore(keystore);
   const bls = await loadBls();
   const created = flags.new ? await newKeystore(keystore, flags, bls) : null;

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import type { WireRecordFormat } from '../../data/oprf/wire-record.js';
 import { asyncFiles, constants } from '../../system/files.js';
-import { isForeignDirectory } from '../../system/output.js';
+import { isForeignDirectory, SECRET_FOLDER } from '../../system/output.js';
 import { openBaseStore, type StoredBases } from './base-store.js';
 
 /** A file that is open for reading and writing. */
@@ -55,7 +55,7 @@ export interface FileSystem {
 /** The file system of the node's computer. */
 export const nodeFileSystem: FileSystem = {
   async makeDirectory(path) {
-    const made = await asyncFiles().mkdir(path, { recursive: true, mode: 0o700 });
+    const made = await asyncFiles().mkdir(path, { recursive: true, mode: SECRET_FOLDER });
     const top = made === undefined ? null : dirname(resolve(made));
     let isMade = top !== null;
     for (let level = dirname(resolve(path)); ; level = dirname(level)) {

@@ -1,7 +1,7 @@
 import { dirname, join, posix } from 'node:path';
 import { asOutput, inputError, outputError } from '../../system/errors.js';
 import { existsSync, lstatSync } from '../../system/files.js';
-import { expectDirectory, makeDirectory, syncDirectory } from '../../system/output.js';
+import { expectDirectory, makeDirectory, SECRET_FOLDER, syncDirectory } from '../../system/output.js';
 import { readNode } from '../jobs/read-node.js';
 import { pathsIn } from '../ledger/files.js';
 import { recordLoss } from '../storage/lost-logs.js';
@@ -9,7 +9,6 @@ import { openStateFolder } from '../storage/state-version.js';
 import { type BackupSummary, createSecretFile, readArchive } from './archive.js';
 import { suppliedFiles } from './backup.js';
 
-const FOLDER_MODE = 0o700;
 const REMEDY = 'make sure that no node runs on this folder, and move it away; or restore into another folder';
 
 /**
@@ -40,12 +39,12 @@ export async function restoreNode(
   for (const { directory, successors } of summary.nodes) {
     openStateFolder(join(folder, directory));
     await recordLoss(join(folder, directory), 0);
-    asOutput(folder, () => makeDirectory(join(folder, successors), FOLDER_MODE));
+    asOutput(folder, () => makeDirectory(join(folder, successors), SECRET_FOLDER));
   }
   await readArchive(archive, async (name, chunks) => {
     if (!names.has(name)) inputError(archive, 'it was replaced during the restore');
     const path = join(folder, name);
-    asOutput(path, () => makeDirectory(dirname(path), FOLDER_MODE));
+    asOutput(path, () => makeDirectory(dirname(path), SECRET_FOLDER));
     await createSecretFile(path, chunks);
     asOutput(path, () => syncDirectory(dirname(path)));
   });

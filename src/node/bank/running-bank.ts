@@ -16,7 +16,7 @@ import { termsOfFunction } from '../../protocol/local/find-function.js';
 import type { ReceiptDocument, ReceiptError } from '../../protocol/seal/receipts/receipt.js';
 import { decisionCalls, logCalls } from '../../replication/node/replication-calls.js';
 import { asOutput, usageError } from '../../system/errors.js';
-import { makeDirectory } from '../../system/output.js';
+import { makeDirectory, SECRET_FOLDER } from '../../system/output.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import { monotonicTime } from '../../system/time.js';
 import type { TableChange } from '../feeds/program-feed.js';
@@ -227,7 +227,7 @@ export class RunningBank implements BankHandle {
     const { config, consortium, suite } = this.setup;
     const { http, results, directory } = config;
     const service = this.#service;
-    asOutput(directory, () => makeDirectory(directory, 0o700));
+    asOutput(directory, () => makeDirectory(directory, SECRET_FOLDER));
     // A second copy would otherwise fail at its first port, with a message that hides the cause.
     await FileLock.expectFree(nodeFileSystem, join(storeFolder(directory, consortium.chain.epoch), 'lock'));
     if (!http) return;

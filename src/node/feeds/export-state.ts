@@ -23,7 +23,7 @@ import { csvPathOf } from '../../sources/open.js';
 import { SourceFile } from '../../sources/source-file.js';
 import type { NoticeFacts, ReadTable } from '../../sources/table/table-loader.js';
 import { lstatSync } from '../../system/files.js';
-import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
+import { makeDirectory, SECRET_FILE, SECRET_FOLDER, writeAtomically } from '../../system/output.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import { StorageFault, scratchPages } from '../datasets/page-file.js';
 import type { DatasetStorageError } from '../datasets/read-dataset.js';
@@ -50,7 +50,7 @@ interface StateIndex {
  * @throws {@link DatasetStorageError}, also from the returned function
  */
 export function readerWithState(schema: Schema, folder: string) {
-  inFolder(folder, () => makeDirectory(folder, 0o700));
+  inFolder(folder, () => makeDirectory(folder, SECRET_FOLDER));
   return async (file: TableFile, readWhole: () => Promise<ReadTable>): Promise<ReadTable> => {
     const path = csvPathOf(file.file, file.dialect);
     if (path === null) return readWhole();

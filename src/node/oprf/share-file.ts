@@ -19,7 +19,7 @@ import { jsonText } from '../../report/text/formats.js';
 import { asOutput, inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from '../../system/files.js';
 import { expectPermissions, readInput, readJson } from '../../system/input.js';
-import { createFiles, makeDirectory, SECRET_FILE } from '../../system/output.js';
+import { createFiles, makeDirectory, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 
 const FORMAT = 'concordat-share';
@@ -79,7 +79,7 @@ export function writeSecret(
   const after = succeeded ? sharingId(succeeded) : null;
   const salt = randomBytes(32);
   const encrypted = toHex(cipherOf(secrets, salt, after).encrypt(secret));
-  asOutput(dirname(path), () => makeDirectory(dirname(path), 0o700));
+  asOutput(dirname(path), () => makeDirectory(dirname(path), SECRET_FOLDER));
   const text = jsonText({ format: FORMAT, version: 1, after, salt: toHex(salt), encrypted });
   createFiles([{ path, text, mode: SECRET_FILE }]);
 }

@@ -14,7 +14,7 @@ import { jsonText } from '../../report/text/formats.js';
 import { inputError } from '../../system/errors.js';
 import { existsSync, readdirSync, renameSync } from '../../system/files.js';
 import { readJson } from '../../system/input.js';
-import { createFiles, makeDirectory, SECRET_FILE } from '../../system/output.js';
+import { createFiles, makeDirectory, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { randomBytes } from '../../system/random.js';
 import { wallTime } from '../../system/time.js';
 
@@ -40,7 +40,7 @@ const folderIn = (stateFolder: string): string => join(stateFolder, 'oprf', 'top
 export function orderTopUp(stateFolder: string, order: Omit<TopUp, 'time'>): string {
   const time = new Date(wallTime()).toJSON();
   const path = join(folderIn(stateFolder), `${time.replaceAll(':', '')}-${toHex(randomBytes(4))}${PENDING}`);
-  makeDirectory(folderIn(stateFolder), 0o700);
+  makeDirectory(folderIn(stateFolder), SECRET_FOLDER);
   createFiles([{ path, text: jsonText({ time, ...order }), mode: SECRET_FILE }]);
   return path;
 }

@@ -13,7 +13,7 @@ import { databaseUrl, isUrl } from '../../sources/locate.js';
 import { usageError } from '../../system/errors.js';
 import { existsSync } from '../../system/files.js';
 import { expectPermissions } from '../../system/input.js';
-import { makeDirectory } from '../../system/output.js';
+import { makeDirectory, SECRET_FOLDER } from '../../system/output.js';
 import { genesisConfiguration, sideJobs } from '../jobs/registry.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { hasLog, parseHostPort, storeFolder } from '../service/config.js';
@@ -148,7 +148,7 @@ export class NewNodeFolder {
     const path = dirname(config);
     const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
-    makeDirectory(join(path, 'successors'), 0o700);
+    makeDirectory(join(path, 'successors'), SECRET_FOLDER);
     openStateFolder(join(path, 'state'));
     const directory = storeFolder(join(path, 'state'), chain.epoch);
     const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });

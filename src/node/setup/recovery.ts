@@ -50,7 +50,7 @@ import { jsonText } from '../../report/text/formats.js';
 import { counted } from '../../report/text/numbers.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, renameSync, rmSync } from '../../system/files.js';
-import { makeDirectory, replaceFile } from '../../system/output.js';
+import { makeDirectory, replaceFile, SECRET_FOLDER } from '../../system/output.js';
 import { sleep } from '../../system/time.js';
 import { sideJobs } from '../jobs/registry.js';
 import { readJsonAs } from '../ledger/files.js';
@@ -229,7 +229,7 @@ export function prepareRecovery(
     const published = fileOfBank(exchange, bank, 'position');
     const files = attemptFiles(own, bank, published);
     const reserved = emptyStoreFolder(config.directory, epoch);
-    if (!existsSync(published)) asOutput(reserved, () => makeDirectory(reserved, 0o700));
+    if (!existsSync(published)) asOutput(reserved, () => makeDirectory(reserved, SECRET_FOLDER));
     const among: Exchange = {
       ...node,
       bank,

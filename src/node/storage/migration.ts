@@ -24,7 +24,7 @@ import {
   rmSync,
   statSync,
 } from '../../system/files.js';
-import { makeDirectory, SECRET_FILE, writeAtomically } from '../../system/output.js';
+import { makeDirectory, SECRET_FILE, SECRET_FOLDER, writeAtomically } from '../../system/output.js';
 import {
   MIGRATIONS,
   readStateLabel,
@@ -110,7 +110,7 @@ function* entriesOf(top: string, folder = '.'): Generator<{ name: string; isFold
 /** Copies the state durably. */
 function copyTree(from: string, to: string): void {
   for (const { name, isFolder } of entriesOf(from)) {
-    if (isFolder) makeDirectory(join(to, name), 0o700);
+    if (isFolder) makeDirectory(join(to, name), SECRET_FOLDER);
     else writeAtomically(join(to, name), piecesOf(join(from, name)), { mode: SECRET_FILE });
   }
 }

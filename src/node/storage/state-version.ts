@@ -13,7 +13,7 @@ import { FileLock } from '../../host/storage/lock.js';
 import { jsonText } from '../../report/text/formats.js';
 import { asInput, asOutput, inputError, usageError } from '../../system/errors.js';
 import { existsSync, readdirSync } from '../../system/files.js';
-import { makeDirectory, replaceFile, SECRET_FILE } from '../../system/output.js';
+import { makeDirectory, replaceFile, SECRET_FILE, SECRET_FOLDER } from '../../system/output.js';
 import { SOFTWARE_VERSION } from '../../system/software.js';
 import { readChecksummed, withChecksum } from '../ledger/files.js';
 
@@ -122,7 +122,7 @@ export const openStateFolder = (directory: string): StateLabel =>
  * @throws `OUTPUT_FAILED`
  */
 export function writeStateLabel(directory: string, label: StateLabel): StateLabel {
-  asOutput(directory, () => makeDirectory(directory, 0o700));
+  asOutput(directory, () => makeDirectory(directory, SECRET_FOLDER));
   replaceFile(join(directory, LABEL_FILE), withChecksum(jsonText(label)), { mode: SECRET_FILE });
   return label;
 }

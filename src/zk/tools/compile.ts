@@ -1,5 +1,6 @@
 // Compiles circuits with circom into a cache. This folder adapts the external tools, circom and snarkjs, and
 // reads their file formats.
+
 import { execFile } from 'node:child_process';
 import {
   existsSync,
@@ -16,6 +17,7 @@ import { join, resolve } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { CIRCUIT_DIGEST } from '../../crypto/proofs/circuit-constants.js';
+import { SECRET_FOLDER } from '../../system/output.js';
 import { digestOf, readBounded, sectionsOf } from './formats.js';
 import { inPackage, PEERS, peerFolder } from './peers.js';
 import { withFile, zkError } from './zk-error.js';
@@ -94,7 +96,7 @@ async function build(
   folder: string,
 ): Promise<void> {
   const work = withFile(cacheFolder(), () => {
-    mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 });
+    mkdirSync(cacheFolder(), { recursive: true, mode: SECRET_FOLDER });
     return mkdtempSync(`${folder}-`);
   });
   try {
