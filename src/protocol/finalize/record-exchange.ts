@@ -80,7 +80,7 @@ export class RecordExchange {
    * holder after it in the ring of indices. Then waits for the records that this bank lacks.
    */
   begin(): void {
-    const { self, wal, chain } = this.context;
+    const { self, wal, chain, sender } = this.context;
     const served = [...this.#served.values()];
     for (const [column, to] of this.read.draft.header.inputs.entries()) {
       const lacked = served.filter(({ row, version }) => row.column[column] !== version);
@@ -91,7 +91,7 @@ export class RecordExchange {
         if (!this.#chargeRateLimit(to, part.length, entries)) break;
         const ids = part.map(({ row }) => row.id);
         wal.write({ type: 'pushed', to, epoch: chain.epoch, value: this.value, ids });
-        this.#send(to, entries);
+        for (const message of this.#disclose(to, entries)) sender.send(to, message);
       }
     }
     this.request();
@@ -134,7 +134,7 @@ export class RecordExchange {
     // The signed request justifies the disclosure, so it is logged before the records leave the bank.
     const { value, ids, signature } = message;
     this.context.wal.write({ type: 'disclosed', to: from, epoch: message.epoch, value, ids, signature });
-    this.#send(from, entitled, 'respond');
+    for (const response of this.#disclose(from, entitled)) this.context.sender.respond(from, response);
     return true;
   }
 
@@ -156,9 +156,10 @@ export class RecordExchange {
     return this.context.own.keyed(this.read.newView.sketchKey);
   }
 
-  /** Sends at most {@link MAX_FETCH} records to a bank, and reports each disclosure to the host. */
-  #send(to: number, entries: readonly Entry[], method: 'send' | 'respond' = 'send'): void {
-    const { sender, outbox, chain, manifest } = this.context;
+  /** Reports the disclosure of at most {@link MAX_FETCH} records to the host, and returns the messages that carry them. */
+  #disclose(to: number, entries: readonly Entry[]): MessageOf<'records'>[] {
+    const { outbox, chain, manifest } = this.context;
+    const messages: MessageOf<'records'>[] = [];
     let records: Uint8Array[] = [];
     let size = 0;
     // Sorted records compress better.
@@ -169,7 +170,7 @@ export class RecordExchange {
       size += bytes.length;
       outbox.output({ type: 'disclosed', epoch: chain.epoch, to, keyDigest });
       if (size <= MAX_RESPONSE_BYTES && i < entries.length - 1) continue;
-      sender[method](to, {
+      messages.push({
         type: 'records',
         epoch: chain.epoch,
         isCompressed: !manifest.profileRules.padsRecords,
@@ -178,6 +179,7 @@ export class RecordExchange {
       records = [];
       size = 0;
     }
+    return messages;
   }
 
   /**
