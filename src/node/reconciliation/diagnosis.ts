@@ -126,14 +126,15 @@ export class HaltDetector {
     const idle = claiming((each) => each.epoch === epoch && each.wish === 0);
     const isStopped = parts.barrier!.core.isStopped && !parts.barrier!.core.status.consent?.done;
     // With more than 3f + 1 banks, a quorum can remain although too few of the agreed executors do.
-    const missingVotes = outside.filter((bank) => absent.includes(bank) || lostVotes.includes(bank));
-    const lacksExecutors = missingVotes.length > faults;
-    const isBlocked = isBlocking(absent, without('log'), lostVotes, unserved, spent, unavailable, idle);
-    if (!isBlocked && !lacksExecutors && !isStopped && !isOverdue) return null;
+    const lacksExecutors = (...groups: number[][]): boolean =>
+      outside.filter((bank) => groups.flat().includes(bank)).length > faults;
+    const obstacles = [absent, without('log'), lostVotes, unserved, spent, unavailable, idle];
+    const isBlocked = isBlocking(...obstacles) || lacksExecutors(...obstacles);
+    if (!isBlocked && !isStopped && !isOverdue) return null;
     // A bank cannot consent to a successor without its share of that successor's key, which lay in the same folder.
     if (spareServers < 0 && (unserved.length > 0 || isStopped)) return ['shares-lost', without('share')];
-    if (lacksExecutors || isBlocking(absent, without('log')) || (absent.length > 0 && withoutBase.length > 0))
-      return ['unreachable', absent];
+    const needsAbsent = lacksExecutors(absent, lostVotes) || isBlocking(absent, without('log'));
+    if (needsAbsent || (absent.length > 0 && withoutBase.length > 0)) return ['unreachable', absent];
     // Nobody offers records under a replaced manifest, and the statuses of banks that have left it are stale.
     if (this.isReplaced) return ['not-switched', []];
     if (isStopped) return ['stopped', claiming(({ pending }) => !pending)];
@@ -143,7 +144,7 @@ export class HaltDetector {
       ['not-requested', idle],
       ['budget-spent', spent],
     ];
-    const sufficient = hindered.find(([, group]) => isBlocking([...group]));
+    const sufficient = hindered.find(([, group]) => isBlocking([...group]) || lacksExecutors([...group]));
     const found = sufficient ?? hindered.find(([, group]) => isBlocked && group.length > 0);
     // A linked bank may be silent, so an overdue epoch may need a bank that it seems able to do without.
     return found ?? [absent.length > 0 ? 'unreachable' : 'unknown', absent];

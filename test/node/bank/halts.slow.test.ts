@@ -170,6 +170,33 @@ describe('the nodes advise a recovery', () => {
 });
 
 describe('a halt ends with the remedy that the nodes advise', () => {
+  it('if six banks keep a quorum, but two agreed executors cannot read their records after a restart', async () => {
+    const banks = 'abcdef';
+    const cluster = new ServedCluster({ banks });
+    await cluster.start(banks);
+    const fault = dropMessages('result');
+    const votes = vi.spyOn(Bank.prototype, 'resultVotes', 'get');
+    const executors = (): number[] => votes.mock.results.at(-1)?.value?.outside ?? [];
+    await cluster.request(0, banks);
+    await cluster.until('a', () => executors().length > 0);
+    const victims = executors()
+      .slice(0, 2)
+      .map((index) => banks[index]!)
+      .sort();
+    const witness = [...banks].find((bank) => !victims.includes(bank))!;
+    const records = cluster.node(witness).read('data.csv')!;
+    cluster.kill(victims.join(''));
+    fault.mockRestore();
+    // The run times out, so the two banks cannot resume it with their stored records.
+    await cluster.scheduler.advance(15_000);
+    await lose(cluster, victims.join(''), 'data.csv');
+    await cluster.until(witness, (bank) =>
+      cluster.problems(bank).includes(`cannot offer their records (${victims.join(', ')})`),
+    );
+    for (const bank of victims) cluster.node(bank).write('data.csv', records);
+    await cluster.until(banks, (bank) => cluster.about(bank, 0));
+  });
+
   it('if two banks are down, and the program is told only once', async () => {
     const cluster = await afterFirstEpoch();
     cluster.kill('cd');

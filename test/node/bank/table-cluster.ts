@@ -22,6 +22,7 @@ const PATIENCE_MS = 60_000;
 interface Options
   extends Pick<ClusterOptions['terms'], 'profile' | 'oprf'>,
     Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
+  readonly banks?: string;
   readonly config?: Partial<BankConfig>;
 }
 
@@ -31,10 +32,10 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ config, profile, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
+  constructor({ banks = BANKS, config, profile, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
-      banks: [...BANKS],
+      banks: [...banks],
       deal,
       machine,
       terms: { schema, profile, oprf, parameters: { delta: 200, statistics: 'none' } },
