@@ -1,16 +1,18 @@
 import { chmodSync, existsSync, rmSync } from 'node:fs';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { backUpNode } from '../../../src/node/backup/backup.js';
+import { restoreNode } from '../../../src/node/backup/restore.js';
 import { inspectNode } from '../../../src/node/jobs/inspect.js';
 import { expectPortRanges } from '../../../src/node/setup/partitions.js';
 import { build, concordat, refusal } from '../../cli/built.js';
-import { Folder } from '../../cli/folder.js';
 import { textOf } from '../../package/documents.js';
 import { concurrently } from '../../runner/bundled-cli.js';
+import { freeAddresses, World } from '../service/world.js';
 
 const BANKS = { north: 'north:7400', south: 'south:7400', east: 'east:7400', west: '[::1]:7400' };
 
 function consortium(terms: object) {
-  const folder = new Folder();
+  const folder = new World();
   onTestFinished(() => folder.remove());
   folder.write('schema.json', textOf('examples/partitions/schema.json'));
   folder.write('consortium.json', { schema: 'schema.json', banks: BANKS, ...terms });
@@ -24,8 +26,10 @@ function consortium(terms: object) {
 beforeAll(() => build());
 
 describe('node init with partitions', { timeout: 120_000 }, () => {
-  it('creates a valid node for each range under the private profile, and never replaces a lost log', async () => {
+  it('creates a valid node for each range under the private profile, whose check names a long row, and never replaces a lost log', async () => {
     const { folder, init } = consortium({ partitions: ['100', '200'] });
+    const fields = { id: { type: 'integer' }, note: { type: 'string', maxLength: 9000 } };
+    folder.write('schema.json', { name: 'notes', version: 1, absence: 'vote', key: ['id'], fields });
     for (const { stdout } of await Promise.all(Object.keys(BANKS).map((bank) => concurrently(...init(bank)))))
       expect(JSON.parse(stdout)).toMatchObject({ profile: 'private' });
     const { setup, problems } = await inspectNode(folder.at('north/partitions/2/node.json'), {});
@@ -44,6 +48,12 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
     // Such a node would be a second copy of partition 0.
     expect(existsSync(folder.at('north/node.json'))).toBe(false);
 
+    folder.write('part-2.csv', `id,note\n201,x\n202,${'x'.repeat(9000)}\n`);
+    expect(await concordat(folder.at('north/partitions/2'), 'node', 'check')).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/the row with the key "?202/),
+    });
+
     for (const name of ['partitions.json', 'partitions/1/state'])
       rmSync(folder.at(`north/${name}`), { recursive: true });
     expect(refusal(await concordat(...init('north')), 2)).toContain('has a manifest and no log');
@@ -55,6 +65,24 @@ describe('node init with partitions', { timeout: 120_000 }, () => {
       expect(stderr).toMatch(/balances by IBAN are not protected.*choose-a-profile\.md/s);
     const { setup, problems } = await inspectNode(folder.at('north/partitions/1/node.json'), {});
     expect([problems, setup!.consortium.manifest.profile]).toEqual([[], 'guarded']);
+  });
+
+  it('creates partitions that start from a backup without --log lost, and show the loss on their pages', async () => {
+    const { folder, init } = consortium({ profile: 'shared', partitions: 2, banks: { north: BANKS.north } });
+    expect(await concordat(...init('north'))).toMatchObject({ code: 0 });
+    await backUpNode(folder.at('north/partitions.json'), folder.at('north.tgz'));
+    await restoreNode(folder.at('north.tgz'), folder.at('restored'));
+    for (const [node, store] of [
+      ['north/partitions/0', 'no loss declared'],
+      ['restored/partitions/0', 'lost or restored'],
+      ['restored/partitions/1', 'lost or restored'],
+    ] as const) {
+      const [listen] = await freeAddresses(1);
+      folder.alter(`${node}/node.json`, { listen });
+      await folder.start([node]);
+      const page = await folder.pageOf(node).finally(() => folder.halt());
+      expect(page).toContain(store);
+    }
   });
 
   it('refuses hash partitions under the private profile before it writes anything, and says why', async () => {
