@@ -15,6 +15,10 @@ export const WANT_TIMER = 'want';
 /** The factor by which the number of signers that are asked at once grows after each timeout. */
 const FAN_OUT_GROWTH = 4;
 
+/** The first and the longest pause after all signers have been asked, in Δ. */
+const FIRST_PAUSE_DELTAS = 8;
+const MAX_PAUSE_DELTAS = 32;
+
 /** The parts of an epoch that a {@link DraftFetcher} reads from and delivers to. */
 export interface DraftFetcherHost {
   readonly drafts: DraftStore;
@@ -37,7 +41,8 @@ export interface DraftFetcherHost {
  * Fetches the draft behind a quorum certificate from the certificate's signers, and answers such requests from other banks.
  *
  * It fetches one draft at a time. It asks one signer, then 4 others, then 16 and so on, and starts again when all have been asked.
- * Byzantine signers therefore cost at most 10Δ, and without them only one copy is sent.
+ * Byzantine signers therefore cost at most 10Δ, and without them only one copy is sent. The pause before each further pass
+ * doubles: an honest signer has been asked by then, so its copy may be queued on a slow link, which more copies would only block.
  */
 export class DraftFetcher {
   #wanted: QuorumCertificate | null = null;
@@ -46,6 +51,7 @@ export class DraftFetcher {
   /** The number of signers that have been asked in the current pass. */
   #asked = 0;
   #fanOut = 1;
+  #pauseDeltas = FIRST_PAUSE_DELTAS;
 
   constructor(
     private readonly context: EpochContext,
@@ -65,14 +71,14 @@ export class DraftFetcher {
       if (certificate.phase !== 'commit' && compareSlots(certificate.slot, this.#wanted.slot) <= 0) return;
     }
     this.#wanted = certificate;
-    this.#startPass();
+    this.#startPass(FIRST_PAUSE_DELTAS);
     this.context.outbox.timer(WANT_TIMER, this.context.manifest.parameters.delta);
   }
 
   /** Fetches the draft of this certificate at once, in place of any other. */
   requestNow(certificate: QuorumCertificate): void {
     this.#wanted = certificate;
-    this.#startPass();
+    this.#startPass(FIRST_PAUSE_DELTAS);
     this.onTimer();
   }
 
@@ -104,8 +110,9 @@ export class DraftFetcher {
       sender.send(signers[this.#nextSigner++ % signers.length]!, { type: 'want', ...want, signature });
     this.#asked += count;
     this.#fanOut *= FAN_OUT_GROWTH;
-    if (this.#asked === signers.length) this.#startPass();
-    outbox.timer(WANT_TIMER, 2 * manifest.parameters.delta);
+    const hasAskedAll = this.#asked === signers.length;
+    outbox.timer(WANT_TIMER, (hasAskedAll ? this.#pauseDeltas : 2) * manifest.parameters.delta);
+    if (hasAskedAll) this.#startPass(Math.min(2 * this.#pauseDeltas, MAX_PAUSE_DELTAS));
   }
 
   /**
@@ -145,7 +152,8 @@ export class DraftFetcher {
     return null;
   }
 
-  #startPass(): void {
+  #startPass(pauseDeltas: number): void {
+    this.#pauseDeltas = pauseDeltas;
     this.#asked = 0;
     this.#fanOut = 1;
   }

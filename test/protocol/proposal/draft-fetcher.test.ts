@@ -92,6 +92,19 @@ describe('a missing draft', () => {
     expect(turns.every(({ fill }) => fill === 1)).toBe(true);
   });
 
+  it('is requested from the same signers again only after a pause that doubles, until a new fetch begins', () => {
+    const { fetcher, outbox } = subject();
+    const nextWait = (): number => {
+      outbox.take();
+      fetcher.onTimer();
+      return outbox.take().timers[0]!.after! / DELTA;
+    };
+    fetcher.request(certificate(1, 0));
+    expect(Array.from({ length: 8 }, nextWait)).toEqual([2, 8, 2, 16, 2, 32, 2, 32]);
+    fetcher.requestNow(certificate(1, 0));
+    expect(nextWait()).toBe(8);
+  });
+
   it('is requested on time although the same or older certificates keep arriving', () => {
     const { fetcher, outbox, asked } = subject();
     fetcher.request(certificate(2, 3));
