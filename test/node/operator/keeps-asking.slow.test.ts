@@ -24,21 +24,6 @@ async function alertedPeers(cluster: ServedCluster): Promise<string[]> {
   return [...new Set(firing)];
 }
 
-/** Lets a bank receive only this many bytes a second, from all its peers together. */
-function throttle(cluster: ServedCluster, bank: string, bytesPerSecond: number): void {
-  cluster.node(bank).wrapLinks = (links, _membership, process) => {
-    const start = links.start.bind(links);
-    let freeAt = 0;
-    links.start = (receive) =>
-      start((from, bytes) => {
-        const { now } = cluster.scheduler;
-        freeAt = Math.max(freeAt, now) + Math.ceil((1000 * bytes.length) / bytesPerSecond);
-        process.after(freeAt - now, () => receive(from, bytes));
-      });
-    return links;
-  };
-}
-
 async function afterFirstEpoch(): Promise<ServedCluster> {
   const cluster = new ServedCluster();
   await cluster.start();
@@ -80,14 +65,14 @@ it('one restore raises no alert, and only the answers to requests count as serve
 });
 
 it.each([
-  ['keeps up', 2000, 'abcde'],
+  ['keeps up', 8000, 'abcde'],
   ['falls behind', 500, 'abcd'],
 ])('a new bank that %s at %i bytes a second raises no alert', async (_, rate, sealing) => {
   const cluster = await afterFirstEpoch();
   await cluster.change('abcd', { add: ['e'] });
   cluster.node('e').copyReconfigurations(cluster.node('a'));
   cluster.node('e').write('data.csv', cluster.node('a').read('data.csv')!);
-  throttle(cluster, 'e', rate);
+  cluster.network.setRate('e', { down: rate });
   await cluster.start('e');
   for (let epoch = 1; epoch <= LIMIT + 2; epoch++) await cluster.seal(epoch, sealing);
   await cluster.until('e', (bank) => cluster.lastLine(bank, 'sealed table fetched'));
