@@ -83,10 +83,9 @@ export class CampaignRunner<Scenario> {
     };
     for (const [situation, { possible, occurred }] of this.#coverage) {
       const share = occurred / possible;
-      const of = possible < this.#runs ? ` of ${possible}` : '';
       const isShort =
         possible >= MIN_RUNS_FOR_COVERAGE && share < (this.campaign.minCoverage[situation] ?? 0);
-      report(`with ${situation}: ${(100 * share).toFixed(1)} %${of}`, isShort);
+      report(`with ${situation}: ${(100 * share).toFixed(1)} % (${occurred} of ${possible})`, isShort);
     }
     for (const name of this.campaign.variants?.names ?? []) {
       const count = this.#variants.get(name)?.occurred ?? 0;

@@ -38,7 +38,7 @@ describe('the campaign runner', () => {
 
   it('fails a long campaign in which a situation is too rare', async () => {
     const { passed, lines } = await run(Array(100).fill(1));
-    expect(lines).toContain('with a view change: 0.0 %, which is too few');
+    expect(lines).toContain('with a view change: 0.0 % (0 of 100), which is too few');
     expect(passed).toBe(false);
   });
 
