@@ -1,10 +1,11 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { OprfClient } from '../../../src/protocol/oprf/client.js';
 import { sweep } from '../../sweep.js';
 import { loadCryptography } from './cryptography.js';
 import { withFunction } from './reconcile-function.js';
 import { attack, REGRESSIONS } from './regressions.js';
 import { drawFullScenario, runNodes } from './run.js';
-import { drawNodeScenario } from './scenario.js';
+import { drawNodeScenario, type NodeScenario } from './scenario.js';
 
 it.each(Object.keys(REGRESSIONS))('%s', async (title) => {
   await attack(title);
@@ -31,6 +32,31 @@ it('nodes hold the output of a reconcile function that throws at one bank', asyn
   const { violations, coverage } = await runNodes(scenario, await loadCryptography());
   expect(violations).toEqual([]);
   expect(coverage).toMatchObject({ 'a reconcile function': true, 'a failed call': true });
+});
+
+const ON_SLOW_LINKS: NodeScenario = {
+  ...drawNodeScenario(1),
+  profile: 'private',
+  replicates: false,
+  byzantine: null,
+  changes: [],
+  faults: [],
+  slowLinks: { bytesPerSecond: 8000, extraRows: 40 },
+};
+
+it('nodes seal on slow links without flooding them', async () => {
+  const { violations, coverage } = await runNodes(ON_SLOW_LINKS, await loadCryptography());
+  expect([violations, coverage['slow links']]).toEqual([[], true]);
+});
+
+it('the campaign notices an OPRF client that repeats every unanswered request at each timeout', async () => {
+  const { tick } = OprfClient.prototype;
+  const spy = vi.spyOn(OprfClient.prototype, 'tick').mockImplementation(function (this: OprfClient) {
+    return tick.call(this, Number.POSITIVE_INFINITY);
+  });
+  onTestFinished(() => spy.mockRestore());
+  const { violations } = await runNodes(ON_SLOW_LINKS, await loadCryptography());
+  expect(violations).toEqual([expect.stringMatching(/^flooding: \d+ bytes of oprf messages/)]);
 });
 
 it.each(Array.from({ length: sweep(1, 100) }, (_, i) => i + 1))('seed %i violates nothing', async (seed) => {

@@ -27,6 +27,7 @@ import { type Verdict, violationOf } from '../campaign.js';
 import { sizeCoverage } from '../sizes.js';
 import type { Cryptography } from './cryptography.js';
 import { type DeadEnd, damageFiles, miscompute, scheduleDeadEnd, withDeadEnd } from './dead-end.js';
+import { FloodChecker } from './flood-checker.js';
 import { Operator } from './operator.js';
 import { attackAnswers } from './oprf-attack.js';
 import { FUNCTION_TERMS, functionAt, withFunction } from './reconcile-function.js';
@@ -39,6 +40,7 @@ import {
   drawNodeScenario,
   type NodeScenario,
   PERIOD_MS,
+  withSlowLinks,
   withTerms,
   withTornAppend,
 } from './scenario.js';
@@ -54,6 +56,7 @@ export const MIN_GUARDED_COVERAGE = {
   'a lost disk': 0.1,
   'a restored backup': 0.1,
   'a skewed clock': 0.3,
+  'slow links': 0.3,
   'a change of manifest': 0.3,
   'a fetched table': 0.2,
   'a reconcile function': 0.15,
@@ -83,7 +86,9 @@ export const MIN_NODE_COVERAGE = {
 
 /** Draws a scenario of the campaign. */
 export const drawFullScenario = (seed: number, size?: number, isGuarded = false): NodeScenario =>
-  withDeadEnd(withTerms(withFunction(withTornAppend(drawNodeScenario(seed, size))), isGuarded));
+  withSlowLinks(
+    withDeadEnd(withTerms(withFunction(withTornAppend(drawNodeScenario(seed, size))), isGuarded)),
+  );
 
 /** Creates the first manifest of a scenario or a successor, with its profile. */
 function createManifest(scenario: NodeScenario, options: ConsortiumOptions): Consortium {
@@ -102,6 +107,8 @@ function createManifest(scenario: NodeScenario, options: ConsortiumOptions): Con
 const POLL_MS = 500;
 /** The time after the faults within which everything must work again: runs time out, and skewed clocks meet. */
 const RECOVERY_MS = 240_000;
+/** The same limit on slow links, where views fail until their timeouts have grown to many times Δ. */
+const SLOW_RECOVERY_MS = 2 * RECOVERY_MS;
 /** The same limit, in epochs that the other banks seal meanwhile. */
 const RECOVERY_EPOCHS = 40;
 /** The log events that no honest bank has, and those that it has only about a Byzantine peer. */
@@ -136,6 +143,7 @@ class NodeSimulation {
   #time = 0;
   #hasFalseAnswer = false;
   readonly #checker: RecoveryChecker;
+  readonly #floodChecker = new FloodChecker();
   /** The backups that a dead end restores. */
   readonly #backups = new Map<string, DiskDirectory>();
   /** The dead end, once it has struck. */
@@ -207,6 +215,7 @@ class NodeSimulation {
       'a lost disk': occurred.has('lost-disk'),
       'a restored backup': occurred.has('restored-backup'),
       'a skewed clock': occurred.has('clock-jump') || this.scenario.skewsMs.some((skew) => skew > DELTA),
+      'slow links': Boolean(this.scenario.slowLinks),
       'a change of manifest': events.has('manifest changed'),
       'a fetched table': events.has('sealed table fetched'),
       'a reconcile function': events.has('reconcile function called'),
@@ -255,13 +264,14 @@ class NodeSimulation {
 
   #step(): Promise<void> {
     this.#poll(this.#time);
+    for (const violation of this.#floodChecker.violations()) this.#violate(violation);
     this.#time += POLL_MS;
     return this.cluster.scheduler.advance(POLL_MS);
   }
 
   /** Runs until the honest members have nothing left to achieve, or a node has advised a recovery. */
   async #finishWork(): Promise<void> {
-    const deadline = this.#time + RECOVERY_MS;
+    const deadline = this.#time + (this.scenario.slowLinks ? SLOW_RECOVERY_MS : RECOVERY_MS);
     while (this.violations.size === 0 && !this.#isRecoveryAdvised) {
       this.#target = Math.max(this.#target, ...this.cluster.firstEpochs);
       const [unfinished] = this.#unfinished();
@@ -379,6 +389,8 @@ class NodeSimulation {
     }
     this.#export(0);
     network.maxLatencyMs = scenario.maxLatencyMs;
+    const rate = scenario.slowLinks?.bytesPerSecond;
+    if (rate) for (const bank of [...nodes.keys(), NEWCOMER]) network.setRate(bank, { up: rate, down: rate });
     const observerOf = ({ banks }: Manifest) => ({
       checker: new EquivocationChecker({ ids: banks.map(({ id }) => id) }, (guarantee, what) =>
         this.#violate(`${guarantee}: ${what}`),
@@ -386,8 +398,12 @@ class NodeSimulation {
       read: createMessageReader(banks.length),
     });
     const observers = new Map<string, ReturnType<typeof observerOf>>();
-    network.onSend = ({ manifest, from, bytes }) => {
-      if (!this.#isHonest(nodes.get(manifest.banks[from]!.id)!)) return;
+    network.onSend = ({ manifest, from, to, bytes }) => {
+      const sender = nodes.get(manifest.banks[from]!.id)!;
+      const receiver = nodes.get(manifest.banks[to]!.id)!;
+      if (!this.#isHonest(sender)) return;
+      if (rate && this.#isHonest(receiver) && receiver.isRunning)
+        this.#floodChecker.onSend(sender.computer.process, receiver.computer.process, bytes);
       const frame = decodeFrame(bytes);
       const { checker, read } = getOrInsert(observers, toHex(manifest.consortiumId), () =>
         observerOf(manifest),
@@ -413,9 +429,12 @@ class NodeSimulation {
   }
 
   #tableAt(bank: string, epoch: number): Table {
-    const { source, mistaken, reconcileFunction } = this.scenario;
+    const { source, mistaken, reconcileFunction, slowLinks } = this.scenario;
     const disputed = reconcileFunction ? [{ k: DISPUTED_KEY, v: bank.charCodeAt(0) }] : [];
-    const table = [...tableOf(source === 'feed' ? this.#fedVersion : epoch), ...disputed];
+    const table = [
+      ...tableOf(source === 'feed' ? this.#fedVersion : epoch, slowLinks?.extraRows),
+      ...disputed,
+    ];
     return bank === mistaken && epoch === 1 ? table.with(1, { k: 1, v: -1 }) : table;
   }
 
@@ -530,10 +549,10 @@ class NodeSimulation {
   /** Reads every result that a bank has reported as written, unless it was to prune it. */
   async #checkResults(node: SimulatedNode): Promise<void> {
     const { name, handle } = node;
-    const { prunes, source, reconcileFunction, byzantine } = this.scenario;
+    const { prunes, source, reconcileFunction, byzantine, slowLinks } = this.scenario;
     const isFunctionSound =
       reconcileFunction && reconcileFunction.faulty.length + Number(Boolean(byzantine ?? this.#struck)) <= 1;
-    const checker = new ResultChecker();
+    const checker = new ResultChecker(slowLinks?.extraRows);
     const epochs = [...this.#writtenBy(name)].sort((a, b) => a - b).slice(prunes ? -2 : 0);
     for (const epoch of epochs) {
       const fedVersions = epoch > this.#target && !this.#beforeChange.has(epoch) ? [1] : [0, 1];

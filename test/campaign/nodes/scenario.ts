@@ -60,6 +60,8 @@ export interface NodeScenario {
   /** Whether the nodes keep only two results and two sealed epochs. */
   readonly prunes: boolean;
   readonly maxLatencyMs: number;
+  /** The rate of every bank's uplink and downlink, and the number of unchanging rows that are added to load them. */
+  readonly slowLinks?: { readonly bytesPerSecond: number; readonly extraRows: number } | undefined;
   /** The amount by which each bank's wall clock is ahead. */
   readonly skewsMs: readonly number[];
   readonly byzantine: { readonly bank: string; readonly strategy: AdversaryName } | null;
@@ -201,6 +203,15 @@ export function withTornAppend(scenario: NodeScenario): NodeScenario {
   return { ...scenario, faults: [...faults, fault] };
 }
 
+/** Gives every third seed links of 64 to 256 kbit/s, on which a broadcast of a draft with disputes takes longer than Δ. */
+export function withSlowLinks(scenario: NodeScenario): NodeScenario {
+  if (scenario.seed % 3 !== 0) return scenario;
+  // More banks send longer drafts to more peers. At the lowest rate, their many view changes would make a seed expensive.
+  const lowest = scenario.banks.length > 4 ? 16_000 : 8000;
+  const bytesPerSecond = new Random(scenario.seed).fork('slow links').pick([lowest, 16_000, 32_000]);
+  return { ...scenario, slowLinks: { bytesPerSecond, extraRows: 20 } };
+}
+
 /** Yields the scenario with one fault or feature less. */
 export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScenario> {
   const { faults, changes, skewsMs, deadEnd } = scenario;
@@ -232,6 +243,7 @@ export function* smallerNodeScenarios(scenario: NodeScenario): Iterable<NodeScen
     byzantine: null,
     mistaken: null,
     reconcileFunction: undefined,
+    slowLinks: undefined,
   };
   for (const [name, value] of Object.entries(plain))
     if (scenario[name as keyof typeof plain] !== value) yield { ...scenario, [name]: value };

@@ -13,11 +13,15 @@ export const SCHEMA = defineSchema({
 
 export type Table = readonly { readonly k: number; readonly v: number }[];
 
+/** The first key of the extra rows, which all versions share. */
+const FIRST_EXTRA_KEY = 1_000_000;
+
 /** Returns a version of the true table. Each version keeps a row, changes one, removes one and adds one. */
-export const tableOf = (version: number): Table => [
+export const tableOf = (version: number, extraRows = 0): Table => [
   { k: 0, v: 0 },
   { k: 1, v: version },
   { k: 2 + version, v: 0 },
+  ...Array.from({ length: extraRows }, (_, i) => ({ k: FIRST_EXTRA_KEY + i, v: 0 })),
 ];
 
 /** The key on which all banks differ if they have a reconcile function. */
@@ -35,6 +39,8 @@ export class ResultChecker {
   /** The rows of each epoch so far. */
   readonly #tables = new Map<number | null, readonly string[]>([[null, []]]);
 
+  constructor(private readonly extraRows = 0) {}
+
   /**
    * @param versions the versions that honest banks may have held in the epoch
    * @param mustResolve whether the disputed key must have its value
@@ -46,7 +52,7 @@ export class ResultChecker {
     for await (const row of result.rows)
       if (row.v !== undefined || Number(row.k) !== DISPUTED_KEY) rows.push(lineOf(row));
     this.#tables.set(result.epoch, rows.sort());
-    const truths = versions.map((version) => tableOf(version).map(lineOf));
+    const truths = versions.map((version) => tableOf(version, this.extraRows).map(lineOf));
     // One bank's mistake makes a key disputed if another bank is absent. It then needs the function's certified output.
     const uncertified = result.breaks.filter(
       ({ reason }) => !mustResolve && reason?.includes('was certified'),
