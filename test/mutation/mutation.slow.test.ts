@@ -8,7 +8,7 @@ import { mutations } from './mutations.mjs';
 /** Every mutation quotes the sources and must follow their changes, so their number is limited. */
 const MAX_MUTATIONS = 250;
 /** The node's recovery code has a mutation for every check, and not only for every rule, so it has its own limit. */
-const MAX_RECOVERY_MUTATIONS = 70;
+const MAX_RECOVERY_MUTATIONS = 80;
 
 function mutation(...args: readonly string[]): { code: number | null; lines: string[] } {
   const script = join(import.meta.dirname, 'main.mjs');
