@@ -69,6 +69,7 @@ export interface ScriptedCampaign {
     | 'oprf-epoch'
     | 'oprf-protocol'
     | 'profiles'
+    | 'recovery-checks'
     | 'rejoining'
     | 'resolution'
     | 'runs'

@@ -35,6 +35,7 @@ const NODE_ATTACKS = {
   'decision-host': '../replication/node/decision-attacks.ts',
   feeds: 'attacks/feeds.ts',
   nodes: '../campaign/nodes/regressions.ts',
+  'recovery-checks': 'attacks/recovery-checks.ts',
   restart: '../node/restart-attacks.ts',
   positions: 'attacks/positions.ts',
   setup: 'attacks/setup.ts',

@@ -38,6 +38,16 @@ export const recovery = [
     alarm: /^integrity: .*(lost its log and signs|contradicts itself)/,
   },
   {
+    name: 'finished-setup-repeated',
+    fault: 'gets an empty log by repeating its setup although its configuration exists',
+    file: 'node/setup/node-folder.ts',
+    find: 'existsSync(marker)',
+    replace: 'false',
+    campaign: 'setup',
+    attack: 'a setup is repeated without the log and the manifest',
+    alarm: /^integrity: a lost log/,
+  },
+  {
     name: 'setup-replaces-lost-log',
     fault: 'gets an empty log by repeating its setup after it has lost the log',
     file: 'node/setup/node-folder.ts',
