@@ -48,13 +48,16 @@ interface Round {
   readonly answerAt: Map<number, number>;
   readonly openedAt: number;
   saved: number;
-  requestAt: number;
+  /** The time of the last request for signatures. */
+  requestedAt: number;
   leaveAt: number;
 }
 
 /** The number of recent epochs for which signatures are made, requested and sent. */
 const WINDOW = 8;
+/** The shortest and the longest pause between two requests for signatures. */
 const REPEAT_MS = 1000;
+const MAX_REPEAT_MS = 32_000;
 /**
  * The longest time for which a node postpones stopping, or switching to the next manifest, to collect a quorum
  * of signatures on the last seal.
@@ -81,6 +84,8 @@ export class RootSignatureCollector {
   #linked = new Set<number>();
   /** The last time at which a new link or a request suggested that this node has missed a signature. */
   #missedAt = 0;
+  /** The epochs of such requests. A request may be long ago at the seal, because its pauses double. */
+  readonly #missedEpochs = new Set<number>();
 
   constructor(private readonly host: CollectorHost) {
     this.#next = host.firstEpoch;
@@ -101,7 +106,9 @@ export class RootSignatureCollector {
   #onRequest(from: number, epoch: number): void {
     this.#rounds.get(epoch)?.requesters.add(from);
     // A bank sends its own signature before it requests any.
-    if (!this.#arrived.get(epoch)?.has(from)) this.#missedAt = monotonicTime();
+    if (this.#arrived.get(epoch)?.has(from)) return;
+    this.#missedAt = monotonicTime();
+    if (Math.abs(epoch - this.#next) <= WINDOW) this.#missedEpochs.add(epoch);
   }
 
   /** Stops waiting for a bank that has left this manifest, and so answers no request. */
@@ -122,7 +129,7 @@ export class RootSignatureCollector {
     if (next === this.#next && monotonicTime() < this.#retryAt) return;
     this.#next = next;
     const first = Math.max(this.host.firstEpoch, next - WINDOW);
-    for (const map of [this.#rounds, this.#arrived])
+    for (const map of [this.#rounds, this.#arrived, this.#missedEpochs])
       for (const epoch of map.keys()) if (epoch < first) map.delete(epoch);
     for (let epoch = next - 1; epoch >= first; epoch--)
       try {
@@ -154,7 +161,7 @@ export class RootSignatureCollector {
       answerAt: new Map(),
       openedAt: monotonicTime(),
       saved: signatures.size,
-      requestAt: 0,
+      requestedAt: Number.NEGATIVE_INFINITY,
       leaveAt,
     });
   }
@@ -180,8 +187,12 @@ export class RootSignatureCollector {
         answerAt.set(bank, now + REPEAT_MS);
         this.#send(bank, epoch, own);
       }
-    if (signatures.size < manifest.quorum && now >= round.requestAt && !this.#areOnTheirWay(round, now)) {
-      round.requestAt = now + REPEAT_MS;
+    if (
+      signatures.size < manifest.quorum &&
+      this.#mayRequest(round, now) &&
+      !this.#areOnTheirWay(round, now)
+    ) {
+      round.requestedAt = now;
       for (const bank of linked)
         if (awaited.has(bank) && !this.#arrived.get(epoch)?.has(bank)) this.#send(bank, epoch, null);
     }
@@ -193,11 +204,18 @@ export class RootSignatureCollector {
       round.leaveAt = Math.min(round.leaveAt, now + manifest.parameters.delta);
   }
 
+  /** Returns whether the pause since the last request is over. It doubles, unless a signature may have been missed. */
+  #mayRequest({ openedAt, requestedAt }: Round, now: number): boolean {
+    const waitedMs = requestedAt - Math.max(openedAt, this.#missedAt);
+    return now >= requestedAt + Math.min(Math.max(REPEAT_MS, waitedMs), MAX_REPEAT_MS);
+  }
+
   /**
    * Returns whether the others' signatures should arrive without a request, as they do just after the newest seal.
    * The request for a missed signature cannot wait, because its sender may leave Δ after it has a quorum.
    */
   #areOnTheirWay({ root, openedAt }: Round, now: number): boolean {
+    if (this.#missedEpochs.has(root.epoch)) return false;
     const mayHaveMissed = now < this.#missedAt + this.host.manifest.parameters.delta + REPEAT_MS;
     return root.epoch === this.#next - 1 && now < openedAt + REPEAT_MS && !mayHaveMissed;
   }

@@ -31,6 +31,8 @@ export const BASE_FETCH_TIMER = 'base-fetch';
 const TIMEOUT_DELTAS = 4;
 /** The pause after a round in which no peer helped doubles at most this often: from 4Δ to 32Δ. */
 const MAX_DOUBLINGS = 3;
+/** The time for an answer doubles at most this often in one transfer: from 4Δ to 256Δ. */
+const MAX_EXTENSIONS = 6;
 /** After this many parts, peers that failed get another chance. Otherwise a slow peer could be left as the only one. */
 const PARTS_PER_ROUND = 64;
 
@@ -147,6 +149,10 @@ export class BaseFetcher {
   #parts = 0;
   /** The number of rounds in a row in which no peer helped. */
   #failedRounds = 0;
+  /** The number of times that the time for an answer has doubled in this transfer. */
+  #extensions = 0;
+  /** Whether a part has arrived in this transfer. */
+  #hasProgress = false;
   /** The peers that were asked for the current part and have not answered. A late answer still counts. */
   readonly #asked = new Set<number>();
   /** The peers that have failed in this round, each with whether it said that it lacks the base. */
@@ -178,6 +184,9 @@ export class BaseFetcher {
     if (!this.#descent) return;
     if (this.#isPaused) this.#request();
     else {
+      // An honest peer is late too, so the link is probably slow, and each further copy of the part would slow it more.
+      if (this.#hasProgress && this.#asked.size > this.context.manifest.faults)
+        this.#extensions = Math.min(this.#extensions + 1, MAX_EXTENSIONS);
       this.#unreliable.add(this.#peer);
       this.#onFailure(this.#peer, false);
     }
@@ -199,6 +208,7 @@ export class BaseFetcher {
       this.#onFailure(from, false);
       return 'invalid';
     }
+    this.#hasProgress = true;
     this.#unreliable.delete(from);
     this.#failed.delete(from);
     this.#failedRounds = 0;
@@ -219,6 +229,8 @@ export class BaseFetcher {
 
   #begin(target: BaseSummary): void {
     this.#descent = new Descent(target, this.bases);
+    this.#extensions = 0;
+    this.#hasProgress = false;
     this.#asked.clear();
     this.#failed.clear();
     this.#failedRounds = 0;
@@ -252,7 +264,7 @@ export class BaseFetcher {
     this.#peer = peer;
     this.#asked.add(peer);
     sender.send(peer, { type: 'base-request', root: target.root, height: next!.height, subtrees });
-    outbox.timer(BASE_FETCH_TIMER, TIMEOUT_DELTAS * manifest.parameters.delta);
+    outbox.timer(BASE_FETCH_TIMER, 2 ** this.#extensions * TIMEOUT_DELTAS * manifest.parameters.delta);
   }
 
   /**

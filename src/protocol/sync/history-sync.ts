@@ -128,14 +128,16 @@ export class HistorySync {
 
   /**
    * Verifies an answer. If any part is invalid, the whole answer is ignored.
-   * @returns null if the answer is no longer awaited
+   * @returns null if the answer is neither awaited nor needed
    * @throws {@link HistorySyncError}, `SealedEpochError`, `SealError` or an encoding error
    */
   onHistory(from: number, message: MessageOf<'history-response'>): SyncedEpochs | null {
     const { manifest, suite } = this.deps;
-    if (!this.#matchResponse(from, message)) return null;
-    const codec = sealedEpochCodec(manifest.size);
     let chain = this.deps.chain();
+    // On a slow link every answer is late, so a late one counts if it has the epochs that this bank needs next.
+    const isNeeded = !this.#hasAmnesia && message.epoch === chain.epoch && message.epochs.length > 0;
+    if (!this.#matchResponse(from, message) && !isNeeded) return null;
+    const codec = sealedEpochCodec(manifest.size);
     const epochs: SealedEpoch[] = [];
     try {
       for (const [i, bytes] of message.epochs.entries()) {

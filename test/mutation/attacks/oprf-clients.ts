@@ -322,6 +322,34 @@ export const attacksOnClients: Readonly<Record<string, NetworkAttack>> = {
       }
   },
 
+  'an unanswered request is repeated after pauses that double up to a cap, or after a reconnection'({
+    network,
+    check,
+  }) {
+    const net = network();
+    const firstPauseMs = 2 * net.party(0).manifest.parameters.delta + 30;
+    const tick = (waitedMs: number) =>
+      net.client.tick(waitedMs).flatMap((each) => (each.type === 'send' ? [each.to] : []));
+    net.tamper.set(2, stalling).set(3, stalling);
+    net.run(net.client.request(net.digests(1)));
+    net.run(net.client.tick(0));
+    for (const factor of [1, 2, 4, 8, 16, 16])
+      check([tick(factor * firstPauseMs - 1), tick(1)], [[], [2, 3]], `a pause of ${factor} times the first`);
+    net.client.onReconnected(3);
+    check([tick(1), tick(1)], [[3], []], 'after a reconnection');
+  },
+
+  'a refused request is repeated at the next timeout'({ network, check }) {
+    const net = network();
+    const busy: Tamper = (reply) => (reply.type === 'balance' ? undefined : refusing('busy', 0)(reply));
+    net.tamper.set(2, busy).set(3, busy);
+    net.run(net.client.request(net.digests(1)));
+    check(net.elementsByInput.size, 0, 'outputs while refused');
+    net.tamper.clear();
+    net.run(net.client.tick(1));
+    check(net.elementsByInput.size, 1, 'outputs');
+  },
+
   'a false progress report gains nothing'({ network, check }) {
     const net = network(SIXTEEN);
     const blinded = net.elements(1);

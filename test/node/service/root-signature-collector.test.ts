@@ -121,6 +121,18 @@ it('a bank without a quorum requests the missing signatures after one second', a
   expect(savedAt(0)).toHaveLength(manifest.size);
 });
 
+it('the pause between unanswered requests doubles up to 32 seconds', async () => {
+  await startEarly([0]);
+  const times = [];
+  for (let second = 0; second < 100; second++) {
+    sent = [];
+    await settle(1);
+    if (requests().length > 0) times.push(second);
+    nowMs += 1000;
+  }
+  expect(times).toEqual([1, 2, 4, 8, 16, 32, 64, 96]);
+});
+
 it('ten epochs in one second all get a quorum, although a bank withholds and signatures are lost', async () => {
   await startEarly(BANKS.slice(0, -1));
   const epochs = [...Array(10).keys()];

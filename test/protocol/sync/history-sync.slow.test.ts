@@ -201,14 +201,17 @@ describe('a bank that was away', () => {
     expect(alone.bank.chain).toEqual(chains[0]);
   });
 
-  it('does not blame a peer for one late answer to each request', () => {
+  it('takes one late answer to each request, without blaming the peer', () => {
+    const net = new Net(fixture, { absent: [0] });
+    for (let epoch = 0; epoch < 2; epoch++) net.start().run();
+    const missed = net.output(1, 'sealed').map((epoch) => encodeSealedEpoch(fixture.manifest, epoch));
     const alone = new Alone();
     alone.step({ type: 'catch-up' });
     alone.step({ type: 'timer', id: HISTORY_TIMER });
-    alone.answer(1, 0, pages);
+    alone.answer(1, 0, missed);
     expect(alone.refused).toEqual([]);
-    expect(alone.bank.chain).toEqual(chains[0]);
-    alone.answer(1, 0, pages);
+    expect(alone.bank.chain.epoch).toBe(2);
+    alone.answer(1, 0, missed);
     expect(alone.refused).toEqual(['HISTORY_INVALID']);
   });
 

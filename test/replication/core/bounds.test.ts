@@ -61,6 +61,17 @@ describe('a transfer among seven replicas', () => {
     return { asked: asked.map(({ to }) => to).join(''), givenUp };
   }
 
+  it('doubles its timeout up to a cap whenever all sources have failed', () => {
+    const seconds: number[] = [];
+    const timer = (_: string, after: number | null) => seconds.push(after! / 1000);
+    const effects = { task() {}, timer, suspected() {}, send() {}, unavailable() {} };
+    const fetching = new StateTransfer(0, 7, effects, () => 0);
+    fetching.begin({ index: 5, root: TRUE, proof: TRUE }, []);
+    fetching.onWanted(5, positions);
+    for (let i = 1; i < 48; i++) fetching.tryNextSource();
+    expect(seconds).toEqual([5, 10, 20, 40, 80, 160, 320, 320].flatMap((each) => Array(6).fill(each)));
+  });
+
   it('gives up a checkpoint that is gone, though two Byzantine peers answer with false parts', () => {
     expect(transfer((source) => (source % 3 === 1 ? [FALSE, FALSE] : null))).toEqual({
       asked: '123456',

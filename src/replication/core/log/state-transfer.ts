@@ -4,6 +4,8 @@ import type { LogEffects } from './messages.js';
 
 /** The time that a source has to answer before the next replica is asked. */
 const SOURCE_TIMEOUT_MS = 5000;
+/** That time doubles at most this often in one transfer. */
+const MAX_DOUBLINGS = 6;
 export const TRANSFER_TIMER = 'log/transfer';
 
 /**
@@ -22,6 +24,8 @@ export class StateTransfer {
   #failedSources = 0;
   /** Whether one of those sources no longer had the checkpoint, or sent too short a response. */
   #isGone = false;
+  /** The number of times that the timeout has doubled in this transfer. */
+  #doublings = 0;
   #later: { readonly checkpoint: Checkpoint; readonly sources: readonly number[] } | null = null;
   #positions: readonly string[] = [];
 
@@ -50,6 +54,7 @@ export class StateTransfer {
     this.#sources = [...new Set([...sources, ...all])].filter((replica) => replica !== this.index);
     this.#checkpoint = checkpoint;
     this.#source = 0;
+    this.#doublings = 0;
     this.#positions = [];
     this.#failedSources = 0;
     this.#isGone = false;
@@ -105,6 +110,9 @@ export class StateTransfer {
       else this.effects.unavailable();
       return;
     }
+    // The honest sources have failed too. Late answers are discarded, so a slow link needs a longer timeout.
+    if (this.#failedSources % this.#sources.length === 0)
+      this.#doublings = Math.min(this.#doublings + 1, MAX_DOUBLINGS);
     this.#source = (this.#source + 1) % this.#sources.length;
     this.#ask();
   }
@@ -122,6 +130,6 @@ export class StateTransfer {
     const { index } = this.#checkpoint!;
     const source = this.#sources[this.#source]!;
     this.effects.send(source, { type: 'ask', requestId, index, positions: this.#positions });
-    this.effects.timer(TRANSFER_TIMER, SOURCE_TIMEOUT_MS);
+    this.effects.timer(TRANSFER_TIMER, SOURCE_TIMEOUT_MS * 2 ** this.#doublings);
   }
 }
