@@ -69,6 +69,10 @@ class Outbox {
     private readonly bank: string,
   ) {}
 
+  get size(): number {
+    return this.#queue.length;
+  }
+
   get isBusy(): boolean {
     return this.peer !== null && this.#queue.length > 0;
   }
@@ -157,7 +161,7 @@ class Endpoint implements PeerTransport {
     this.#leave();
   }
 
-  /** Reports which links are up. Traffic is not counted. */
+  /** Reports which links are up, and how many messages wait. Traffic is not counted. */
   status(): LinkStatus {
     const peers = this.membership.manifest.banks.map(
       ({ id: bank }, index): PeerStatus => ({
@@ -168,7 +172,7 @@ class Endpoint implements PeerTransport {
         since: 0,
         reason: this.#rejecting.has(bank) ? 'rejected' : null,
         connects: 0,
-        queuedMessages: 0,
+        queuedMessages: this.outboxes[index]!.size,
         queuedBytes: 0,
         dropped: 0,
         sent: NO_TRAFFIC,

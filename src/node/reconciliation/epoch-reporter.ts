@@ -12,6 +12,7 @@ import { now } from '../epochs/node.js';
 import { bankError } from '../service/bank-error.js';
 import { describeReadFailure } from '../service/data-source.js';
 import type { ServiceCalls } from '../service/job.js';
+import { SLOW_LINK_ADVICE } from '../service/link-delays.js';
 import { errorFields } from '../service/logger.js';
 import { describePendingChange } from '../service/pending-change.js';
 import { type ConsortiumConfiguration, reconfigurationEpochs } from '../service/reconfiguration.js';
@@ -60,13 +61,21 @@ export class EpochReporter {
   /** The reason why a due epoch is not sealed yet, or null if none is due. */
   get waitReason(): string | null {
     const wait = this.barrier.stalls.waiting(now());
-    return wait && describeStall(wait, this.nameOf);
+    return wait && describeStall(wait, this.nameOf) + this.#slowLinks;
   }
 
   /** The diagnosis of a due epoch that stays unsealed, or null. */
   get halt(): Halt | null {
     const stall = this.barrier.stalls.current(now());
-    return stall && this.#detector.diagnose(stall, this.machine, this.service.config, this.nameOf);
+    const halt = stall && this.#detector.diagnose(stall, this.machine, this.service.config, this.nameOf);
+    return halt && { ...halt, reason: halt.reason + this.#slowLinks };
+  }
+
+  /** A sentence to append to a diagnosis, which names the slow links. It is empty if there are none. */
+  get #slowLinks(): string {
+    const slow = this.consortium.manifest.banks.filter((_, bank) => this.service.isLinkSlow(bank));
+    const names = slow.map(({ id }) => id).join(', ');
+    return names && `. Messages to ${names} still arrive, but too slowly for Δ: ${SLOW_LINK_ADVICE}`;
   }
 
   /** Describes the consents to a successor, and the reason why this bank cannot go on with it. Null if there is neither. */
@@ -153,7 +162,7 @@ export class EpochReporter {
         this.#onStall(output);
         return;
       case 'missed': {
-        const reason = this.#delays.close(output.banks);
+        const reason = this.#delays.close(output.banks) + this.#slowLinks;
         log.alert('warn', 'scheduled times missed', { missed: output.missedTimes, reason });
         return;
       }
@@ -202,7 +211,7 @@ export class EpochReporter {
     detector.isReplaced = Math.max(...reconfigurationEpochs(config.successors)) > this.consortium.chain.epoch;
     const { halt } = this;
     if (!halt) {
-      const reason = describeStall(stall, this.nameOf);
+      const reason = describeStall(stall, this.nameOf) + this.#slowLinks;
       if (!isUnderWay) log.alert('warn', 'epoch not begun', { epoch, waitedMs, reason });
       return;
     }

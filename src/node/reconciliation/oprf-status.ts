@@ -38,7 +38,7 @@ export class OprfStatusTracker {
 
   constructor(
     private readonly manifest: Manifest,
-    private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'report' | 'wake'>,
+    private readonly dependencies: Pick<ServiceCalls, 'config' | 'log' | 'report' | 'wake' | 'isLinkSlow'>,
   ) {}
 
   /**
@@ -130,6 +130,8 @@ export class OprfStatusTracker {
         break;
       }
       case 'silent':
+        // The reply may still be queued, and the link has already been reported as slow.
+        if (this.dependencies.isLinkSlow(event.server)) break;
         this.silent.add(peer);
         log.alert('warn', 'OPRF server silent', {
           peer,

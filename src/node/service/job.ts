@@ -67,6 +67,8 @@ export interface ServiceCalls {
   report(error: unknown): void;
   /** Returns whether the operator has requested this epoch. */
   isRequested(epoch: number): boolean;
+  /** Returns whether the link to the bank with this index delivers, but too slowly for Δ. */
+  isLinkSlow(peer: number): boolean;
   /** Runs work whose failure is logged as `event`, is retried later, and does not end the session. */
   attempt(event: string, work: () => void): Promise<boolean>;
   /** Triggers the next tick without waiting for its interval. */

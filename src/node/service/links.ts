@@ -12,8 +12,10 @@ import {
   type PeerTransport,
   type TransportFactory,
 } from '../../host/transport/types.js';
+import { monotonicTime } from '../../system/time.js';
 import type { Monitor } from '../operator/monitor.js';
 import type { NodeConfig } from './config.js';
+import { LinkDelays, SLOW_LINK_ADVICE } from './link-delays.js';
 import type { NodeLog } from './logger.js';
 
 /** The most times in ten seconds that a link is logged as going up, and likewise as going down. */
@@ -44,12 +46,14 @@ interface LinksOptions {
 export class SessionLinks {
   /** Creates further links, under the previous or the next manifest. */
   readonly linksFor: LinksFor;
+  readonly delays: LinkDelays;
   readonly #links: PeerTransport;
   readonly #receivers = new Map<Channel, Parameters<Transport['start']>[0]>();
   #started: Promise<void> | null = null;
 
   constructor(private readonly options: LinksOptions) {
     const { manifest, secrets } = options;
+    this.delays = new LinkDelays(manifest.size, manifest.parameters.delta);
     this.linksFor = linkFactoryOf(options, (event) => this.report(event));
     this.#links = this.linksFor({ manifest, identity: secrets });
   }
@@ -68,6 +72,7 @@ export class SessionLinks {
       },
       send: (to, bytes) => {
         monitor.message('sent', manifest.banks[to]!.id, bytes.length);
+        this.delays.count('sent', to);
         this.#links.send(to, bytes);
       },
       stop: async () => {
@@ -95,6 +100,15 @@ export class SessionLinks {
       'their operators for the *.succession.json files that its successors folder lacks, as after a restored backup. ' +
       'If this bank was removed, stop this node, and ask them what became of its last submissions'
     );
+  }
+
+  /** Warns of each link that is too slow for Δ. The service calls this at each tick. */
+  watchDelays(): void {
+    const { manifest, log } = this.options;
+    for (const { peer, waitedMs } of this.delays.observe(this.#links.status().peers, monotonicTime())) {
+      const reason = `the link to ${peer} delivers, but it or that node is too slow for Δ = ${manifest.parameters.delta} ms. Remedy: ${SLOW_LINK_ADVICE}`;
+      log.alert('warn', 'link slow', { peer, waitedMs, reason });
+    }
   }
 
   /** Logs and counts an event of a link. */
@@ -139,6 +153,7 @@ export class SessionLinks {
     const { manifest, channels, log, monitor } = this.options;
     const peer = manifest.banks[from]!.id;
     monitor.message('received', peer, bytes.length);
+    this.delays.count('received', from);
     const { channel } = decodeFrame(bytes);
     if (channel && channels.includes(channel)) {
       this.#receivers.get(channel)?.(from, bytes);

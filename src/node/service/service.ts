@@ -228,6 +228,7 @@ export class NodeService {
       isRequested: (epoch) =>
         !this.options.cut &&
         (this.options.once || epoch <= Math.max(this.#requested, this.options.until ?? -1)),
+      isLinkSlow: (peer) => this.#links?.delays.isSlow(peer) ?? false,
       attempt: (event, work) => this.#attempt(event, work),
       wake: () => this.#wake(),
       fail: (error) => {
@@ -315,6 +316,7 @@ export class NodeService {
     const main = this.#main;
     const { current } = main.progress;
     this.#detectClockJump();
+    this.#links?.watchDelays();
     const rejection = this.#rejection;
     if (rejection) this.log.throttled('warn', 'rejected by peers', { reason: rejection });
     const isWritten = await this.#publish();

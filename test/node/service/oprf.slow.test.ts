@@ -62,6 +62,13 @@ const tracker = (oprfPrefetch?: 'always') =>
   } as never);
 
 describe('nodes under the private profile', () => {
+  it('do not call a server silent while its link is slow', () => {
+    const isLinkSlow = (peer: number) => peer === 1;
+    const status = new OprfStatusTracker(manifest, { log: { alert() {} }, isLinkSlow } as never);
+    for (const server of [1, 2]) status.onEvent({ type: 'silent', server });
+    expect([...status.silent]).toEqual([BANKS[2]]);
+  });
+
   it('prefetch OPRF outputs, wait for a bank that is evaluating, and change the key without stopping', async () => {
     await world.configure({ oprfThreads: 0, epochs: { gatherMs: 0, evaluationMs: 900_000 } });
     world.write('a/manifest.json', manifestDocument(manifest));
