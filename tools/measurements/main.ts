@@ -54,6 +54,12 @@ const MEASUREMENTS: Readonly<Record<string, Measurement>> = {
       'The table of [bad days](#bad-days) stops counting at the seal. Here *f* banks run a strategy in a first epoch with 1,000 records, under the same settings. For 1,030Δ more, in which no epoch is due, they ask every honest bank for the draft, the slices, the records and the table whenever the rate limits allow it. Only the bytes of honest banks count, and after the seal only their answers to the attackers. This is a measurement and no upper bound: a longer wait, a larger table or another strategy may draw more.',
     program: 'tools/run.mjs tools/measurements/after-seal.ts 7 dispute-storm',
   },
+  'slow-links': {
+    title: 'Slow links',
+    legend:
+      'Whole nodes run on simulated computers, and each bank sends and receives at the given rate. The first epoch runs at the default Δ, and the other tasks at [the advised one](../guides/links.md#choose-the-delay-for-a-slow-link). Each is compared with unlimited links at the default. The new bank joins after one epoch and fetches the table. In the disputes, half of the banks have another value for every key. Every message between two banks counts when it is queued, until 20 s after the task; framing and TLS do not. The warnings are those that fast links do not cause.',
+    program: 'tools/run.mjs tools/measurements/slow-links.ts',
+  },
   formulas: {
     title: 'Formulas and measurements',
     legend:

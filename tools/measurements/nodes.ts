@@ -4,8 +4,6 @@
 //
 // `concordat/testing` exposes neither its network nor the next leader, so this program wraps their methods.
 
-import { ProvenKey } from '../../src/crypto/bls/bls.js';
-import { getOrInsert } from '../../src/data/maps.js';
 import { type Channel, decodeFrame } from '../../src/host/transport/channels.js';
 import { defineSchema } from '../../src/index.js';
 import { Bank } from '../../src/protocol/bank.js';
@@ -13,6 +11,7 @@ import { grouped } from '../../src/report/text/numbers.js';
 import { createTestConsortium } from '../../src/testing/index.js';
 import { SimulatedNetwork } from '../../src/testing/network.js';
 import { printHeader, printRow } from './markdown.js';
+import { shareKeyProofs } from './shared-key-proofs.js';
 
 /** The time that every message takes. It is half of the default Δ, so a wait of Δ counts as two delays. */
 const LATENCY_MS = 500;
@@ -41,11 +40,7 @@ let isStarting = true;
 // Links are fast while nodes start, so that their requests for history end before any measurement.
 SimulatedNetwork.prototype.latency = () => (isStarting ? 1 : LATENCY_MS);
 
-// All nodes share one verification of the banks' keys, which saves time and changes no message.
-const { proveAll } = ProvenKey;
-const provenKeys = new Map<string, ProvenKey[]>();
-ProvenKey.proveAll = (batch, weightedSum) =>
-  getOrInsert(provenKeys, batch.map(({ publicKey }) => publicKey).join(), () => proveAll(batch, weightedSum));
+shareKeyProofs();
 
 const { add } = SimulatedNetwork.prototype;
 SimulatedNetwork.prototype.add = function (endpoint) {
