@@ -13,6 +13,20 @@ export interface SampledRows {
   readonly rows: readonly SourceRow[];
   /** The dialect as JSON: the declared settings, and those that were assumed in order to read the rows. */
   readonly dialect: Readonly<Record<string, unknown>>;
+  /** Whether the source declares a type for each column, as databases and Parquet files do. */
+  readonly hasColumnTypes: boolean;
+}
+
+/** One column of one file. */
+export interface Column {
+  readonly bank: string;
+  readonly header: string;
+  readonly position: number;
+  readonly guess: ColumnGuess;
+  /** The cell of each row. Words that the dialect declares as null are replaced by empty texts. */
+  readonly texts: readonly string[];
+  /** The line of each row. */
+  readonly lines: readonly number[];
 }
 
 /** A trimmed, non-empty cell. */
@@ -32,6 +46,7 @@ export interface ColumnGuess {
   readonly type: 'string' | 'integer' | 'decimal' | 'date' | 'timestamp' | 'boolean' | null;
   readonly scale?: number;
   readonly format?: string;
+  readonly isFloat?: boolean;
   readonly questions: readonly string[];
 }
 
@@ -40,6 +55,11 @@ const MAX_PARSED_LENGTH = 80;
 const BOOLEAN = /^(true|false|yes|no)$/i;
 /** A leading zero, or the plus of a telephone number. A number would lose either. */
 const PADDED = /^(\+\d{7}|-?0\d)/;
+/** The forms of 4.1 and 4.10. A program that prints numbers writes one or the other, so both together suggest codes. */
+const SHORT_CODE = /^\d+\.\d$/;
+const LONG_CODE = /^\d+\.[1-9]0$/;
+/** The names of columns that are taken for amounts, and never for keys or codes. */
+export const AMOUNT_NAME = /(amount|amt|balance|cents|price|quantity|qty|total)$/i;
 /** More digits than a spreadsheet keeps. */
 const LONG = /^-?\d{16,}$/;
 /** Returns whether a trimmed cell stands for an empty one, provided that its column does not hold texts. */
@@ -81,7 +101,7 @@ export function guessColumns(sample: SampledRows): {
       }))
       .filter(({ text }) => text !== '' && !isMissingValue(text)),
   );
-  const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped));
+  const written = columns.map((cells) => cells.filter(({ isTyped }) => !isTyped && !sample.hasColumnTypes));
   // A file uses one notation throughout, so prefer the one that parses the most columns.
   const ranked = <T>(ways: readonly T[], reads: (way: T, text: string) => unknown): T[] =>
     ways
@@ -102,15 +122,26 @@ export function guessColumns(sample: SampledRows): {
     given.dateFormats.length > 0
       ? given.dateFormats.map(reader)
       : ranked(FORMATS, ({ read }, text) => read(text, DEFAULT_PIVOT));
-  const guesses = columns.map((cells, c): ColumnGuess => {
+  const guessFromCells = (cells: readonly Cell[], c: number): ColumnGuess => {
     if (cells.length === 0) return { type: null, questions: [] };
     if (all(cells, (text) => BOOLEAN.exec(text))) return asBoolean(cells);
     if (all(cells, parseTimestamp)) return { type: 'timestamp', questions: [] };
     return (
       asDate(cells, formats) ??
-      asNumber(cells, written[c]!.length > 0 ? marks : [PLAIN_DIALECT]) ??
+      asNumber(cells, written[c]!.length > 0 ? marks : [PLAIN_DIALECT], sample.columns[c]!) ??
       asText(cells, marks)
     );
+  };
+  const guesses = columns.map((cells, c): ColumnGuess => {
+    const [first] = sample.rows;
+    if (first?.floats?.has(c)) return asFloat(cells);
+    const guess = guessFromCells(cells, c);
+    // Readers pass the booleans of a database as these two texts.
+    const isText =
+      sample.hasColumnTypes && !first?.typed?.[c] && !all(cells, (text) => /^(true|false)$/.exec(text));
+    if (!isText || guess.type === 'string') return guess;
+    const question = `The column is stored as text, but its cells fit the type ${guess.type}. Does it stay a text, as proposed?`;
+    return { type: 'string', questions: [question] };
   });
   const { decimal, thousands } = marks[0]!;
   const dateFormats = [...new Set(guesses.flatMap(({ format }) => format ?? []))];
@@ -120,6 +151,7 @@ export function guessColumns(sample: SampledRows): {
       ...(decimal !== '.' && { decimal }),
       ...(thousands !== null && { thousands }),
       ...(dateFormats.length > 0 && { dateFormats }),
+      ...(guesses.some(({ isFloat }) => isFloat) && { floats: 'round' }),
       ...sample.dialect,
     },
   };
@@ -141,6 +173,26 @@ function writtenOut(text: string): string {
   return (isExact ? withoutExponent(text) : null) ?? text;
 }
 
+/** Returns the decimals that a float needs, without the error of arithmetic in one such as 0.30000000000000004. */
+function floatScale(text: string): number {
+  const value = Number(text);
+  if (!Number.isFinite(value)) return 0;
+  // A float with few digits was meant as it is, even 1.0000000001.
+  const isShort = Number(value.toPrecision(12)) === value;
+  for (let scale = 0; scale < MAX_SCALE; scale++) {
+    const noise = Math.max(Math.abs(value) * 1e-15, Math.min(1e-9, 1e-6 / 10 ** scale));
+    if (Math.abs(value - Number(value.toFixed(scale))) <= (isShort ? 0 : noise)) return scale;
+  }
+  return MAX_SCALE;
+}
+
+function asFloat(cells: readonly Cell[]): ColumnGuess {
+  const scale = cells.reduce((most, { text }) => Math.max(most, floatScale(text)), 0);
+  const question =
+    'The column is stored as floats. Do they stand for decimals, as proposed with "floats": "round"? A float that is not close to one, such as a third, must be rounded where it is exported.';
+  return { type: 'decimal', scale, isFloat: true, questions: [question] };
+}
+
 /** A boolean is written as true or false, so any other word is a question. `NO` alone is as likely to be Norway. */
 function asBoolean(cells: readonly Cell[]): ColumnGuess {
   const words = new Set(cells.map(({ text }) => text.toLowerCase()));
@@ -158,7 +210,10 @@ function asBoolean(cells: readonly Cell[]): ColumnGuess {
 export type CellTest = (text: string, isTyped: boolean) => boolean;
 
 /** Returns the tests for cells that would have changed a column's guess, had they been in the sample. */
-export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect: Dialect): CellTest[] {
+export function outlierTests(
+  { type, scale = -1, format, isFloat }: ColumnGuess,
+  dialect: Dialect,
+): CellTest[] {
   const isEmpty = once((text) => text === '');
   if (type === 'string') return [isEmpty];
   const readDay = format === undefined ? null : compileDateFormat(format);
@@ -173,7 +228,8 @@ export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect:
   let mostDecimals = scale;
   const hasMoreDecimals: CellTest = (text, isTyped) => {
     const plain = readNumber(text, isTyped);
-    const decimals = plain === null ? -1 : Math.min(plain.split('.')[1]?.length ?? 0, MAX_SCALE + 1);
+    const written = plain === null ? -1 : Math.min(plain.split('.')[1]?.length ?? 0, MAX_SCALE + 1);
+    const decimals = isFloat ? floatScale(text) : written;
     if (decimals <= mostDecimals) return false;
     mostDecimals = decimals;
     return true;
@@ -184,6 +240,8 @@ export function outlierTests({ type, scale = -1, format }: ColumnGuess, dialect:
     (text) => isMissingValue(text) && nullWords.size < nullWords.add(text).size,
     once((text) => PADDED.test(text)),
     once((text) => LONG.test(text)),
+    once((text) => SHORT_CODE.test(text)),
+    once((text) => LONG_CODE.test(text)),
     once((text) => /^(yes|no)$/i.test(text)),
     once(
       (text, isTyped) =>
@@ -236,11 +294,27 @@ function asDate(cells: readonly Cell[], formats: typeof FORMATS): ColumnGuess | 
   return { type: 'date', format, questions };
 }
 
-function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]): ColumnGuess | null {
+/** Returns the first cell that differs from another only by a zero at the end of its fraction, as 4.10 does from 4.1. */
+function findTwin(cells: readonly Cell[]): Cell | undefined {
+  const texts = new Set(cells.map(({ text }) => text));
+  return cells.find(({ text }) => /^\d+\.\d+0$/.test(text) && texts.has(text.replace(/(\.\d+?)0+$/, '$1')));
+}
+
+function asNumber(
+  cells: readonly Cell[],
+  [marks, ...rivals]: readonly Dialect[],
+  header: string,
+): ColumnGuess | null {
   const plain = (text: string) => plainNumber(marks!, text);
   if (!all(cells, plain)) return null;
   const scale = cells.reduce((most, { text }) => Math.max(most, plain(text)!.split('.')[1]?.length ?? 0), 0);
   if (scale > MAX_SCALE) return null;
+  const mayBeCodes = AMOUNT_NAME.test(header.trim()) ? [] : cells.filter(({ isTyped }) => !isTyped);
+  const twin = findTwin(mayBeCodes);
+  if (twin) {
+    const question = `Line ${twin.line} differs from another only by a final zero, which a number loses. Is it a code, so a text, as proposed, or a decimal?`;
+    return { type: 'string', questions: [question] };
+  }
   const zeros = ask(
     cells,
     PADDED,
@@ -253,6 +327,14 @@ function asNumber(cells: readonly Cell[], [marks, ...rivals]: readonly Dialect[]
   );
   const questions = [...zeros, ...long];
   if (scale === 0 && questions.length > 0) return { type: 'string', questions };
+  if (mayBeCodes.some(({ text }) => SHORT_CODE.test(text)))
+    questions.push(
+      ...ask(
+        mayBeCodes,
+        LONG_CODE,
+        'has a final zero, although other fractions are shorter. Is it a decimal, as proposed, or a code, so a "string"?',
+      ),
+    );
   if (
     rivals.some(
       (rival) =>

@@ -1,7 +1,7 @@
 /**
  * Schema inference, which proposes a schema and dialects from samples of the banks' tables. `read-sample.ts` takes
- * the samples and `column.ts` infers the type of each column. Every assumption becomes a question that a
- * person must answer before the schema can be used.
+ * the samples, `column.ts` infers the type of each column, and `key.ts` finds keys. Every assumption becomes a
+ * question that a person must answer before the schema can be used.
  */
 
 import { utf8 } from '../../crypto/encoding/bytes.js';
@@ -13,7 +13,9 @@ import { columnKey } from '../../data/schema/normalise.js';
 import { isNullWord } from '../../data/schema/plain-forms.js';
 import { type Dialect, defineDialect, nullWords } from '../dialects/dialect.js';
 import { TableLoader } from '../table/table-loader.js';
-import { type ColumnGuess, cellAt, guessColumns, isMissingValue } from './column.js';
+import { AMOUNT_NAME, type Column, cellAt, guessColumns, isMissingValue } from './column.js';
+import { candidateKeys, joinRenamed, type KeyColumns, keyFault } from './key.js';
+import { looksLikeData, looksLikeTotal } from './layout.js';
 import type { TableSample } from './read-sample.js';
 
 /** A question that a person must answer about a proposed schema. */
@@ -42,23 +44,11 @@ export interface ProposedSchema {
 
 type FieldJson = { type: string; optional?: true; [member: string]: unknown };
 
-/** One column of one file. */
-interface Column {
-  readonly bank: string;
-  readonly header: string;
-  readonly guess: ColumnGuess;
-  /** The cell of each row. Words that the dialect declares as null are replaced by empty texts. */
-  readonly texts: readonly string[];
-}
-
-const MAX_KEY_FIELDS = 4;
 const MAX_OTHER_KEYS = 3;
-/** The names of integer fields that are never proposed in a key, because differences in them would go unnoticed. */
-const AMOUNT_NAME = /(amount|amt|balance|cents|price|quantity|qty|total)$/;
 
 /**
  * Proposes one schema for all samples. Columns of different files become one field only if their headers
- * match.
+ * match, or if they are part of the key and have mostly the same values.
  */
 export function inferSchema(name: string, samples: readonly TableSample[]): ProposedSchema {
   const questions: Question[] = [];
@@ -70,15 +60,26 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
     dialects.set(sample.bank, dialect);
     for (const [key, column] of columns) byHeader.set(key, [...(byHeader.get(key) ?? []), column]);
   }
+  const named: Record<string, Column[]> = {};
+  for (const [header, columns] of byHeader) named[fieldName(header, named)] = columns;
+  const joined = joinRenamed(new Map(Object.entries(named)));
+  const key = chooseKey(keyColumns(joined), samples, askAbout('key'));
   const fields: ProposedSchema['fields'] = {};
-  const mayIdentify = new Map<string, Column[]>();
   const currencies: string[] = [];
-  for (const [header, columns] of byHeader) {
-    const fieldKey = fieldName(header, fields);
-    const field = fieldOf(columns, samples, askAbout(`fields.${fieldKey}`));
+  for (const [fieldKey, own] of Object.entries(named)) {
+    const isKey = key.includes(fieldKey);
+    const isJoinedToKey = !isKey && key.some((each) => joined.get(each)!.includes(own[0]!));
+    if (isJoinedToKey) continue;
+    const columns = isKey ? joined.get(fieldKey)! : own;
+    for (const { bank, header } of columns.slice(own.length))
+      askAbout('key')(
+        `${bank} has no column for ${fieldKey}, but ${JSON.stringify(header)} has mostly the same values. Is it the same column, as proposed in "columns"?`,
+      );
+    const field = fieldOf(columns, askAbout(`fields.${fieldKey}`));
+    if (!isKey && isOptional(columns, samples, askAbout(`fields.${fieldKey}`))) field.optional = true;
     fields[fieldKey] = field;
     const words =
-      field.type === 'string'
+      isKey || field.type === 'string'
         ? []
         : columns.flatMap(({ texts }) => texts.map((text) => text.trim()).filter(isMissingValue));
     if (words.length > 0) {
@@ -89,17 +90,7 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
       );
     }
     if (field.type === 'string' && isCurrency(fieldKey, columns)) currencies.push(fieldKey);
-    if (!field.optional && field.type !== 'decimal' && field.type !== 'boolean')
-      mayIdentify.set(fieldKey, columns);
   }
-  const isAmount = (name: string) => fields[name]!.type === 'integer' && AMOUNT_NAME.test(name);
-  const [key = []] = candidateKeys(new Map([...mayIdentify].filter(([name]) => !isAmount(name))));
-  const others = distinct([key, ...candidateKeys(mayIdentify)]).slice(1, 1 + MAX_OTHER_KEYS);
-  askAbout('key')(
-    key.length === 0
-      ? 'No key was found that tells all rows apart, perhaps because one is repeated or empty in some file. Which fields identify a record?'
-      : `No two rows of a sample have the same ${key.join(' and ')}. Is that the key at every bank, as proposed${others.map((each) => `, or ${each.join(' and ')}`).join('')}? Records that differ in their key are never compared.`,
-  );
   for (const fieldKey of key.filter((each) => fields[each]!.type === 'integer'))
     askAbout('key')(
       `As an integer, ${fieldKey} takes 007 and 7 for one key. Is it a number, as proposed, or a reference, so a "string"?`,
@@ -136,6 +127,64 @@ export function inferSchema(name: string, samples: readonly TableSample[]): Prop
         }))
       : questions;
   return { questions: mergeQuestions(asked), ...schema, dialects: Object.fromEntries(entries) };
+}
+
+/** Returns the fields whose type suits a key, ordered by the median position of their columns. */
+function keyColumns(fields: ReadonlyMap<string, Column[]>): KeyColumns {
+  const place = (columns: Column[]): number =>
+    columns.map(({ position }) => position).sort((a, b) => a - b)[Math.floor((columns.length - 1) / 2)]!;
+  const suitable = new Map<string, Column[]>();
+  for (const [name, columns] of [...fields].sort(([, a], [, b]) => place(a) - place(b))) {
+    const { type, scale } = kindOf(columns, () => {});
+    // A decimal without fractions may be an id that a bank stores as a float.
+    if (type === 'boolean' || (type === 'decimal' && scale !== 0)) continue;
+    const emptied = (text: string): string =>
+      text.trim() === '' || (type !== 'string' && isMissingValue(text.trim())) ? '' : text;
+    suitable.set(
+      name,
+      columns.map((column) => ({ ...column, texts: column.texts.map(emptied) })),
+    );
+  }
+  return suitable;
+}
+
+/** Returns the key of most copies, or an empty list, and asks about it and about the copies that contradict it. */
+function chooseKey(
+  fields: KeyColumns,
+  samples: readonly TableSample[],
+  ask: (question: string) => void,
+): string[] {
+  // Any column identifies a single row, so such a copy has no vote.
+  const telling = samples.filter(({ rows }) => rows.length > 1);
+  const voters = (telling.length > 0 ? telling : samples).map(({ bank }) => bank);
+  const majority = Math.floor(voters.length / 2) + 1;
+  // Differences in an amount would go unnoticed if it were part of the key.
+  const withoutAmounts = new Map([...fields].filter(([name]) => !AMOUNT_NAME.test(name)));
+  const [key = []] = candidateKeys(withoutAmounts, voters, majority);
+  const faultsOf = (names: string[]): string =>
+    samples.flatMap(({ bank }) => keyFault(fields, names, bank) ?? []).join(', and ');
+  const [rival = key] = candidateKeys(withoutAmounts, voters, 1);
+  const rivalFaults = rival.join() === key.join() ? '' : faultsOf(rival);
+  const rejected = rivalFaults && `Some samples suggest the key ${rival.join(' and ')}, but ${rivalFaults}. `;
+  if (key.length === 0) {
+    ask(
+      `${rejected}No key was found that tells the rows of most samples apart, perhaps because it is repeated or empty in them. Which fields identify a record?`,
+    );
+    return key;
+  }
+  const faults = faultsOf(key);
+  const found = faults
+    ? `Most samples have one row for each ${key.join(' and ')}, but ${faults}`
+    : `No two rows of a sample have the same ${key.join(' and ')}`;
+  const others = distinct([key, ...candidateKeys(fields, voters, voters.length)]).slice(
+    1,
+    1 + MAX_OTHER_KEYS,
+  );
+  const remedy = faults && ' If it is the key, correct those rows, or add the missing header to "columns".';
+  ask(
+    `${rejected}${found}. Is ${key.join(' and ')} the key at every bank, as proposed${others.map((each) => `, or ${each.join(' and ')}`).join('')}?${remedy} Records that differ in their key are never compared.`,
+  );
+  return key;
 }
 
 /** Returns the values whose JSON differs, in order. */
@@ -212,14 +261,12 @@ function trialRead(schema: object, dialect: object, { bank, columns, rows }: Tab
 }
 
 function columnsOf(sample: TableSample, ask: (question: string) => void) {
-  const { bank, columns: headers } = sample;
+  const { bank, columns: headers, hasLayout, last } = sample;
   for (const question of sample.questions) ask(question);
   if (!sample.isComplete)
     ask(
       'Only the first rows were sampled, and the others searched for values that do not fit the types. Is the key unique in them too?',
     );
-  if (headers.some((header) => /^[-+]?\d[\d.,/-]*$/.test(header.trim())))
-    ask('The first row has a number. Is it a header? If not, declare the "columns" and infer again.');
   const filled = sample.rows.filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
   const odd = filled.find(({ cells }) => cells.length !== headers.length);
   if (odd)
@@ -229,6 +276,20 @@ function columnsOf(sample: TableSample, ask: (question: string) => void) {
   const rows = filled.filter(({ cells }) => cells.length === headers.length);
   const { guesses, dialect } = guessColumns({ ...sample, rows });
   const declared = defineDialect(sample.dialect);
+  const isData = (header: string, c: number): boolean =>
+    looksLikeData(
+      header.trim(),
+      rows.map(({ cells }) => cells[c]!.trim()),
+    );
+  if (hasLayout && !declared.columns && !declared.fixedWidth && headers.some(isData))
+    ask(
+      'The first row looks like data. Is it a header, as proposed? If not, declare the "columns" in a dialect file beside the source, and infer again.',
+    );
+  if (hasLayout && last && last !== odd && looksLikeTotal(last, rows, defineDialect(dialect)))
+    ask(
+      `The last row, in line ${last.line}, looks like a total. Is it a record, as proposed? If not, declare "footerRows" in a dialect file beside the source, and infer again.`,
+    );
+  const lines = rows.map(({ line }) => line);
   const columns = new Map<string, Column>();
   const implied = new Map(
     Object.entries(defineDialect(dialect).impliedDecimals).map(([name, scale]) => [columnKey(name), scale]),
@@ -240,11 +301,11 @@ function columnsOf(sample: TableSample, ask: (question: string) => void) {
     if (scale !== undefined) guesses[c] = { type: 'decimal', scale, questions: [] };
     if (sample.inexact?.includes(header))
       ask(
-        `Column ${JSON.stringify(header)} has no exact reading, and got no field. Is it needed? Then cast it to a decimal or a text.`,
+        `Column ${JSON.stringify(header)} has no exact reading, and was not sampled. Is it needed? Then cast it to a decimal or a text.`,
       );
     else if (key === '' || columns.has(key))
       ask(`Column ${c + 1} has no name of its own, and got no field. What is it? "columns" can name it.`);
-    else columns.set(key, { bank, header: header.trim(), guess: guesses[c]!, texts });
+    else columns.set(key, { bank, header: header.trim(), position: c, guess: guesses[c]!, texts, lines });
   }
   return { columns, dialect };
 }
@@ -262,30 +323,36 @@ function fieldName(header: string, taken: object): string {
   return name;
 }
 
-function fieldOf(
+function isOptional(
   columns: readonly Column[],
   samples: readonly TableSample[],
   ask: (question: string) => void,
-): FieldJson {
-  const banksOf = new Map<string, string[]>();
-  for (const { bank, guess } of columns)
-    for (const question of guess.questions) banksOf.set(question, [...(banksOf.get(question) ?? []), bank]);
-  for (const [question, banks] of banksOf) ask(`${banks.join(', ')}: ${question}`);
-  const field: FieldJson = { ...kindOf(columns, ask), columns: [columns[0]!.header] };
-  const some = (holds: (text: string) => boolean): boolean => columns.some(({ texts }) => texts.some(holds));
+): boolean {
+  const header = columnKey(columns[0]!.header);
   const lacking = samples
-    .map(({ bank }) => bank)
-    .filter((bank) => !columns.some((column) => column.bank === bank));
+    .filter((sample) => !sample.columns.some((each) => columnKey(each) === header))
+    .map(({ bank }) => bank);
   if (lacking.length > 0)
     ask(
       `There is no such column at ${lacking.join(', ')}. Is it optional, as proposed? If it has another name there, make one field with both in "columns".`,
     );
-  const hasEmpty = some((text) => text.trim() === '');
+  const hasEmpty = columns.some(({ texts }) => texts.some((text) => text.trim() === ''));
   if (hasEmpty)
     ask(
       'Some cells are empty. Does that say that there is no value, as proposed, or that the bank does not know ("empty": "abstain")?',
     );
-  if (hasEmpty || lacking.length > 0) field.optional = true;
+  return hasEmpty || lacking.length > 0;
+}
+
+function fieldOf(columns: readonly Column[], ask: (question: string) => void): FieldJson {
+  const banksOf = new Map<string, string[]>();
+  for (const { bank, guess } of columns)
+    for (const question of guess.questions) banksOf.set(question, [...(banksOf.get(question) ?? []), bank]);
+  for (const [question, banks] of banksOf) ask(`${banks.join(', ')}: ${question}`);
+  const headers = new Map<string, string>();
+  for (const { header } of columns) getOrInsert(headers, columnKey(header), () => header);
+  const field: FieldJson = { ...kindOf(columns, ask), columns: [...headers.values()] };
+  const some = (holds: (text: string) => boolean): boolean => columns.some(({ texts }) => texts.some(holds));
   if (field.type !== 'string') return field;
   if (some((text) => isNullWord(text.trim())))
     ask(
@@ -317,32 +384,4 @@ function kindOf(columns: readonly Column[], ask: (question: string) => void): Fi
     `The samples need a "scale" of ${scale}. Is that always enough? A number with more digits will be refused.`,
   );
   return { type, scale };
-}
-
-/**
- * Returns the possible keys, whose values are unique within every sample. The one furthest to the left comes first, even if it has
- * more fields: tables usually begin with their key, and an amount is often unique by chance.
- */
-function candidateKeys(fields: ReadonlyMap<string, readonly Column[]>): string[][] {
-  const isUnique = (key: string[]): boolean =>
-    fields.get(key[0]!)!.every(({ texts }, s) => {
-      const seen = new Set<string>();
-      return texts.every(
-        (_, row) => seen.add(JSON.stringify(key.map((name) => fields.get(name)![s]!.texts[row]))).size > row,
-      );
-    });
-  const leftmost = (names: string[]): string[] => {
-    if (names.length === 0 || !isUnique(names)) return [];
-    let key = names.slice(0, names.findIndex((_, i) => isUnique(names.slice(0, i + 1))) + 1);
-    for (const name of key.slice(0, -1).reverse()) {
-      const rest = key.filter((each) => each !== name);
-      if (isUnique(rest)) key = rest;
-    }
-    return key;
-  };
-  const names = [...fields.keys()];
-  const first = leftmost(names);
-  const single = names.map((name) => [name]).filter(isUnique);
-  const others = first.map((omitted) => leftmost(names.filter((name) => name !== omitted)));
-  return [first, ...single, ...others].filter(({ length }) => length > 0 && length <= MAX_KEY_FIELDS);
 }

@@ -4,19 +4,25 @@ import { inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { dialectBeside } from '../bank-tables.js';
 import { DELIMITERS, defineDialect } from '../dialects/dialect.js';
+import { isUrl, locate } from '../locate.js';
 import { csvPathOf, openSource } from '../open.js';
 import { firstRows } from '../readers/csv/header-hint.js';
 import { textOf } from '../readers/csv/open.js';
 import type { SourceError } from '../source-error.js';
 import { SourceFile } from '../source-file.js';
+import type { SourceRow } from '../source-row.js';
 import type { SampledRows } from './column.js';
 import { Sampler } from './sampler.js';
 
 /** The first rows of a bank's table, and the outliers among the others (see {@link Sampler}). */
 export interface TableSample extends SampledRows {
   readonly bank: string;
-  /** The columns that were not read, because their types (such as floating point) have no exact values. */
+  /** The columns that were not read, because their types (such as `money`) have no exact values. */
   readonly inexact?: readonly string[];
+  /** Whether the source is a text table or a sheet, which may lack a header or end with totals. */
+  readonly hasLayout: boolean;
+  /** The table's last row that is not blank, even if it is not among `rows`. */
+  readonly last: SourceRow | undefined;
   /** Whether the sample is the whole table. */
   readonly isComplete: boolean;
   /** Questions about the assumptions in `dialect`. */
@@ -78,7 +84,7 @@ function guessSyntax(
 
 /**
  * Samples a source. If the source refuses a column because its type has no exact
- * values (floating point, say), it is read again without that column. An error names only one column, so this
+ * values (`money`, say), it is read again without that column. An error names only one column, so this
  * may repeat.
  * @param inexact the columns that were refused so far
  */
@@ -89,10 +95,14 @@ async function sourceSample(
   limit: number,
   inexact: readonly string[] = [],
 ): Promise<TableSample> {
-  // A float does not show the scale that it is meant to have.
-  const source = await openSource(name, { dialect: { ...defineDialect(dialect), floats: 'refuse' } });
+  const { from } = locate(name);
+  const hasColumnTypes = isUrl(from) || /\.(duckdb|parquet)$/i.test(from);
+  // A sheet stores every number as a float, so there it says nothing about the column.
+  const floats = hasColumnTypes ? 'round' : 'refuse';
+  const source = await openSource(name, { dialect: { ...defineDialect(dialect), floats } });
   const wanted = source.header.cells.flatMap((column, c) => (inexact.includes(column) ? [] : [c]));
-  const sampler = new Sampler({ columns: source.header.cells, dialect }, limit);
+  const table = { columns: source.header.cells, dialect, hasColumnTypes };
+  const sampler = new Sampler(table, limit);
   try {
     for await (const batch of source.batches(new Set(wanted))) for (const row of batch) sampler.add(row);
   } catch (error) {
@@ -104,5 +114,5 @@ async function sourceSample(
     await source.close();
   }
   const questions = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
-  return { bank, columns: source.header.cells, inexact, ...sampler.end(), dialect, questions };
+  return { bank, ...table, hasLayout: source.footer !== undefined, inexact, ...sampler.end(), questions };
 }

@@ -12,6 +12,7 @@ export class Sampler {
   readonly #rows: SourceRow[] = [];
   /** The tests of each column, or null while the first rows are collected. */
   #tests: CellTest[][] | null = null;
+  #last: SourceRow | undefined;
   readonly #dialect: Dialect;
   readonly #layout: LayoutWatch;
 
@@ -28,12 +29,13 @@ export class Sampler {
 
   add(row: SourceRow): void {
     if (this.#layout.passesOver(row)) return;
+    if (row.cells.some((cell) => cell.trim() !== '')) this.#last = row;
     if (this.#rows.length < this.limit || this.#isOutlier(row)) this.#rows.push(row);
   }
 
   /** Returns the sample of the rows that were added. */
-  end(): { rows: readonly SourceRow[]; isComplete: boolean } {
-    return { rows: this.#rows, isComplete: this.#tests === null };
+  end(): { rows: readonly SourceRow[]; last: SourceRow | undefined; isComplete: boolean } {
+    return { rows: this.#rows, last: this.#last, isComplete: this.#tests === null };
   }
 
   #isOutlier(row: SourceRow): boolean {

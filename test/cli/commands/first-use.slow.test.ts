@@ -72,13 +72,19 @@ describe('the proposed key', () => {
   });
 
   it.each([
-    ['repeats the real key', 'account,day,cents', '1,Mon,7300 1,Tue,2', '1,Mon,907300'],
-    ['has a null word in the real key', 'account,ClosingBalance', '1,5 2,6', '-,11'],
-  ])('is not the amount if one bank %s', async (_, header, rows, extra) => {
+    [
+      'repeats the real key',
+      'account,day,cents',
+      '1,Mon,7300 1,Tue,2 2,Mon,3',
+      '1,Mon,907300',
+      'account,day',
+    ],
+    ['has a null word in the real key', 'account,ClosingBalance', '1,5 2,6 3,7', '-,11', 'account'],
+  ])('is not the amount if one bank %s', async (_, header, rows, extra, expected) => {
     const files = writeTables(header, (bank) => [...rows.split(' '), ...(bank === 2 ? [extra] : [])]);
     const { key, questions } = await infer(files);
-    expect(key).toEqual([]);
-    expect(questions.find(({ about }) => about === 'key')!.question).toContain('repeated or empty');
+    expect(key.join()).toBe(expected);
+    expect(questions.find(({ about }) => about === 'key')!.question).toMatch(/b2 .* in line 5/);
   });
 });
 

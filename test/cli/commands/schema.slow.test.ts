@@ -72,12 +72,42 @@ describe('a proposed schema', () => {
     expect(asked(proposed, 'fields.w')).toContain('no such column at a');
   });
 
-  it('leaves out columns of floats, and asks about them and about a key of digits', async () => {
-    const table = { types: { rate: 'float8', k: 'text' }, rows: [['0.1', '7']] };
-    const proposed = await infer(await writeTable(folder.at('a.parquet'), table));
-    expect(Object.keys(proposed.fields)).toEqual(['k']);
-    expect(asked(proposed, 'dialects.a')).toMatch(/^Column "rate" has no exact.*$/);
-    expect(asked(proposed, 'key')).toContain('007 and 7');
+  it('asks about a key of digits', async () => {
+    expect(asked(await infer(folder.write('a.csv', 'k\n7\n')), 'key')).toContain('007 and 7');
+  });
+
+  it.each(['a.parquet', 'a.duckdb'])(
+    'keeps the texts of %s, and reads its floats as decimals',
+    async (name) => {
+      const types = { k: 'text', noisy: 'float8', small: 'float8', whole: 'float8', single: 'float4' };
+      const rows = [
+        ['7', '0.30000000000000004', '0.5', '1', '0.1'],
+        ['8', '0.09999999999999432', '1e-7', '2', '0.1'],
+        ['9', '12.25', '0.5', '3', '0.1'],
+      ];
+      const proposed = await infer('--rows', '1', await writeTable(folder.at(name), { types, rows }));
+      expect(proposed.fields).toMatchObject({
+        k: { type: 'string' },
+        noisy: { type: 'decimal', scale: 2 },
+        small: { type: 'decimal', scale: 7 },
+        whole: { type: 'decimal', scale: 0 },
+        single: { type: 'decimal', scale: 1 },
+      });
+      expect(proposed.dialects).toEqual({ a: { floats: 'round' } });
+      expect(asked(proposed, 'fields.k')).toContain('stored as text');
+      expect(asked(proposed, 'fields.noisy')).toContain('stored as floats');
+      expect(asked(proposed, 'dialects.a')).not.toContain('does not read');
+    },
+  );
+
+  it('does not call a column missing that it cannot read', async () => {
+    const file = await writeTable(folder.at('c.parquet'), {
+      types: { k: 'text', v: 'int[]' },
+      rows: [['x', '[1]']],
+    });
+    const proposed = await infer(file, folder.write('b.csv', 'k,v\nx,1\n'));
+    expect(proposed.fields.v).toEqual({ type: 'integer', columns: ['v'] });
+    expect(asked(proposed, 'dialects.c')).toContain('no exact reading');
   });
 
   it.runIf(HAS_EXTERNAL_DATA)('is inferred from a real export', async () => {

@@ -1,0 +1,37 @@
+/** Signs that the first row of a file is not a header, or that its last row is not a record. They only raise questions. */
+
+import { type Dialect, PLAIN_DIALECT } from '../dialects/dialect.js';
+import { plainNumber } from '../dialects/plain-number.js';
+import type { SourceRow } from '../source-row.js';
+
+const TOTAL_LABEL =
+  /^[^\p{L}\d]*((grand |sub)?total[es]?|sum|summe|gesamt(summe)?|(total|\d+) (rows|records))\P{L}*$/iu;
+
+const shapeOf = (text: string): string => text.replace(/\p{Lu}/gu, 'A').replace(/\d+/g, '9');
+
+/** Returns whether a header is a number, recurs in its column, or is a code of the same shape as most cells below it. */
+export function looksLikeData(header: string, cells: readonly string[]): boolean {
+  if (/^[-+]?\d[\d.,/-]*$/.test(header) || (header !== '' && cells.includes(header))) return true;
+  const shape = shapeOf(header);
+  return /\d/.test(header) && 2 * cells.filter((cell) => shapeOf(cell) === shape).length > cells.length;
+}
+
+/**
+ * Returns whether the last row has a label such as "Total", or the sum of a column. The sample may lack rows, so a
+ * larger number counts too if the row leaves a cell empty that all others fill.
+ */
+export function looksLikeTotal(last: SourceRow, sampled: readonly SourceRow[], dialect: Dialect): boolean {
+  const rows = sampled.filter((row) => row !== last);
+  const isNew = (cell: string, c: number) => rows.every(({ cells }) => cells[c]?.trim() !== cell.trim());
+  if (last.cells.some((cell, c) => TOTAL_LABEL.test(cell) && isNew(cell, c))) return true;
+  const hasGap = last.cells.some((cell, c) => cell.trim() === '' && isNew(cell, c));
+  return last.cells.some((_, c) => {
+    const numberIn = ({ cells, typed }: SourceRow): number =>
+      Number(plainNumber(typed?.[c] ? PLAIN_DIALECT : dialect, cells[c]?.trim() ?? ''));
+    const terms = rows.map(numberIn).filter((term) => term !== 0);
+    const ratio = numberIn(last) / terms.reduce((sum, term) => sum + term, 0);
+    const isSum = Math.abs(ratio - 1) < 1e-9;
+    // Two terms alone say little, as the ids 1, 2 and 3 show.
+    return hasGap ? terms.length >= 2 && (isSum || ratio > 1) : terms.length >= 3 && isSum;
+  });
+}
