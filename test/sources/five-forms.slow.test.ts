@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { asyncBufferFromFile, parquetReadObjects } from 'hyparquet';
 import { readSheet } from 'read-excel-file/node';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Manifest } from '../../src/consortium/manifest/manifest.js';
 import { defineSchema, parseSchema } from '../../src/data/definition/schema-json.js';
 import { Dataset } from '../../src/data/records/dataset.js';
@@ -314,6 +314,103 @@ describe.skipIf(!POSTGRES_BIN)('PostgreSQL', () => {
     const { dataset, badRows } = await readSource(book, source, { skipBadRows: true });
     const [entry] = dataset.entries;
     expect(entry ? formatValue(book.fields[0]!, entry.values[0]!) : badRows[0]!.reason).toContain(expected);
+  });
+
+  describe('during a reload', () => {
+    const fill = (table: string) => `INSERT INTO ${table} VALUES (2), (3)`;
+    const RELOAD = `TRUNCATE t; ${fill('t')}`;
+    const SWAP = `${fill('spare')}; ALTER TABLE t RENAME TO old; ALTER TABLE spare RENAME TO t`;
+    const valuesOf = async (query: string, user = 'bank') => {
+      const source = await openSource(server.url.replace('bank@', `${user}@`), { query, password });
+      return (await drained(source)).map(({ cells }) => cells[0]).join();
+    };
+    async function connectLoader() {
+      const loader = await server.connect();
+      onTestFinished(() => loader.end());
+      await loader.query('SET search_path = r');
+      return loader;
+    }
+    async function createTables() {
+      const loader = await connectLoader();
+      const body = 'RETURNS SETOF int LANGUAGE plpgsql AS $$BEGIN RETURN QUERY TABLE r.t; END$$';
+      await loader.query(`DROP SCHEMA IF EXISTS r CASCADE; CREATE SCHEMA r;
+        CREATE TABLE t AS SELECT 1 AS n; CREATE TABLE spare (n int); CREATE VIEW "A view" AS TABLE t;
+        CREATE MATERIALIZED VIEW stored AS TABLE t; CREATE FUNCTION f() ${body};
+        CREATE FUNCTION hidden() ${body} STABLE SECURITY DEFINER;
+        CREATE TABLE parent (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF parent DEFAULT;
+        INSERT INTO parent VALUES (1); GRANT USAGE ON SCHEMA r TO guest; GRANT SELECT ON "A view" TO guest;
+        GRANT SELECT (n) ON t TO guest; CREATE VIEW own AS TABLE t; ALTER VIEW own OWNER TO guest`);
+      return loader;
+    }
+    beforeAll(async () => void (await server.client.query(`CREATE USER guest PASSWORD '${password}'`)));
+
+    it.each([
+      ['a truncated table', 'TABLE r.t', RELOAD, 'bank'],
+      ['a rewritten table', 'TABLE r.spare', `${fill('spare')}; ALTER TABLE spare ALTER n TYPE int8`, 'bank'],
+      ['a renamed table', 'TABLE r.t', SWAP, 'bank'],
+      [
+        'a recreated table',
+        'TABLE r.t',
+        `DROP TABLE t CASCADE; CREATE TABLE t (n int); ${fill('t')}`,
+        'bank',
+      ],
+      ['a view', 'TABLE r."A view"', RELOAD, 'guest'],
+      ['a view that cannot be locked', 'TABLE r.own', RELOAD, 'guest'],
+      [
+        'a redefined view',
+        'TABLE r."A view"',
+        `${fill('spare')}; CREATE OR REPLACE VIEW "A view" AS TABLE spare`,
+        'guest',
+      ],
+      ['a materialized view', 'TABLE r.stored', `${RELOAD}; REFRESH MATERIALIZED VIEW stored`, 'bank'],
+      ['a truncated partition', 'TABLE r.parent', `TRUNCATE part; ${fill('part')}`, 'bank'],
+      [
+        'an exchanged partition',
+        'TABLE r.parent',
+        `${fill('spare')}; DROP TABLE part; ALTER TABLE parent ATTACH PARTITION spare DEFAULT`,
+        'bank',
+      ],
+      ['a granted column', 'SELECT n FROM r.t', RELOAD, 'guest'],
+      ['a function', 'SELECT r.f()', RELOAD, 'bank'],
+      ['a truncated table that only a function may read', 'SELECT r.hidden()', RELOAD, 'guest'],
+      ['a renamed table that only a function may read', 'SELECT r.hidden()', SWAP, 'guest'],
+    ])('gives the new rows of %s', async (_, query, reload, user) => {
+      const loader = await createTables();
+      await loader.query(`BEGIN; ${reload}`);
+      const reading = valuesOf(query, user);
+      await server.blocked();
+      await loader.query('COMMIT');
+      expect(await reading).toBe('2,3');
+    });
+
+    it('is not starved by reloads that follow each other without a gap', async () => {
+      const loaders = [await createTables(), await connectLoader()];
+      let isRead = false;
+      const loading = loaders.map(async (loader) => {
+        while (!isRead) await loader.query(`${RELOAD}; SELECT pg_sleep(0.05)`);
+      });
+      await server.blocked();
+      const values = await valuesOf('TABLE r.t').catch(String);
+      isRead = true;
+      await Promise.all(loading);
+      expect(values).toBe('2,3');
+    });
+
+    const LATE = 'SELECT generate_series(1, 20000) UNION ALL SELECT r.f()';
+
+    it('fails if a function reaches a truncated table only after the first batch', async () => {
+      const loader = await createTables();
+      const source = await open(LATE);
+      await loader.query(RELOAD);
+      await expect(drained(source)).rejects.toThrow(/changed while/);
+    });
+
+    it('gives a volatile function the snapshot of the query', async () => {
+      const loader = await createTables();
+      const source = await open(LATE);
+      await loader.query('UPDATE t SET n = 2');
+      expect((await drained(source)).at(-1)!.cells).toEqual(['1']);
+    });
   });
 
   it('leaves out no rows that a policy hides, unless that is declared', async () => {

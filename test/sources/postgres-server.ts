@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { chownSync, existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { Folder } from '../cli/folder.js';
 import { reservePort } from '../ports.js';
@@ -65,6 +66,11 @@ export async function startPostgres(bin = POSTGRES_BIN!) {
     port,
     client: await connect(),
     connect,
+    /** Waits until this many requests for locks are blocked. */
+    async blocked(count = 1): Promise<void> {
+      const waiting = "SELECT FROM pg_locks WHERE NOT granted AND locktype = 'relation'";
+      while ((await server.client.query(waiting)).rows.length < count) await sleep(10);
+    },
     /** Restarts the server, and replaces `client`. */
     async restart() {
       await server.client.end();

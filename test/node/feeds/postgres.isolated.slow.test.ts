@@ -7,6 +7,7 @@ import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { memoryBases } from '../../../src/data/base/base-store.js';
 import { claimsOf } from '../../../src/data/base/claims.js';
 import { defineSchema } from '../../../src/data/definition/schema-json.js';
+import type { Dataset } from '../../../src/data/records/dataset.js';
 import type { Schema } from '../../../src/data/schema/schema.js';
 import { FedTable } from '../../../src/node/feeds/fed-table.js';
 import type { FeedChange } from '../../../src/node/feeds/feed.js';
@@ -37,6 +38,7 @@ interface Setup {
   readonly source?: object;
   readonly dialect?: object;
   readonly data?: object;
+  readonly aroundRead?: (read: () => Promise<Dataset>) => Promise<Dataset>;
   readonly checkEveryMs?: number;
 }
 
@@ -96,7 +98,7 @@ async function follow(setup: Setup = {}) {
     checkEveryMs,
     readWhole: async () => {
       seen.reads++;
-      return claimsOf(base, await readWhole());
+      return claimsOf(base, await (setup.aroundRead?.(readWhole) ?? readWhole()));
     },
     report: (error) => seen.errors.push(error as Error),
   });
@@ -474,6 +476,30 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     await sql(UPDATE);
     expect(await bank.read()).toEqual({ 5: 'e' });
     expect(bank).toMatchObject({ reads: 4, errors: [] });
+  });
+
+  it.each([
+    ['the first copy', 1],
+    ['a check', 2],
+  ])('%s sees the rows of a reload for which it has waited', async (_, number) => {
+    await sql(READY);
+    const loader = await server.connect();
+    onTestFinished(() => loader.end());
+    const sizes: number[] = [];
+    let reads = 0;
+    const bank = await follow({
+      checkEveryMs: 50,
+      async aroundRead(read) {
+        if (++reads !== number) return read();
+        await loader.query(`BEGIN; TRUNCATE t; ${FILL}`);
+        const [dataset] = await Promise.all([read(), server.blocked().then(() => loader.query('COMMIT'))]);
+        sizes.push(dataset.size);
+        return dataset;
+      },
+    });
+    await until(() => expect(sizes).toEqual([2]));
+    expect(await bank.read()).toEqual({ 1: 'a', 2: 'b' });
+    expect(bank.errors).toEqual([]);
   });
 
   it('a change that neither the stream nor the catalog shows is found by the periodic read', async () => {

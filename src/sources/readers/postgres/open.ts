@@ -9,15 +9,15 @@
 
 import { databaseUrl } from '../../locate.js';
 import { expectSupportedOptions, limitsOf, queryOf } from '../../options.js';
-import { BATCH_ROWS, type Source, type SourceOptions } from '../../source.js';
+import type { Source, SourceOptions } from '../../source.js';
 import { sourceError } from '../../source-error.js';
 import { columnTypes, createConnection, setFormats } from './connection.js';
-
-const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; ${setFormats('LOCAL')}; SET LOCAL cursor_tuple_fraction = 1`;
+import { SnapshotCursor } from './snapshot.js';
 
 /**
  * Opens a `table` or `query` through a server-side cursor, in one read-only transaction in UTC, so that all
- * rows come from one snapshot. Rows are numbered from 1. Values are read as the server's text.
+ * rows come from one snapshot. It waits for a transaction that truncates or replaces a table that it reads, unless
+ * that is behind a foreign table. Rows are numbered from 1. Values are read as the server's text.
  * Money and bytea columns are refused if they are needed, and so are floating-point columns unless the
  * dialect's `floats` is `round`. The server is trusted not to send a batch that exceeds memory.
  *
@@ -54,26 +54,22 @@ export async function openPostgres(address: string, options: SourceOptions = {})
     connectionTimeoutMillis: timeoutMs,
     query_timeout: timeoutMs,
   });
-  const fetch = (count: number) =>
-    client.query<(string | null)[]>({ text: `FETCH FORWARD ${count} FROM records`, rowMode: 'array' });
-  const begin = async () => {
-    await client.connect();
-    await client.query(`${BEGIN}; SET LOCAL statement_timeout = ${timeoutMs}`);
+  const settings = [
+    setFormats('LOCAL'),
+    'SET LOCAL cursor_tuple_fraction = 1',
+    `SET LOCAL statement_timeout = ${timeoutMs}`,
     // Turning row security off does not bypass a policy. It makes the query fail if a policy might hide rows,
     // as in pg_dump.
-    await client.query(`SET LOCAL row_security = ${options.rowSecurity ? 'on' : 'off'}`);
-    // The extended protocol allows only one statement, so the query cannot end the transaction and run more.
-    const declare = { text: `DECLARE records NO SCROLL CURSOR FOR ${query}`, queryMode: 'extended' };
-    await client.query(declare);
-    return fetch(0);
-  };
-  const { fields } = await begin().catch(failed);
+    `SET LOCAL row_security = ${options.rowSecurity ? 'on' : 'off'}`,
+  ];
+  const cursor = new SnapshotCursor(name, client);
+  await client.connect().catch(failed);
+  let batch = await cursor.open(query, settings.join('; ')).catch(failed);
+  const { fields } = batch;
   async function* batches(wanted?: ReadonlySet<number>) {
     const { typed, floats } = columnTypes(name, fields, options, wanted);
-    for (let line = 1; ; ) {
-      const { rows } = await fetch(4 * BATCH_ROWS).catch(failed);
-      if (rows.length === 0) return;
-      yield rows.map((row) => ({ line: line++, cells: row.map((cell) => cell ?? ''), typed, floats }));
+    for (let line = 1; batch.rows.length > 0; batch = await cursor.next().catch(failed)) {
+      yield batch.rows.map((row) => ({ line: line++, cells: row.map((cell) => cell ?? ''), typed, floats }));
     }
   }
   const header = { line: 1, cells: fields.map((field) => field.name) };
