@@ -129,3 +129,11 @@ groups:
           severity: warning
         annotations:
           summary: Bank {{ $labels.peer }} keeps asking for more data than its allowance. Contact its operator, as the runbook says.
+
+      # The alert lasts for an hour, because the next read is compared with the collapsed one and finds nothing wrong.
+      - alert: ConcordatExportCollapsed
+        expr: time() - concordat_export_collapse_timestamp_seconds < 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: The export fell from {{ $labels.previous }} to {{ $labels.rows }} rows. Check it before you use the result.

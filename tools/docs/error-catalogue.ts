@@ -142,6 +142,8 @@ const BANK: Area = {
       'Correct [the function](../guides/custom-rules.md#when-it-fails), or raise its time limit. Its own error is `error.cause`, and a node writes it to `function-errors.txt`.',
     RESOLUTION_UNCERTIFIED:
       'Have the banks that the message names [correct their function](../guides/custom-rules.md#when-it-fails). The next epoch tries again.',
+    RECORDS_TOO_FEW:
+      'Complete the export. If the table has really shrunk, lower `minRows` and restart the node.',
     EXPORT_NOT_AT_CUT:
       'Finish exports before the cut. Run the next epoch with [a new cut](../guides/partitions.md#run-an-epoch).',
     RESULT_PRUNED:

@@ -69,6 +69,11 @@ export interface BankConfig {
     /** The PostgreSQL publication through which the node follows the table, instead of reading it for each epoch. */
     publication?: string;
   };
+  /**
+   * The least number of rows that the bank offers, whether they come from `data`, a program or a feed. Rows of `data`
+   * are counted after its selection and before partitioning. A read of fewer fails with `RECORDS_TOO_FEW`.
+   */
+  minRows?: number;
   /** The times at which this bank requests an epoch. An epoch begins when f + 1 banks request it. */
   epochs?: {
     /** A cron expression of five fields, or of six with the seconds first. */

@@ -15,13 +15,13 @@ import { changesBetween, rulesOf, versionOf } from './export-changes.js';
 import { ExportCopy, nullIfRefused } from './export-copy.js';
 
 /** A bank's records for an epoch, with the diagnostics from reading them. */
-export interface EpochRecords extends Pick<WholeRecords, 'notices' | 'skipped' | 'isCurrent' | 'expiresAt'> {
+export interface EpochRecords extends Omit<WholeRecords, 'dataset' | 'hasIndependentRows'> {
   /** The bank's table, as plain claims against the epoch's base. */
   readonly claims: Claims;
 }
 
 /** An export with which the next one can be compared. */
-interface KeptExport {
+interface KeptExport extends Pick<WholeRecords, 'otherPartitionRows'> {
   readonly copy: ExportCopy;
   /** The dialect and the selection of rows, as text. */
   readonly rules: string;
@@ -68,7 +68,8 @@ export class ExportReader {
     if (changed) {
       expectUnchanged();
       const dated = changed.notices.map((notice) => `when it was last read whole: ${notice}`);
-      return { claims: changed.claims, notices: dated, skipped: 0, isCurrent, expiresAt };
+      const { claims, otherPartitionRows } = changed;
+      return { claims, otherPartitionRows, notices: dated, skipped: 0, isCurrent, expiresAt };
     }
     const { dataset, hasIndependentRows, ...diagnostics } = await readLocated(
       located,
@@ -79,9 +80,10 @@ export class ExportReader {
     this.close();
     if (hasIndependentRows && path !== null) {
       const copy = await ExportCopy.of(path, table.dialect, scratch).catch(nullIfRefused);
+      const { notices, otherPartitionRows } = diagnostics;
       // The copy and the records come from separate reads, between which the file may have changed.
       if (copy && versionOf(path) === version)
-        this.#keep({ copy, rules, claims, notices: diagnostics.notices });
+        this.#keep({ copy, rules, claims, notices, otherPartitionRows });
       else copy?.close();
     }
     return { ...diagnostics, claims };
@@ -138,7 +140,8 @@ export class ExportReader {
       this.close();
       throw error;
     }
-    this.#kept = { ...kept, claims };
+    const growth = found.added.otherPartitionRows - found.removed.otherPartitionRows;
+    this.#kept = { ...kept, claims, otherPartitionRows: kept.otherPartitionRows + growth };
     return this.#kept;
   }
 

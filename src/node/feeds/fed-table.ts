@@ -73,6 +73,8 @@ export interface FedTableOptions {
  * outlasts runs, because it may take longer than an epoch.
  */
 export class FedTable {
+  /** The number of removals so far that were passed over because they belong to other partitions. */
+  otherPartitionRemovals = 0;
   /** The table as of the last cut-off, or null until the source has been read. */
   #claims: Claims | null = null;
   #pending: TimedChange[] = [];
@@ -239,7 +241,10 @@ export class FedTable {
     const { schema, maxBufferedBytes = MAX_BUFFERED_BYTES } = this.options;
     for (const { at, values, isRemoved } of changes) {
       const key = keyDigest(schema, values);
-      if (schema.partition && rangeOf(schema, values) !== schema.partition.index) continue;
+      if (schema.partition && rangeOf(schema, values) !== schema.partition.index) {
+        if (isRemoved) this.otherPartitionRemovals++;
+        continue;
+      }
       const change = { at, keyDigest: key, bytes: isRemoved ? null : encodeRecord(schema, values) };
       this.#pending.push(change);
       this.#wholeRead?.changes.push(change);

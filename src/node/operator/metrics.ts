@@ -32,11 +32,11 @@ export function metricsRenderer(
       return name.endsWith('_total') ? new Counter(options) : new Gauge(options);
     };
     const scrape: Scrape = {
-      single(name, help, value) {
-        const metric = create(name, help, []);
+      single(name, help, value, labels = {}) {
+        const metric = create(name, help, Object.keys(labels));
         // A new metric has a sample of 0, which would pass for a measurement.
         if (value === undefined) metric.remove();
-        else metric.inc(Number(value));
+        else metric.inc(labels, Number(value));
       },
       labelled(name, help, label, values) {
         const metric = create(name, help, [label]);

@@ -68,7 +68,7 @@ export type MetricValue = number | boolean;
 /** The metrics of one scrape. A metric whose name ends in `_total` is a counter, and any other is a gauge. */
 export interface Scrape {
   /** Adds a metric with one sample, or with none if the value is undefined. */
-  single(name: string, help: string, value: MetricValue | undefined): void;
+  single(name: string, help: string, value: MetricValue | undefined, labels?: Record<string, number>): void;
   /** Adds a metric with one sample for each value of a label. */
   labelled(name: string, help: string, label: string, values: Iterable<readonly [string, MetricValue]>): void;
   /** Adds the histogram of the durations that the monitor has reported. */

@@ -8,6 +8,7 @@ import { type Monitor, type NodeStatus, PHASES } from '../operator/monitor.js';
 import { type Scrape, unixSeconds } from '../operator/panel.js';
 import type { PastEpoch } from '../operator/result-reader.js';
 import type { OprfStatusTracker } from './oprf-status.js';
+import type { Collapse } from './row-watch.js';
 
 /** The state of the reconciliation job that the page and the metrics show. */
 export interface EpochDetails {
@@ -15,6 +16,8 @@ export interface EpochDetails {
   readonly oprf?: ReturnType<OprfStatusTracker['detailsOf']> | null;
   /** The state of the feed, if the bank has one. */
   readonly feed?: FeedStatus | null;
+  /** The latest collapse of the export, if there was one. */
+  readonly collapse?: Collapse | null;
   /** The evidence of faults in the bank's write-ahead log. */
   readonly evidence?: readonly Evidence[];
   /** The demand of each peer, since the node started or its manifest changed. */
@@ -39,6 +42,13 @@ function measureDemands({ labelled }: Scrape, { demands = [] }: EpochStatus): vo
     `Epochs among the last ${METERED_EPOCHS} in which the peer asked for more than an allowance.`,
     'exceededEpochs',
   );
+}
+
+function measureCollapse({ single }: Scrape, { collapse }: EpochStatus): void {
+  if (!collapse) return;
+  const { at, previous, rows } = collapse;
+  const help = 'Time at which the export last lost more than half of its rows.';
+  single('concordat_export_collapse_timestamp_seconds', help, at / 1000, { previous, rows });
 }
 
 function measureFeed({ single }: Scrape, { feed }: EpochStatus): void {
@@ -110,6 +120,7 @@ export function measureEpochs(
   single('concordat_disclosed_records_total', 'Raw records that left this bank.', totals.disclosed);
   single('concordat_proven_faulty_banks', 'Banks against which the node has evidence.', faulty.size);
   measureDemands(metrics, status);
+  measureCollapse(metrics, status);
   measureFeed(metrics, status);
   measureOprf(metrics, status);
 }

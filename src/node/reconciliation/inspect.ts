@@ -24,6 +24,7 @@ import { tableEpochOf } from '../service/reconfiguration.js';
 import { basesPath } from '../storage/store.js';
 import { ReconciliationJob } from './job.js';
 import { topUpAdvice } from './oprf-status.js';
+import { expectMinRows } from './row-watch.js';
 
 const createJob = (context: JobContext): MainJob => new ReconciliationJob(context);
 
@@ -56,6 +57,7 @@ function checkHasWork({ checked, options: { records, embedded } }: Inspection): 
       'is missing; a node needs data for epochs (or the option records of openBank), or replication, or both',
     );
   if (epochs?.cron || epochs?.follow.length) checked.report('epochs', 'has no effect without data');
+  if (checked.valid.minRows) checked.report('minRows', 'has no effect without data');
 }
 
 /** Returns the OPRF evaluations that an export takes, given the sealed table in the store at `path`. */
@@ -110,6 +112,8 @@ async function checkRuntimeInputs(inspection: Inspection): Promise<void> {
     await checked.check('data.publication', () => new PostgresFeed(settings, manifest.schema).check());
   const reading = await checked.check('data.source', () => readRecords(settings, manifest, epoch, onBadRow));
   if (!reading) return;
+  const rows = reading.dataset.size + reading.otherPartitionRows;
+  await checked.check('data.source', () => expectMinRows(rows, checked.valid.minRows));
   for (const notice of paddingNotices(manifest.profile, reading.dataset))
     inspection.options.onNotice?.(notice);
   await checked.check('directory', () => checkOprfBudget(inspection, reading.dataset));

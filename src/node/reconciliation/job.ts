@@ -98,6 +98,7 @@ export class ReconciliationJob implements MainJob {
     return {
       oprf: (node && oprf?.detailsOf(node)) ?? null,
       feed: reader.feed,
+      collapse: reader.rowWatch.collapse,
       evidence: node?.machine.parts.bank.evidence ?? [],
       demands: session.demands,
       missedTimes: barrier.stalls.missedTimes,

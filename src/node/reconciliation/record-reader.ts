@@ -2,7 +2,7 @@
 
 import type { Manifest } from '../../consortium/manifest/manifest.js';
 import type { Base, BaseStore } from '../../data/base/base.js';
-import { rebase } from '../../data/base/claims.js';
+import { rebase, tableSize } from '../../data/base/claims.js';
 import type { Break } from '../../data/outcome/outcome.js';
 import { Dataset, expectPlain } from '../../data/records/dataset.js';
 import { paddingNotices } from '../../protocol/slices/padding.js';
@@ -18,6 +18,7 @@ import type { Feed, FeedStatus } from '../feeds/feed.js';
 import type { ServiceCalls } from '../service/job.js';
 import { errorFields } from '../service/logger.js';
 import { callRecords, type RecordsFunction, type RecordsRequest } from '../service/records-function.js';
+import type { RowWatch } from './row-watch.js';
 
 /** Returns the time of a run without the milliseconds that number its retries. Runs 0 and 1 name no time. */
 const timeOf = (run: number): Date => new Date(run > 1 ? run - (run % 1000) : wallTime());
@@ -43,10 +44,13 @@ export class RecordReader {
   #epoch = 0;
   #base: Base | null = null;
   #isClosed = false;
+  /** The rows of other partitions in the last whole read, and the feed's count of their removals when it began. */
+  #otherPartitions = { rows: 0, removals: 0 };
 
   constructor(
     private readonly manifest: Manifest,
     private readonly dependencies: ReaderDependencies,
+    readonly rowWatch: RowWatch,
   ) {
     this.#scratch = { folder: dependencies.config.directory, memoryBytes: SCRATCH_MEMORY_BYTES };
     this.#breaks = new BreakTracker(dependencies.config.bank);
@@ -75,7 +79,7 @@ export class RecordReader {
 
   /**
    * Reads the records for a run. Resolves with null as soon as the read is aborted, even if it never ends.
-   * @throws `RECORDS_FAILED`, `SCHEMA_MISMATCH`, `FEED_DRIFTED`, or the errors of `readRecords`
+   * @throws `RECORDS_FAILED`, `RECORDS_TOO_FEW`, `SCHEMA_MISMATCH`, `FEED_DRIFTED`, or the errors of `readRecords`
    */
   async read(epoch: number, run: number, base: Base): Promise<EpochRecords | null> {
     this.abort('a later read replaces it');
@@ -92,6 +96,7 @@ export class RecordReader {
       const read = await Promise.race([aborted, reading]);
       if (!read) return null;
       const claims = rebase(read.claims, base);
+      this.rowWatch.accept(epoch, tableSize(claims) + read.otherPartitionRows);
       const padding = paddingNotices(this.manifest.profile, claims.records, base.longestRecord || undefined);
       return { ...read, claims, notices: [...read.notices, ...padding] };
     } finally {
@@ -148,15 +153,29 @@ export class RecordReader {
   async #readFeed(fed: FedTable, run: number, base: Base, signal: AbortSignal): Promise<EpochRecords> {
     const { claims, isCurrent } = await fed.read(run, base, signal);
     expectProvable(this.manifest, claims.records);
-    return { claims, notices: [], skipped: 0, isCurrent, expiresAt: null };
+    if (this.manifest.schema.partition && !this.dependencies.records) {
+      // Only a whole read can count the other partitions, so one is made if their removals could matter.
+      const { rows, removals } = this.#otherPartitions;
+      const fewestRows = tableSize(claims) + rows - (fed.otherPartitionRemovals - removals);
+      if (this.rowWatch.isAlarming(fewestRows)) await this.#readWhole(this.#epoch, 0, signal);
+    }
+    const otherPartitionRows = this.#otherPartitions.rows;
+    return { claims, otherPartitionRows, notices: [], skipped: 0, isCurrent, expiresAt: null };
   }
 
   #readWhole(epoch: number, run: number, signal: AbortSignal): Promise<EpochRecords> {
     const { records } = this.dependencies;
     if (records) return this.#call(records, { epoch, run: timeOf(run), signal });
-    return this.#exportReads.run(() => {
+    return this.#exportReads.run(async () => {
       signal.throwIfAborted();
-      return this.#exports.read({ ...this.dependencies.config, due: run }, epoch, () => this.#base!);
+      const removals = this.#fed?.otherPartitionRemovals ?? 0;
+      const read = await this.#exports.read(
+        { ...this.dependencies.config, due: run },
+        epoch,
+        () => this.#base!,
+      );
+      this.#otherPartitions = { rows: read.otherPartitionRows, removals };
+      return read;
     });
   }
 
@@ -173,7 +192,7 @@ export class RecordReader {
     });
     signal.throwIfAborted();
     const claims = await claimsInBackground(this.#base!, dataset);
-    return { claims, notices: [], skipped: 0, isCurrent: () => true, expiresAt: null };
+    return { claims, otherPartitionRows: 0, notices: [], skipped: 0, isCurrent: () => true, expiresAt: null };
   }
 
   #reportFeed(error: unknown): void {

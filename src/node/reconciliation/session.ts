@@ -42,6 +42,7 @@ import { FunctionRunner } from './function-runner.js';
 import { OprfStatusTracker } from './oprf-status.js';
 import { RecordReader } from './record-reader.js';
 import { type EpochInfo, resultState, runFields } from './result-writer.js';
+import { RowWatch } from './row-watch.js';
 
 type OutputOf<Type> = Extract<StartOutput, { type: Type }>;
 
@@ -93,7 +94,8 @@ export class Session {
     this.consortium = options.consortium;
     this.epoch = chain.epoch;
     this.oprf = manifest.oprf && new OprfStatusTracker(manifest, dependencies);
-    this.reader = new RecordReader(manifest, dependencies);
+    const rowWatch = new RowWatch(results.state, dependencies.log, config.minRows);
+    this.reader = new RecordReader(manifest, dependencies, rowWatch);
     const bases = basesPath(storeFolder(config.directory, tableEpochOf(options.consortium)));
     this.#function = new FunctionRunner(manifest, setup.reconcileFunction, bases, dependencies);
     this.#runs = new RunStore(results.state, manifest);

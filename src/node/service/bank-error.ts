@@ -12,6 +12,8 @@ export type BankError =
   | { readonly code: 'SCHEMA_MISMATCH'; readonly epoch: number }
   /** The `records` function threw, or returned invalid rows. The error's `cause` has the details. */
   | { readonly code: 'RECORDS_FAILED'; readonly epoch: number }
+  /** The bank's records have fewer rows than its setting `minRows`. */
+  | { readonly code: 'RECORDS_TOO_FEW'; readonly rows: number; readonly minRows: number }
   /** The banks sealed the epoch, or chose a later run, before this bank had read its records. */
   | { readonly code: 'RECORDS_LATE'; readonly epoch: number }
   /** A due epoch stays unsealed. The message gives the cause and the remedy in words. */

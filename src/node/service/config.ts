@@ -126,6 +126,7 @@ export const configSchema = strictSection({
       publication: v.optional(text),
     }),
   ),
+  minRows: v.optional(integerIn(1)),
   epochs: v.optional(epochsSchema, {}),
   replication: v.optional(replicationSchema),
   reconcileFunction: v.optional(text, 'reconcile-function.mjs'),

@@ -25,6 +25,8 @@ export interface WholeRecords {
   readonly notices: readonly string[];
   /** The number of bad rows that were skipped. */
   readonly skipped: number;
+  /** The number of rows that were passed over because they belong to other partitions. */
+  readonly otherPartitionRows: number;
   /** Returns whether the export is unchanged and not too old. Always true for a source that is not a file. */
   readonly isCurrent: () => boolean;
   /** The time after which the export is too old, in Unix milliseconds, or null if it has no age limit. */
@@ -128,6 +130,8 @@ export function locateExport(settings: ExportSettings, schema: Schema, epoch: nu
  * @param hasOwnReader whether the application supplies the records
  */
 export function describeReadFailure(error: unknown, hasOwnReader: boolean): string {
+  // This message has only counts, and a later check may find the export complete.
+  if (isConcordatError(error) && error.code === 'RECORDS_TOO_FEW') return error.message;
   if (hasOwnReader) return 'the option onError receives the cause';
   // A later check could not find this cause.
   const wasChanged =
@@ -172,10 +176,11 @@ export async function readLocated(
   expectNoRepeats(table.file, repeats);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
-  const { hasIndependentRows } = readings[0]!.table!;
+  const { hasIndependentRows, otherPartitionRows } = readings[0]!.table!;
   return {
     dataset,
     hasIndependentRows,
+    otherPartitionRows,
     isCurrent,
     expiresAt,
     notices: notices.map(({ text }) => text),

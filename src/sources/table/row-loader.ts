@@ -96,6 +96,10 @@ export class RowLoader {
     return this.#bad.length === 0 && this.#repeated.isEmpty && !this.#numberer && !hasInferredSigns;
   }
 
+  get otherPartitionRows(): number {
+    return this.#otherPartition.count;
+  }
+
   get rulesOutThousands(): boolean[] {
     return this.#columns.map((column) => column.rulesOutThousands);
   }
@@ -429,6 +433,10 @@ const RULER = /^[-=+*_ ]*$/;
 export class RowCounter {
   #count = 0;
   #first = 0;
+
+  get count(): number {
+    return this.#count;
+  }
 
   get isEmpty(): boolean {
     return this.#count === 0;

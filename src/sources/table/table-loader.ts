@@ -45,6 +45,8 @@ export interface ReadTable<S extends Schema = Schema> {
    * only their own records. Bad, repeated and numbered rows rule this out, as do signs or a layout that are in doubt.
    */
   readonly hasIndependentRows: boolean;
+  /** @internal The number of rows that were passed over because they belong to other partitions. */
+  readonly otherPartitionRows: number;
   /** @internal The facts behind the notices, or null if a notice is about particular rows. */
   readonly noticeFacts: NoticeFacts | null;
 }
@@ -137,13 +139,13 @@ export class TableLoader<S extends Schema = Schema> {
     const hasIndependentRows =
       this.#rows.areIndependent && this.#footerNotice().length === 0 && this.#layout.notices.length === 0;
     const findings = this.#findings(dataset.size);
-    const { repeats, rulesOutThousands } = this.#rows;
+    const { repeats, rulesOutThousands, otherPartitionRows } = this.#rows;
     const { excluded } = this.#filter;
     const ofHeader = headerNotices(this.schema, this.#header);
     const explained = ofHeader.length + excluded.length + (dataset.size === 0 ? 1 : 0);
     const noticeFacts =
       findings.notices.length === explained ? { ofHeader, excluded, rulesOutThousands } : null;
-    return { dataset, ...findings, repeats, hasIndependentRows, noticeFacts };
+    return { dataset, ...findings, repeats, hasIndependentRows, otherPartitionRows, noticeFacts };
   }
 
   #findings(size: number): Pick<ReadTable, 'notices' | 'badRows' | 'columns'> {

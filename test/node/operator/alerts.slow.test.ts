@@ -51,20 +51,22 @@ async function start(options: Pick<ClusterOptions, 'terms' | 'records' | 'functi
   return { banks, clock: cluster.scheduler, scrape };
 }
 
-/** Scrapes a node with a table, a feed and a replica, after its function has failed and while its epoch is halted. */
+/** Scrapes a node with a table, a feed and a replica, in a halt after a failed function and a collapsed export. */
 async function scrapeReconciliation(): Promise<string[]> {
   const fields = { k: { type: 'string' }, v: { type: 'string' } } as const;
   const schema = defineSchema({ name: 'x', version: 1, absence: 'vote', key: ['k'], fields });
   const failing = { name: 'failing', version: 1, run: () => Promise.reject(new Error('it fails')) };
   const { banks, clock, scrape } = await start({
     terms: { schema, oprf: {}, parameters: { delta: 200, reconcileFunction: termsOfFunction(failing) } },
-    records: (bank) => [{ k: 'disputed', v: bank }],
+    records: (bank, { epoch }) => [...(epoch === 0 ? 'xyz' : 'x')].map((k) => ({ k, v: bank })),
     functionOf: () => failing,
     machine: { kinds: { note: [1] }, execute: () => undefined },
   });
   expect(await scrape()).toContain('concordat_function_failures_total 0');
-  for (const bank of banks) await bank.requestEpoch();
-  await clock.advance(10_000);
+  for (let epoch = 0; epoch < 2; epoch++) {
+    for (const bank of banks) await bank.requestEpoch();
+    await clock.advance(10_000);
+  }
   banks[0]!.apply([], new Date(Date.UTC(2026, 0, 1)));
   await banks[0]!.requestEpoch();
   await clock.advance(40_000);
@@ -75,8 +77,11 @@ it('nodes serve every metric and label that the rules use', async () => {
   serveOnLoopback();
   const lines = await scrapeReconciliation();
   expect(lines).toContain(`concordat_build_info{version="${SOFTWARE_VERSION}"} 1`);
-  expect(lines).toContain('concordat_function_failures_total 1');
+  expect(lines).toContain('concordat_function_failures_total 2');
   expect(lines).toContain('concordat_manifest_change_pending 0');
+  expect(lines.join()).toContain(
+    'concordat_export_collapse_timestamp_seconds{previous="3",rows="1"} 17672256',
+  );
   // Prometheus itself makes the metric `up` and its label.
   for (const rule of RULES.filter((each) => !each.includes('expr: up{'))) {
     const names = rule.match(/concordat_\w+/g)!;

@@ -247,3 +247,16 @@ tests:
           - exp_labels: { peer: west, severity: warning }
             exp_annotations:
               summary: Bank west keeps asking for more data than its allowance. Contact its operator, as the runbook says.
+
+  - interval: 1m
+    input_series:
+      - series: concordat_export_collapse_timestamp_seconds{previous="5",rows="2"}
+        values: 0+0x60
+    alert_rule_test:
+      - { alertname: ConcordatExportCollapsed, eval_time: 60m, exp_alerts: [] }
+      - alertname: ConcordatExportCollapsed
+        eval_time: 59m
+        exp_alerts:
+          - exp_labels: { previous: "5", rows: "2", severity: warning }
+            exp_annotations:
+              summary: The export fell from 5 to 2 rows. Check it before you use the result.

@@ -17,6 +17,14 @@ async function told(): Promise<string> {
   return stderr;
 }
 
+it('node check refuses an export below minRows', async () => {
+  await world.configure({ minRows: 3 });
+  world.write('a/data.csv', 'k,v\n1,1\n2,2\n');
+  const { code, stderr } = await concordat(world.at('a'), 'node', 'check');
+  expect(code).toBe(2);
+  expect(stderr).toContain('the export has 2 rows, but "minRows" is 3');
+});
+
 describe('node check, of rows that cannot be read,', () => {
   it('suggests data.skipBadRows, and neither --skip-bad-rows nor running node check', async () => {
     await world.configure();

@@ -18,10 +18,14 @@ it('a node under private adds a notice of a long row to the records that it read
     random: new Random(1),
     oprf: {},
   });
-  const reader = new RecordReader(manifest, {
-    config: { bank: 'a', directory: tmpdir() },
-    records: { read: () => dataset },
-  } as never);
+  const reader = new RecordReader(
+    manifest,
+    {
+      config: { bank: 'a', directory: tmpdir() },
+      records: { read: () => dataset },
+    } as never,
+    { accept: () => {} } as never,
+  );
   const read = await reader.read(0, 0, memoryBases(manifest).empty);
   await reader.close();
   expect(read?.notices).toEqual([expect.stringContaining('the row with the key "long"')]);

@@ -1,0 +1,72 @@
+/** Notices an export that has collapsed. Agreement cannot, if the exports of most banks fail in the same way. */
+
+import { struct, u53 } from '../../crypto/encoding/encoding.js';
+import type { StateFile } from '../../host/storage/state-file.js';
+import { counted, grouped } from '../../report/text/numbers.js';
+import { wallTime } from '../../system/time.js';
+import { bankError } from '../service/bank-error.js';
+import { errorFields, type NodeLog } from '../service/logger.js';
+
+/** A read that had lost more than half of the rows of the previous one, with its time in Unix milliseconds. */
+export interface Collapse {
+  readonly rows: number;
+  readonly previous: number;
+  readonly at: number;
+}
+
+const collapseCodec = struct({ rows: u53, previous: u53, at: u53 });
+
+/**
+ * Checks the number of a bank's rows against the setting `minRows`.
+ * @throws `RECORDS_TOO_FEW`
+ */
+export function expectMinRows(rows: number, minRows = 0): void {
+  if (rows >= minRows) return;
+  throw bankError(
+    { code: 'RECORDS_TOO_FEW', rows, minRows },
+    `the export has ${counted(rows, 'row')}, but "minRows" is ${grouped(minRows)}: complete the export or, if the table has really shrunk, lower "minRows" and restart the node`,
+  );
+}
+
+/** Compares the number of rows of each read with that of the previous one, which it keeps across restarts. */
+export class RowWatch {
+  /** The latest collapse, or null if there was none. */
+  collapse: Collapse | null;
+  #previous: number;
+
+  /** @throws `INPUT_UNREADABLE` if the state file is damaged */
+  constructor(
+    private readonly state: StateFile,
+    private readonly log: NodeLog,
+    private readonly minRows = 0,
+  ) {
+    this.#previous = state.get('export-rows', u53) ?? 0;
+    this.collapse = state.get('export-collapse', collapseCodec);
+  }
+
+  /** Returns whether a read of this many rows would be refused or reported. */
+  isAlarming(rows: number): boolean {
+    return rows < Math.max(this.minRows, this.#previous / 2);
+  }
+
+  /**
+   * Takes the number of rows of a read. A collapse only warns, because a daily table shrinks so on a holiday.
+   * @throws `RECORDS_TOO_FEW`, and the read then does not count as the previous one
+   */
+  accept(epoch: number, rows: number): void {
+    expectMinRows(rows, this.minRows);
+    const previous = this.#previous;
+    if (rows === previous) return;
+    const collapse = this.isAlarming(rows) ? { rows, previous, at: Math.floor(wallTime()) } : null;
+    this.#previous = rows;
+    this.collapse = collapse ?? this.collapse;
+    if (collapse) this.log.alert('warn', 'export collapsed', { epoch, rows, previous });
+    try {
+      if (collapse) this.state.set('export-collapse', collapseCodec, collapse);
+      this.state.set('export-rows', u53, rows);
+    } catch (error) {
+      // The count serves only a warning, so a full disk must not make the records unreadable.
+      this.log.throttled('warn', 'row count not saved', errorFields(error));
+    }
+  }
+}

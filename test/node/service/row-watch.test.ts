@@ -1,0 +1,116 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Manifest } from '../../../src/consortium/manifest/manifest.js';
+import { memoryBases } from '../../../src/data/base/base-store.js';
+import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { StateFile } from '../../../src/host/storage/state-file.js';
+import type { FeedSink } from '../../../src/node/feeds/feed.js';
+import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
+import { RowWatch } from '../../../src/node/reconciliation/row-watch.js';
+import { describeReadFailure } from '../../../src/node/service/data-source.js';
+import { NodeLog } from '../../../src/node/service/logger.js';
+import { Folder } from '../../cli/folder.js';
+import { definition, sealed } from '../feeds/tables.js';
+
+const PARTITION = { partition: { index: 0, count: 2, bounds: ['2'] } };
+const KINDS = [
+  'a file',
+  'a program',
+  'a file with a feed',
+  'a program with a feed',
+  'a partition',
+  'a partition with a feed',
+];
+
+/** Returns a bank's reader. Its `read` first gives the table the keys below a number. */
+function bankWith(kind: string, minRows?: number) {
+  const folder = new Folder();
+  const schema = parseSchema({ ...definition, ...(kind.includes('partition') && PARTITION) });
+  const state = new StateFile(folder.path);
+  const log = new NodeLog();
+  const alerts: string[] = [];
+  log.onAlert = (_, sentence) => alerts.push(sentence);
+  let base = memoryBases({ schema, oprf: null }).empty;
+  let keys: number[] = [];
+  let sink: FeedSink | undefined;
+  const start = () => {
+    const config = { bank: 'a', directory: folder.path, epochs: {}, data: { source: folder.at('a.csv') } };
+    const records = kind.includes('program') && { read: () => keys.map((k) => ({ k, v: 'x' })) };
+    const manifest = { schema, profile: 'shared', parameters: { delta: 60_000 } } as Manifest;
+    const started = new RecordReader(
+      manifest,
+      { config, log, records } as never,
+      new RowWatch(state, log, minRows),
+    );
+    if (kind.includes('feed'))
+      started.follow({
+        follow(given, signal) {
+          sink = given;
+          return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
+        },
+      });
+    return started;
+  };
+  let reader = start();
+  onTestFinished(async () => {
+    await reader.close();
+    state.close();
+    folder.remove();
+  });
+  return {
+    alerts,
+    state,
+    async restart() {
+      await reader.close();
+      state.close();
+      reader = start();
+      return reader;
+    },
+    async read(rows: number) {
+      const before = keys;
+      keys = Array.from({ length: rows }, (_, k) => k);
+      folder.write('a.csv', `k,v\n${keys.map((k) => `${k},x\n`).join('')}`);
+      const changed = [...before.slice(rows), ...keys.slice(before.length)];
+      sink?.push(
+        changed.map((k) => ({ at: 0, values: [BigInt(k), 'x'], isRemoved: k >= rows })),
+        Date.now(),
+      );
+      const { claims } = (await reader.read(0, 1, base))!;
+      if (base.summary.rows === 0) base = sealed(base, claims.records);
+    },
+  };
+}
+
+it.each(KINDS)('%s gives both counts once when it loses more than half of its rows', async (kind) => {
+  const bank = bankWith(kind);
+  for (const rows of [40, 19, 19, 10, 40, 20]) await bank.read(rows);
+  expect(bank.alerts).toEqual(['export collapsed: epoch 0 rows 19 previous 40']);
+});
+
+it.each(KINDS)('%s is refused below minRows, with the remedy, until it is complete', async (kind) => {
+  const bank = bankWith(kind, 30);
+  await bank.read(40);
+  for (const rows of [29, 0]) {
+    const error = await bank.read(rows).catch((thrown) => thrown);
+    expect(error.detail).toEqual({ code: 'RECORDS_TOO_FEW', rows, minRows: 30 });
+    expect(describeReadFailure(error, kind.includes('program'))).toContain('lower "minRows"');
+  }
+  await bank.read(30);
+  expect(bank.alerts).toEqual([]);
+});
+
+it('the previous count and the collapse survive a restart', async () => {
+  const bank = bankWith('a file');
+  await bank.read(5);
+  await bank.restart();
+  await bank.read(0);
+  expect((await bank.restart()).rowWatch.collapse).toMatchObject({ rows: 0, previous: 5 });
+});
+
+it('a count that cannot be saved neither fails the read nor hides a collapse', async () => {
+  const bank = bankWith('a file');
+  vi.spyOn(bank.state, 'set').mockImplementation(() => {
+    throw new Error('the disk is full');
+  });
+  for (const rows of [5, 2]) await bank.read(rows);
+  expect(bank.alerts).toHaveLength(1);
+});
