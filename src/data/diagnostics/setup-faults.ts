@@ -72,7 +72,7 @@ export function unfilledFields(schema: Schema, breaks: readonly Break[]): Unfill
   return { fields: [...fields].sort(), banks: [...banks].sort(), breaks: count };
 }
 
-/** A field that alone causes most disputes. */
+/** A field that alone causes a dispute on most keys, as a load time does. */
 export interface DisputeCause {
   readonly field: string;
   /** The number of disputed keys whose known records differ in no other field. */
@@ -82,10 +82,14 @@ export interface DisputeCause {
 /** The fewest disputes that suggest a common cause. */
 const MIN_DISPUTES = 5;
 
-/** Returns the field that alone causes most of the opened disputes, unless it is the only one outside the key. */
+/**
+ * Returns the field that alone causes a dispute on most keys, unless it is the only one outside the key.
+ * @param rows the number of rows in the result
+ */
 export function disputeCause(
   { fields, key }: Schema,
   { breaks, explanations }: Pick<Outcome, 'breaks' | 'explanations'>,
+  rows: number,
 ): DisputeCause | null {
   if (fields.length === key.length + 1) return null;
   const disputed = explanations.filter((each) => each.field === key[0] && each.class === 'disputed');
@@ -98,5 +102,7 @@ export function disputeCause(
     );
     if (differing.length === 1) differing[0]!.keys++;
   }
-  return counts.find(({ keys }) => keys >= MIN_DISPUTES && 2 * keys > disputed.length) ?? null;
+  return (
+    counts.find(({ keys }) => keys >= MIN_DISPUTES && 2 * keys > Math.max(rows, disputed.length)) ?? null
+  );
 }

@@ -77,7 +77,7 @@ export interface Differences {
   readonly notCompared: readonly (readonly string[])[];
   /** The fields that some banks leave empty, if most breaks say only that. */
   readonly unfilled: UnfilledFields | null;
-  /** The field that alone causes most disputes, if there is one. */
+  /** The field that alone causes a dispute on most keys, if there is one. */
   readonly disputeCause: DisputeCause | null;
   /** The number of unresolved keys that the disclosure rate limit has kept closed. */
   readonly closedByLimit: number;

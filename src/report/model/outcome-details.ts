@@ -66,7 +66,7 @@ export interface OutcomeDetails {
   readonly notCompared?: readonly (readonly string[])[];
   /** @internal The empty fields behind most breaks. */
   readonly unfilled?: UnfilledFields | null;
-  /** @internal The field that alone causes most disputes. */
+  /** @internal The field that alone causes a dispute on most keys. */
   readonly disputeCause?: DisputeCause | null;
   /**
    * The numbers that differ from the agreed one within their field's tolerance, by row and field. They are
@@ -130,7 +130,7 @@ export function nameOutcome(
       [...held, ...unknown].map(({ holders }) => holders),
     ),
     unfilled: unfilledFields(schema, visible.breaks),
-    disputeCause: disputeCause(schema, visible),
+    disputeCause: disputeCause(schema, visible, all),
     tolerated: visible.tolerated ?? [],
     unopened,
     explanations: visible.explanations.map(({ keyDigest, ...rest }) => ({

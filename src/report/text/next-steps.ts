@@ -53,7 +53,7 @@ export function nextSteps(report: ResultSummary, findings: Findings): string[] {
   return ['Nothing: the table is complete, and no bank is known to differ from it'];
 }
 
-/** Returns the steps for banks that share few keys, for columns that some banks lack, and for a field that causes most disputes. */
+/** Returns the steps for banks that share few keys, for columns that some banks lack, and for a field that causes a dispute on most keys. */
 function stepsOfSetup({ notCompared, unfilled, disputeCause }: Differences): string[] {
   const steps: string[] = [];
   if (notCompared.length > 0) {

@@ -121,7 +121,7 @@ it('prefers the dialect of a bank to that of all banks', async () => {
   expect((await reconcile({ ...proposed, dialects }, 'b0.csv', 'b1.csv')).rows).toEqual(['a,1']);
 });
 
-describe('a field that alone causes most disputes', () => {
+describe('a field that alone causes a dispute on most keys', () => {
   it.each([
     ['is named if it dates another field', { latest: 'updated' }, 0, '12'],
     ['is named among other disputes', 'majority', 3, '9'],
@@ -134,5 +134,17 @@ describe('a field that alone causes most disputes', () => {
     proposed.fields.state!.resolve = resolve;
     const { said } = await reconcile(proposed, ...files);
     expect(/(\d+) disputed keys differ only in updated.*remove the field/.exec(said)?.[1]).toBe(count);
+  });
+
+  it.each([
+    ['is not named if it causes every dispute, but on only half of the keys', 10, [], false],
+    ['is named if the disclosure rate limit keeps most of those keys closed', 20, ['--quota', '6'], true],
+  ])('%s', async (_, disputed, options, isNamed) => {
+    const files = writeTables('id,state,updated', (bank) =>
+      times(20, (row) => `C${row},s,2026-06-01T10:00:0${row < disputed ? bank : 0}Z`),
+    );
+    const { said } = await reconcile(await infer(files), ...options, ...files);
+    expect(said).toContain('Next');
+    expect(said.includes('remove the field')).toBe(isNamed);
   });
 });
