@@ -3,8 +3,10 @@ import type { Report } from '../report/model/report.js';
 import { counted, grouped } from '../report/text/numbers.js';
 import type { ShareLimit } from './options.js';
 
-/** The choices of `--fail-on`. The first three are states of breaks. */
-export const FAILURES = ['unresolved', 'unvouched', 'divergent', 'skipped', 'empty', 'not-compared'] as const;
+const BREAK_STATES = ['unresolved', 'unvouched', 'divergent'] as const;
+
+/** The choices of `--fail-on`. */
+export const FAILURES = [...BREAK_STATES, 'skipped', 'empty', 'not-compared'] as const;
 /** One of {@link FAILURES}. */
 export type Failure = (typeof FAILURES)[number];
 
@@ -15,12 +17,21 @@ export interface Limits {
   readonly failOn?: readonly Failure[] | undefined;
 }
 
-/** Returns a sentence for each limit that a result exceeds. */
+/** The counts of a run's input that the limits depend on. */
+interface InputCounts {
+  readonly skippedRows: number;
+  readonly banksWithRows: number;
+}
+
+/**
+ * Returns a sentence for each limit that a result exceeds. Records that were not compared can hide any number of
+ * breaks, so they fail every limit on breaks.
+ */
 export function exceededLimits(
   { maxBreaks, failOn = [] }: Limits,
   report: Pick<Report, 'keys'> & Partial<Pick<Report, 'tooDifferent'>>,
   differences: Differences,
-  skippedRows: number,
+  { skippedRows, banksWithRows }: InputCounts,
 ): string[] {
   const { keys } = report;
   const found: string[] = [];
@@ -41,10 +52,17 @@ export function exceededLimits(
         'key is written differently',
         'keys are written differently',
       ) ??
-      countedOrNull(report.tooDifferent?.length ?? 0, 'bank differs too much', 'banks differ too much'),
+      countedOrNull(report.tooDifferent?.length ?? 0, 'bank differs too much', 'banks differ too much') ??
+      (banksWithRows < 2 ? 'fewer than two banks have rows' : null),
   };
   const failed = FAILURES.filter((failure) => failOn.includes(failure) && counts[failure] !== null);
-  return [...found, ...failed.map((failure) => `--fail-on ${failure}: ${counts[failure]}`)];
+  for (const failure of failed) found.push(`--fail-on ${failure}: ${counts[failure]}`);
+  const state = BREAK_STATES.find((each) => failOn.includes(each));
+  const limitOnBreaks = maxBreaks ? `--max-breaks ${maxBreaks.text}` : state && `--fail-on ${state}`;
+  const uncompared = counts['not-compared'];
+  if (limitOnBreaks && uncompared && !failed.includes('not-compared'))
+    found.push(`${limitOnBreaks} fails because records were not compared: ${uncompared}`);
+  return found;
 }
 
 const countedOrNull = (count: number, noun: string, nouns?: string): string | null =>

@@ -23,7 +23,7 @@ const found = (limits: Limits, breaks = three, skipped = 0, rows = 1): string[] 
     limits,
     sampleReport({ keys }),
     differencesOf({ breaks, tolerated: [], rowCounts: { all: rows, complete: rows } }),
-    skipped,
+    { skippedRows: skipped, banksWithRows: 2 },
   );
 
 describe('a limit of breaks', () => {
@@ -59,6 +59,39 @@ describe('a run fails on', () => {
   });
 
   it('nothing unless it is asked to', () => expect(found({}, three, 2, 0)).toEqual([]));
+});
+
+describe.each([
+  ['2 groups of banks share few keys', { notCompared: [['a'], ['b']] }, [], 2],
+  ['1 key is written differently', { similarKeys: [{ keys: 1 } as never] }, [], 2],
+  ['1 bank differs too much', {}, [{ bank: 'b', from: ['a'], keys: 99, limit: 32 }], 2],
+  ['fewer than two banks have rows', {}, [], 1],
+])('a run without breaks in which %s', (reason, findings, tooDifferent, banksWithRows) => {
+  const differences = differencesOf({
+    breaks: [],
+    tolerated: [],
+    rowCounts: { all: 1, complete: 1 },
+    ...findings,
+  });
+  const exceeded = (limits: Limits) =>
+    exceededLimits(limits, sampleReport({ keys, tooDifferent }), differences, {
+      skippedRows: 0,
+      banksWithRows,
+    });
+
+  it('fails every limit on breaks', () => {
+    const cause = `fails because records were not compared: ${reason}`;
+    expect(exceeded({ maxBreaks: shareLimit('5%') })).toEqual([`--max-breaks 5% ${cause}`]);
+    for (const state of ['unresolved', 'unvouched', 'divergent'] as const)
+      expect(exceeded({ failOn: [state] })).toEqual([`--fail-on ${state} ${cause}`]);
+  });
+
+  it('gives the reason only once', () =>
+    expect(exceeded({ maxBreaks: shareLimit('0'), failOn: ['not-compared'] })).toEqual([
+      `--fail-on not-compared: ${reason}`,
+    ]));
+
+  it('passes the other limits', () => expect(exceeded({ failOn: ['skipped', 'empty'] })).toEqual([]));
 });
 
 describe('the command', () => {

@@ -140,12 +140,12 @@ export function define(command: Command): void {
     )
     .option(
       '--max-breaks <N|P%>',
-      'exit 1 if more keys than this have breaks; files are still written (default: no limit)',
+      'exit 1 if more keys than this have breaks, or if records were not compared; files are still written (default: no limit)',
       shareLimit,
     )
     .option(
       '--fail-on <what,…>',
-      `exit 1 on any of ${FAILURES.join(', ')}; files are still written`,
+      `exit 1 on any of ${FAILURES.join(', ')}; the first three imply the last; files are still written`,
       someOf(FAILURES),
     )
     .option('--for <bank>', 'report only what this bank would learn (default: show all datasets)', bankName)
@@ -219,7 +219,11 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       expectNoRealManifest(flags.out);
       writeDirectory(flags.out, files);
     }
-    const exceeded = isUsable ? exceededLimits(flags, report, findings.differences, all.badRows.length) : [];
+    const inputCounts = {
+      skippedRows: all.badRows.length,
+      banksWithRows: all.datasets.filter(({ dataset }) => dataset.size > 0).length,
+    };
+    const exceeded = isUsable ? exceededLimits(flags, report, findings.differences, inputCounts) : [];
     progress.clear();
     const document = {
       ...report,

@@ -77,6 +77,20 @@ describe('banks that share few keys', () => {
     expect(code).toBe(1);
   });
 
+  it.each([
+    [
+      'keys in another case',
+      [keys('p'), keys('p'), keys('P'), keys('P')],
+      '2 groups of banks share few keys',
+    ],
+    ['an empty second file', [keys('p'), ''], 'fewer than two banks have rows'],
+  ])('fail --max-breaks without any break: %s', async (_, tables, reason) => {
+    const { code, said } = await reconcile('abstain', {}, tables, '--max-breaks', '0');
+    expect(said).toContain(`--max-breaks 0 fails because records were not compared: ${reason}`);
+    expect(said).not.toContain('more than --max-breaks');
+    expect(code).toBe(1);
+  });
+
   it('are compared if a bank holds the keys of each', async () => {
     const all = `${keys('p')} ${keys('q')}`;
     const { code } = await reconcile(
