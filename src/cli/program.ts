@@ -146,6 +146,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const command = program.commands.find((each) => each.name() === named);
   try {
     if (command) (await COMMANDS[command.name()]!.load()).define(command);
+    refuseRepeatedOptions(program);
     await program.parseAsync(args, { from: 'user' });
     return typeof process.exitCode === 'number' ? process.exitCode : 0;
   } catch (error) {
@@ -154,6 +155,23 @@ export async function run(args: readonly string[]): Promise<number> {
     process.stderr.write(`concordat: ${isUsage ? usageLine(error, args, command) : failureLine(error)}\n`);
     return isUsage ? 2 : exitCodeOf(error);
   }
+}
+
+/**
+ * Makes a command and its subcommands refuse a second value for an option, where commander would ignore the first.
+ * An option whose value is an array may be repeated, so its parser must keep the earlier values.
+ */
+export function refuseRepeatedOptions(command: Command): void {
+  for (const option of command.options) {
+    if (option.isBoolean()) continue;
+    let isGiven = false;
+    command.on(`option:${option.name()}`, () => {
+      if (isGiven && !Array.isArray(command.getOptionValue(option.attributeName())))
+        command.error(`option '${option.flags}' may be given only once`);
+      isGiven = true;
+    });
+  }
+  for (const subcommand of command.commands) refuseRepeatedOptions(subcommand);
 }
 
 /** Rewrites an error of commander as one line that ends with a pointer to the right help. */

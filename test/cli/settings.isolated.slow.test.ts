@@ -68,8 +68,9 @@ function writeConsortium(settings: object, banks = BANKS): void {
   folder.write('consortium.json', { schema: 'schema.json', banks: addresses, ...settings });
 }
 
-const initArguments = (bank: string): string[] => [
-  ...['node', 'init', folder.at('consortium.json'), '--bank', bank, '--data', folder.at('schema.json')],
+const initArguments = (bank: string, more: readonly string[] = []): string[] => [
+  ...['node', 'init', folder.at('consortium.json'), '--bank', bank],
+  ...(more.includes('--data') ? more : ['--data', folder.at('schema.json'), ...more]),
   ...['--out', folder.at(bank), '--exchange', folder.at('exchange'), '--kdf-cost', '10'],
 ];
 
@@ -82,7 +83,7 @@ async function init(banks = BANKS, more: Record<string, string[]> = {}): Promise
       return true;
     }),
   );
-  const codes = await Promise.all(banks.map((bank) => run([...initArguments(bank), ...(more[bank] ?? [])])));
+  const codes = await Promise.all(banks.map((bank) => run(initArguments(bank, more[bank]))));
   for (const spy of spies) spy.mockRestore();
   expect(codes, said).toEqual(banks.map(() => 0));
   return said;

@@ -1,14 +1,86 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { Command, type Option } from 'commander';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { COMMANDS, refuseRepeatedOptions } from '../../src/cli/program.js';
 import { adversaries } from '../../src/sim/adversaries/adversaries.js';
-import { concordat } from './built.js';
+import { descendantsOf } from '../../tools/docs/commands.js';
+import { concordat, refusal } from './built.js';
 
 let cwd: string;
 beforeAll(() => {
   cwd = mkdtempSync(`${tmpdir()}/concordat-usage-`);
 });
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+
+describe('an option that is given twice', () => {
+  it.each([
+    [
+      'verify seal.json --manifest m.json --result altered.csv --result good.csv',
+      '--result <reconciled.csv>',
+    ],
+    ['simulate -n4 --banks=4', '-n, --banks <n>'],
+    ['reconcile --quota 1 --disclosure-rate-limit 2', '--quota, --disclosure-rate-limit <n>'],
+    ['node --config a.json --config b.json', '--config <file>'],
+    ['log verify --bank a . --bank b', '--bank <name>'],
+  ])('is bad usage in %s', async (line, flags) => {
+    expect(refusal(await concordat(cwd, ...line.split(' ')), 2)).toContain(
+      `option '${flags}' may be given only once`,
+    );
+  });
+
+  it('is accepted if it takes no value', async () => {
+    expect((await concordat(cwd, 'schema', 'ready', 'statement', '--json', '--json')).code).toBe(0);
+  });
+
+  const SAMPLES =
+    'a=1 b=1 1 10 24 64 2026-01-01 2026-01-01T00:00:00Z none shared empty wan naive approve raft new open';
+
+  /** Returns the samples that an option's parser accepts. */
+  const valuesFor = (option: Option): string[] =>
+    SAMPLES.split(' ').filter((value) => {
+      try {
+        option.parseArg?.(value, undefined);
+        return true;
+      } catch {
+        return false;
+      }
+    });
+
+  it.each(Object.keys(COMMANDS))('is refused or keeps both values, for every option of %s', async (name) => {
+    const program = new Command().exitOverride().configureOutput({ outputError: () => {} });
+    (await COMMANDS[name]!.load()).define(program.command(name));
+    refuseRepeatedOptions(program);
+    for (const command of descendantsOf(program))
+      for (const option of command.options.filter((each) => !each.isBoolean())) {
+        const [first, second = first] = valuesFor(option);
+        const give = (value?: string) => command.parseOptions([`${option.long}=${value}`]);
+        const parsed = () => command.getOptionValue(option.attributeName());
+        give(first);
+        if (Array.isArray(parsed())) {
+          give(second);
+          expect(parsed(), option.flags).toHaveLength(2);
+        } else expect(() => give(second), option.flags).toThrow('may be given only once');
+      }
+  });
+});
+
+it('verify refuses every pair of document kinds, because it would check only one', async () => {
+  const kinds = ['receipt', 'partitions', 'decision', 'audit', 'history', 'complaint', 'oprf-evidence'];
+  writeFileSync(`${cwd}/empty.json`, '{}');
+  for (const [i, kind] of kinds.entries())
+    for (const other of kinds.slice(i + 1)) {
+      const run = await concordat(
+        cwd,
+        'verify',
+        'empty.json',
+        '--manifest=empty.json',
+        `--${kind}`,
+        `--${other}`,
+      );
+      expect(refusal(run, 2)).toMatch(/exclude|cannot be used with/);
+    }
+});
 
 describe('help', () => {
   it.each([

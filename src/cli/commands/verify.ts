@@ -82,7 +82,7 @@ export function define(command: Command): void {
       new Option(
         '--complaint',
         'the file is a complaint against a dealer of the OPRF key; --manifest may also be the proposal or the dealer’s public-key file',
-      ).conflicts('successors receipt result schema partitions decision audit'.split(' ')),
+      ).conflicts('successors receipt result schema partitions decision audit oprfEvidence'.split(' ')),
     )
     .addOption(
       new Option(

@@ -17,8 +17,10 @@ interface CompareFlags extends Omit<CompareOptions, 'onProgress'>, JsonFlag {
 /** `concordat compare`: measures reconciliation and the replication engines in the same simulator. */
 export function define(command: Command): void {
   command
-    .option('-n, --banks <n,…>', 'sizes of the consortium, 4 to 100 (default: 4,7,10,31)', (text) =>
-      names(text).map(wholeNumber(4, 100)),
+    .option(
+      '-n, --banks <n,…>',
+      'sizes of the consortium, 4 to 100 (default: 4,7,10,31)',
+      (text, earlier: readonly number[] = []) => [...earlier, ...names(text).map(wholeNumber(4, 100))],
     )
     .option('--batch <n>', 'replicated log: operations in one batch', wholeNumber(1, 100), 100)
     .option('--operations <n>', 'replicated log: operations in total', wholeNumber(1, 100_000), 1000)

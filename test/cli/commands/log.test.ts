@@ -18,11 +18,11 @@ it('a store is verified while it is open, and a damaged one is reported and left
   const store = await BankStore.open({ directory: cwd, manifest, bank: 'bank-0', log: 'new' });
   for (const sealed of net.output(0, 'sealed')) await store.appendSeal(sealed);
   await store.advance(net.banks[0]!.next, []);
-  const log = (verb: string, ...more: string[]) =>
-    concordat(cwd, 'log', verb, '.', '--manifest=manifest.json', '--bank=bank-0', ...more);
+  const log = (verb: string, bank = 'bank-0') =>
+    concordat(cwd, 'log', verb, '.', '--manifest=manifest.json', `--bank=${bank}`);
   expect(await log('verify')).toMatchObject({ code: 0, stdout: expect.stringContaining('seals: 3') });
   await store.close();
-  expect((await log('verify', '--bank=bank-1')).code).toBe(2);
+  expect((await log('verify', 'bank-1')).code).toBe(2);
   const sound = readFileSync(`${cwd}/history`);
   const rotten = Buffer.from(sound.with(200, sound[200]! ^ 1));
   writeFileSync(`${cwd}/history`, rotten);

@@ -165,8 +165,9 @@ describe('the setup in the guide', () => {
     expect(refusal(await run(SETUP[3]), 1)).toContain(complaint);
     expect([...named('signature.json'), ...named('share.json', 'shares')]).toEqual([]);
     expect(await all(VERIFY[0], ['auditor'])).toContain('bank-d dealt a share that does not fit');
-    await all(`${VERIFY[0]} --manifest bank-d.pub.json`, ['auditor']);
-    expect(refusal(await run(`${VERIFY[0]} --manifest bank-c.pub.json`), 1)).toContain('proves no fault');
+    const verifyWith = (file: string) => VERIFY[0]!.replace('manifest.proposal.json', file);
+    await all(verifyWith('bank-d.pub.json'), ['auditor']);
+    expect(refusal(await run(verifyWith('bank-c.pub.json')), 1)).toContain('proves no fault');
     expect(refusal(await run(VERIFY[0]!.replace('--complaint ', '')), 2)).toContain('not a seal');
   });
 });
