@@ -9,7 +9,7 @@ import type { DecodedCell, DecoderTask } from '../../sandbox/open.js';
 import { columnTypeError } from '../../source-error.js';
 import type { SourceFile } from '../../source-file.js';
 import { lz4Compressors } from './lz4.js';
-import { formatterOf, type PhysicalValue, typeOf, utf8, type ValueFormatter } from './types.js';
+import { formatterOf, type PhysicalValue, readsText, typeOf, type ValueFormatter } from './types.js';
 
 const MAX_FOOTER_BYTES = 2 ** 26;
 const MAX_HEADER_BYTES = 2 ** 16;
@@ -49,6 +49,8 @@ export async function decode(file: SourceFile, { acceptsFloats }: DecoderTask): 
   const isHybrid = metadata.key_value_metadata?.some(({ key }) =>
     /^org\.apache\.spark\.legacy(DateTime|INT96)$/.test(key),
   );
+  // INT96 states no zone. Spark writes it in UTC whatever the session's zone is, but Impala writes local time.
+  const isSpark = metadata.key_value_metadata?.some(({ key }) => key === 'org.apache.spark.version');
   const root = parquetSchema(metadata);
   const hasLz4 = metadata.row_groups.some(({ columns }) =>
     columns.some(({ meta_data }) => meta_data?.codec === 'LZ4' || meta_data?.codec === 'LZ4_RAW'),
@@ -67,9 +69,9 @@ export async function decode(file: SourceFile, { acceptsFloats }: DecoderTask): 
           columnTypeError(file.name, name, type!);
         }
       const writers = root.children.map((column, i) =>
-        wanted.has(i) ? exactFormatter(file, column, isHybrid) : null,
+        wanted.has(i) ? exactFormatter(file, column, { isSpark, isHybrid }) : null,
       );
-      const typed = writers.map((write) => write !== utf8);
+      const typed = writers.map((write) => !readsText(write));
       let first = 1;
       for (const group of metadata.row_groups) {
         const chunks = writers.map(
@@ -87,7 +89,12 @@ export async function decode(file: SourceFile, { acceptsFloats }: DecoderTask): 
           first += count;
         }
       }
-      return [];
+      return root.children
+        .filter(({ element }, i) => wanted.has(i) && element.type === 'INT96' && !isSpark)
+        .map(
+          ({ element }) =>
+            `column ${JSON.stringify(element.name)} is INT96, which states no zone; if its program writes UTC, "zone" must be "Z"`,
+        );
     },
   };
 }
@@ -95,11 +102,11 @@ export async function decode(file: SourceFile, { acceptsFloats }: DecoderTask): 
 function exactFormatter(
   file: SourceFile,
   { element, children }: SchemaTree,
-  isHybrid = false,
+  { isSpark = false, isHybrid }: Record<'isSpark' | 'isHybrid', boolean | undefined>,
 ): ValueFormatter {
   if (children.length > 0 || element.repetition_type === 'REPEATED')
     columnTypeError(file.name, element.name, 'nested');
-  const write = formatterOf(element) ?? columnTypeError(file.name, element.name, typeOf(element));
+  const write = formatterOf(element, isSpark) ?? columnTypeError(file.name, element.name, typeOf(element));
   if (!isHybrid || !/^(DATE|TIMESTAMP|INT96)/.test(typeOf(element))) return write;
   return (value) => {
     const cell = write(value);

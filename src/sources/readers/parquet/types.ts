@@ -24,8 +24,9 @@ export const typeOf = (element: SchemaElement): string =>
 /**
  * Returns the formatter for a column, following Parquet's "Logical Types", or null if the type has no exact
  * text.
+ * @param isInt96Utc whether the file's writer is known to store INT96 timestamps in UTC
  */
-export function formatterOf(element: SchemaElement): ValueFormatter | null {
+export function formatterOf(element: SchemaElement, isInt96Utc: boolean): ValueFormatter | null {
   const { type, logical_type: logical } = element;
   const name = typeOf(element);
   if (type === 'FLOAT') return single;
@@ -34,7 +35,8 @@ export function formatterOf(element: SchemaElement): ValueFormatter | null {
     return decimalFormatter((logical?.type === 'DECIMAL' ? logical.scale : element.scale) ?? 0);
   if (type === 'INT32' || type === 'INT64') return integerFormatter(element, type === 'INT32' ? 32 : 64);
   if (name === 'BOOLEAN') return String;
-  if (name === 'INT96') return int96;
+  if (name === 'INT96') return int96Formatter(isInt96Utc ? 'Z' : '');
+  if (name === 'FIXED_LEN_BYTE_ARRAY') return fixedText;
   if (name === 'UUID')
     return (value) => hex(value as Uint8Array).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
   return /^(STRING|UTF8|ENUM|JSON|BYTE_ARRAY)$/.test(name) ? utf8 : null;
@@ -47,6 +49,10 @@ function integerFormatter(element: SchemaElement, bits: number): ValueFormatter 
     return timestampFormatter(DIGITS[logical.unit], logical.isAdjustedToUTC ? 'Z' : '');
   if (name === 'TIMESTAMP_MILLIS') return timestampFormatter(3, 'Z');
   if (name === 'TIMESTAMP_MICROS') return timestampFormatter(6, 'Z');
+  if (logical?.type === 'TIME')
+    return timeFormatter(DIGITS[logical.unit], logical.isAdjustedToUTC ? '+00' : '');
+  if (name === 'TIME_MILLIS') return timeFormatter(3, '');
+  if (name === 'TIME_MICROS') return timeFormatter(6, '');
   if (name === 'DATE') return (value) => day(Number(value));
   if (name.startsWith('UINT') || (logical?.type === 'INTEGER' && !logical.isSigned))
     return (value) => BigInt.asUintN(bits, BigInt(value as number)).toString();
@@ -65,13 +71,27 @@ function single(value: PhysicalValue): string {
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Formats a value as UTF-8 text. */
-export function utf8(value: PhysicalValue): DecodedCell {
+function utf8(value: PhysicalValue): DecodedCell {
   try {
     return strict.decode(value as Uint8Array);
   } catch {
     return { fault: 'is not UTF-8' };
   }
 }
+
+/** Formats bytes of a fixed length as text. Padding is refused, because ClickHouse stores the Int128 53 like a padded "5". */
+function fixedText(value: PhysicalValue): DecodedCell {
+  return (value as Uint8Array).at(-1) === 0
+    ? {
+        fault:
+          'is a padded text or a binary number: cast it to a text of variable length where it is exported',
+      }
+    : utf8(value);
+}
+
+/** Returns whether a formatter reads values that are stored as text. */
+export const readsText = (formatter: ValueFormatter | null): boolean =>
+  formatter === utf8 || formatter === fixedText;
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
@@ -99,6 +119,21 @@ function day(count: number): DecodedCell {
 
 const TWO_DIGITS = Array.from({ length: 60 }, (_, i) => String(i).padStart(2, '0'));
 
+const clock = (seconds: number): string =>
+  `${TWO_DIGITS[Math.floor(seconds / 3600)]}:${TWO_DIGITS[Math.floor(seconds / 60) % 60]}:${TWO_DIGITS[seconds % 60]}`;
+
+/** Returns the formatter for times of day in units of 10^−digits seconds. It gives the same text as DuckDB. */
+function timeFormatter(digits: number, offset: string): ValueFormatter {
+  const second = 10 ** digits;
+  return (value) => {
+    const units = Number(value);
+    if (units < 0 || units > 86_400 * second) return { fault: 'is not a time of day' };
+    const part = units % second;
+    const fraction = `.${String(part).padStart(digits, '0')}`.replace(/\.?0+$/, '');
+    return `${clock((units - part) / second)}${fraction}${offset}`;
+  };
+}
+
 /**
  * Returns the formatter for timestamps in units of 10^−digits seconds since 1970. A day has fewer than 2^53
  * such units, so the time of day is exact as a number.
@@ -119,18 +154,19 @@ function timestampFormatter(digits: number, zone: string): ValueFormatter {
         : `.${String(part)
             .padStart(digits, '0')
             .replace(/(000)+$/, '')}`;
-    return `${date}T${TWO_DIGITS[Math.floor(seconds / 3600)]}:${TWO_DIGITS[Math.floor(seconds / 60) % 60]}:${TWO_DIGITS[seconds % 60]}${fraction}${zone}`;
+    return `${date}T${clock(seconds)}${fraction}${zone}`;
   };
 }
 
-const localNanoseconds = timestampFormatter(9, '');
-
 /**
- * Formats the 12 bytes of an INT96 timestamp, without a zone. Spark writes them in UTC and Impala in local time, so
- * the dialect must declare the zone. The nanoseconds are signed, because pyarrow 21 writes negative ones before 1970.
+ * Returns the formatter for the 12 bytes of an INT96 timestamp. The nanoseconds are signed, because pyarrow 21 writes
+ * negative ones before 1970.
  */
-function int96(value: PhysicalValue): DecodedCell {
-  const bytes = Buffer.from(value as Uint8Array);
-  const daysSince1970 = BigInt(bytes.readInt32LE(8)) - JULIAN_DAY_OF_1970;
-  return localNanoseconds(daysSince1970 * DAY_MS * 1_000_000n + bytes.readBigInt64LE());
+function int96Formatter(zone: string): ValueFormatter {
+  const format = timestampFormatter(9, zone);
+  return (value) => {
+    const bytes = Buffer.from(value as Uint8Array);
+    const daysSince1970 = BigInt(bytes.readInt32LE(8)) - JULIAN_DAY_OF_1970;
+    return format(daysSince1970 * DAY_MS * 1_000_000n + bytes.readBigInt64LE());
+  };
 }
