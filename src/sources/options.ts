@@ -17,6 +17,17 @@ export function limitsOf(
   return { timeoutMs: Math.ceil(1000 * timeoutSeconds), memoryMiB };
 }
 
+/** The options that only some kinds of source apply. */
+const SPECIFIC_OPTIONS = [
+  'sheet',
+  'table',
+  'query',
+  'password',
+  'rowSecurity',
+  'timeoutSeconds',
+  'memoryMiB',
+] as const;
+
 /**
  * Refuses the options, and the members of the dialect, that this kind of source would ignore.
  * @throws `SOURCE_INVALID`
@@ -24,9 +35,9 @@ export function limitsOf(
 export function expectSupportedOptions(
   name: string,
   options: SourceOptions,
-  ...supported: ('sheet' | 'table' | 'query' | SourceTrait)[]
+  ...supported: ((typeof SPECIFIC_OPTIONS)[number] | SourceTrait)[]
 ): void {
-  for (const member of ['sheet', 'table', 'query'] as const)
+  for (const member of SPECIFIC_OPTIONS)
     if (options[member] !== undefined && !supported.includes(member))
       sourceError('SOURCE_INVALID', name, `"${member}" does not apply to this kind of source`);
   if (options.dialect) expectApplicable(name, options.dialect, supported);

@@ -233,6 +233,14 @@ describe('a Parquet file', () => {
     ]);
   });
 
+  it('gives a time of day the text that DuckDB gives it', async () => {
+    const path = folder.at('times.parquet');
+    const times = ['00:00:00', '09:30:10.25', '23:59:59.000001', '24:00:00'];
+    const query = `SELECT ${times.map((time) => `TIME '${time}'`)}, TIMETZ '07:30:00+00'`;
+    await inDuckdb(':memory:', (db) => db.run(`COPY (${query}) TO '${path}'`));
+    expect((await rowsOf(path))[0]!.cells).toEqual([...times, '07:30:00+00']);
+  });
+
   it('is read from pages in LZ4_RAW', async () => {
     const path = folder.at('lz4.parquet');
     const query = "SELECT 'entry ' || range, range % 3 FROM range(3000)";
@@ -292,6 +300,9 @@ describe('a DuckDB file', () => {
 
 it.each([
   [{ from: 'a.csv', query: 'SELECT 1' }, /"query" does not apply/],
+  [{ from: 'a.csv', timeoutSeconds: 9 }, /"timeoutSeconds" does not apply/],
+  [{ from: 'a.parquet', rowSecurity: true }, /"rowSecurity" does not apply/],
+  [{ from: 'postgres://db/x#t', memoryMiB: 9 }, /"memoryMiB" does not apply/],
   [{ from: 'a.duckdb#t', query: 'SELECT 1' }, /not both/],
   [{ from: 'a.xlsx#A', sheet: 'B' }, /twice/],
   [{ from: 'a.csv', password: 'hush' }, /"password" is missing, unknown/],

@@ -8,7 +8,7 @@ import type { Schema } from '../../../data/schema/schema.js';
 import type { Value } from '../../../data/schema/value.js';
 import type { Dialect } from '../../../sources/dialects/dialect.js';
 import { isUrl, locate } from '../../../sources/locate.js';
-import { selectAll } from '../../../sources/options.js';
+import { expectSupportedOptions, selectAll } from '../../../sources/options.js';
 import { columnTypes } from '../../../sources/readers/postgres/connection.js';
 import type { SourceOptions } from '../../../sources/source.js';
 import { sourceError } from '../../../sources/source-error.js';
@@ -39,6 +39,7 @@ export function locateTarget(settings: ExportSettings, schema: Schema): FeedTarg
   const { from: address, options } = locate(file);
   if (!isUrl(address) || options.table === undefined || name.includes('{epoch}'))
     sourceError('SOURCE_INVALID', name, '"publication" needs one PostgreSQL table, not a file or a query');
+  expectSupportedOptions(name, { ...options, dialect }, 'table', 'password', 'timeoutSeconds');
   const table = options.table.split('.');
   return { name, address, publication: publication!, table, options: { ...options, dialect } };
 }

@@ -34,6 +34,6 @@ import type { Source, SourceOptions } from '../../source.js';
  * @stable
  */
 export async function openDuckdb(path: string, options: SourceOptions = {}): Promise<Source> {
-  expectSupportedOptions(path, options, 'table', 'query');
+  expectSupportedOptions(path, options, 'table', 'query', 'timeoutSeconds', 'memoryMiB');
   return openSandboxed('duckdb', path, options);
 }

@@ -35,6 +35,6 @@ import type { Source, SourceOptions } from '../../source.js';
  * @stable
  */
 export async function openParquet(path: string, options: SourceOptions = {}): Promise<Source> {
-  expectSupportedOptions(path, options);
+  expectSupportedOptions(path, options, 'timeoutSeconds', 'memoryMiB');
   return openSandboxed('parquet', path, options);
 }

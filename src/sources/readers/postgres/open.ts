@@ -45,7 +45,7 @@ export async function openPostgres(address: string, options: SourceOptions = {})
   // This comes first, because all other errors quote the address.
   databaseUrl(address);
   const name = address;
-  expectSupportedOptions(name, options, 'table', 'query');
+  expectSupportedOptions(name, options, 'table', 'query', 'password', 'rowSecurity', 'timeoutSeconds');
   const query =
     queryOf(name, options) ??
     sourceError('SOURCE_INVALID', name, 'name a table after a #, or give a "query"');

@@ -35,6 +35,6 @@ import type { Source, SourceOptions } from '../../source.js';
  * @stable
  */
 export async function openXlsx(path: string, options: SourceOptions = {}): Promise<Source> {
-  expectSupportedOptions(path, options, 'sheet', 'layout');
+  expectSupportedOptions(path, options, 'sheet', 'layout', 'timeoutSeconds', 'memoryMiB');
   return openSandboxed('xlsx', path, options);
 }
