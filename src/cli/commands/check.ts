@@ -39,7 +39,7 @@ next to bank-a.csv, or in the schema under "dialects": { "bank-a": { … } },
 where the name * stands for all other banks:
   "delimiter": ";"          between cells (default ","); also "\\t" and "|"
   "quote": "'"              around cells (default "\\""); null for no quoting
-  "escape": "\\\\"            escapes a quote in a cell (default: it is doubled)
+  "escape": "\\\\"            escapes within quotes; everywhere if "quote" is null
   "encoding": "utf-16"      or "windows-1252", "iso-8859-15", "shift_jis", …
   "skipLines": 2            lines before the header, such as titles
   "columns": ["ref", ""]    names of the columns, if there is no header

@@ -6,6 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { equalOrAbsent } from '../../crypto/encoding/bytes.js';
 import { isConcordatError } from '../../crypto/encoding/error.js';
+import { isEscapedText } from '../../sources/dialects/csv-parser.js';
 import type { Dialect } from '../../sources/dialects/dialect.js';
 import { decodeTable } from '../../sources/encodings/decode-text.js';
 import { isSingleByte } from '../../sources/encodings/encodings.js';
@@ -198,6 +199,8 @@ async function scanExport(
   for (let offset = 0; offset < file.size; await nextTurn()) {
     const bytes = file.read(offset, Math.min(offset + BLOCK_BYTES, file.size), buffer);
     const isLast = offset + bytes.length === file.size;
+    // In the text format of databases these may be part of a value, but the scanner would end a row there.
+    if (isEscapedText(dialect) && (bytes.includes(CR) || bytes.includes('\\\n'))) return null;
     const start = offset === 0 ? preambleLength(bytes, dialect.skipLines) : 0;
     const end = start < 0 ? 0 : new RowScanner(dialect, bytes).scan(start, isLast, take);
     const block = bytes.subarray(0, end);

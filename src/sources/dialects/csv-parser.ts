@@ -15,7 +15,7 @@ export interface CsvRow {
   /** The physical line on which the row starts. A quoted cell may span more lines. */
   readonly line: number;
   readonly cells: readonly string[];
-  /** Whether each cell was in quotes. It is given only with {@link CsvSyntax.listsQuoted}. */
+  /** Whether each cell was marked as a text, by quotes or by escapes. It may be absent without {@link CsvSyntax.listsQuoted}. */
   readonly quoted?: readonly boolean[];
   /** Set if a quoted cell has a line end. */
   spansLines?: boolean;
@@ -28,7 +28,7 @@ export const MAX_CELLS = 4096;
 
 /**
  * The special characters of a CSV file, each one UTF-16 unit: the cell delimiter, the quote, and the escape
- * character within quotes. Null disables the quote or the escape.
+ * character. Null disables the quote or the escape. If there is a quote, the escape applies only within quotes.
  */
 export interface CsvSyntax {
   readonly delimiter: string;
@@ -43,6 +43,21 @@ const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
 const LF = 0x0a;
 const CR = 0x0d;
 
+/** The letters with which PostgreSQL and ClickHouse escape control characters. */
+const ESCAPED_CONTROLS: Readonly<Record<string, string>> = {
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+};
+/** The characters that stand for themselves after a backslash, besides the delimiter. */
+const ESCAPED_LITERALS = '\\"\'\n\r';
+
+/** Returns whether a syntax is the text format of databases, which has escapes instead of quotes. */
+export const isEscapedText = (syntax: CsvSyntax): boolean => syntax.quote === null && Boolean(syntax.escape);
+
 /**
  * Parses CSV text (RFC 4180) and yields its rows.
  *
@@ -50,12 +65,15 @@ const CR = 0x0d;
  * line ends and doubled quotes. A quote inside an unquoted cell is an ordinary character, as in spreadsheets.
  * Empty lines are skipped, and nothing is trimmed.
  *
+ * In the text format of databases, a CR without an LF belongs to its cell, because MariaDB does not escape it.
+ * All rows must then end alike, or else a CR before an LF could be either part of a value or of the line end.
+ *
  * @param firstChunk the whole text, or a first part that ends at a line end
  * @param syntax the special characters; comma and double quote by default
  * @param skip the number of physical lines to skip before the first row
  * @param more returns the next chunk, which also ends at a line end, or null after the last
  * @throws {@link CsvSyntaxError} on reaching a quoted cell that is unterminated or continues after its
- * closing quote, a cell over {@link MAX_CELL_LENGTH} units, or a row over {@link MAX_CELLS} cells
+ * closing quote, an unknown escape, a cell over {@link MAX_CELL_LENGTH} units, or a row over {@link MAX_CELLS} cells
  */
 export function* parseCsv(
   firstChunk: string,
@@ -67,13 +85,15 @@ export function* parseCsv(
   // NaN equals nothing, so it disables a special character.
   const quote = syntax.quote === null ? Number.NaN : syntax.quote.charCodeAt(0);
   const escapes = syntax.escape ? syntax.escape.charCodeAt(0) : Number.NaN;
+  const isEscaped = isEscapedText(syntax);
+  let firstLineEnd: string | undefined;
   let text = firstChunk;
   let at = 0;
   let line = 1;
 
   /**
-   * Returns whether any input is left, and loads the next chunk if needed. It discards the old chunk, so call
-   * it only between rows.
+   * Returns whether any input is left, and loads the next chunk if needed. It discards the old chunk, which
+   * invalidates earlier offsets.
    */
   const hasMore = (): boolean => {
     for (; at >= text.length; at = 0) {
@@ -109,7 +129,9 @@ export function* parseCsv(
         cell += text.slice(from, at);
         from = ++at;
         // An escaped line end must still be counted, so leave it for the next iteration.
-        if (text.charCodeAt(at) !== LF && text.charCodeAt(at) !== CR) at++;
+        if (text.charCodeAt(at) === LF || text.charCodeAt(at) === CR) continue;
+        cell += unescaped(text[at]!, syntax, line);
+        from = ++at;
         continue;
       }
       if (unit === quote) {
@@ -132,12 +154,53 @@ export function* parseCsv(
     return text.slice(from, at);
   };
 
+  /** Returns a cell of the text format as it is written, with its escapes. */
+  const escapedCell = (): string => {
+    const opened = line;
+    let cell = '';
+    while (hasMore()) {
+      const from = at;
+      for (; at < text.length && text.charCodeAt(at) !== delimiter && !isLfOrCrlf(text, at); at++)
+        if (text.charCodeAt(at) === escapes && text.charCodeAt(++at) === LF) line++;
+      cell += text.slice(from, at);
+      if (cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
+      if (at < text.length) break;
+    }
+    return cell;
+  };
+
+  const escapedRow = (): CsvRow => {
+    const row = { line, cells: [] as string[], quoted: [] as boolean[] };
+    for (; ; at++) {
+      if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
+      const cell = escapedCell();
+      // The mark of a null stays as it is, for the dialect's `nulls`.
+      const hasEscapes = cell.includes('\\') && cell !== '\\N';
+      row.quoted.push(hasEscapes);
+      row.cells.push(
+        hasEscapes ? cell.replace(/\\(.?)/gs, (_, next) => unescaped(next, syntax, row.line)) : cell,
+      );
+      if (text.charCodeAt(at) !== delimiter) break;
+    }
+    firstLineEnd ??= text[at];
+    if (at < text.length && text[at] !== firstLineEnd)
+      malformed(
+        line,
+        'some rows end in CRLF and others in LF, so a CR may be part of a value: export with quotes',
+      );
+    return row;
+  };
+
   while (line <= skip && hasMore()) {
     const unit = text.charCodeAt(at);
     if (unit === LF || unit === CR) endLine();
     else at++;
   }
-  while (hasMore()) {
+  while (isEscaped && hasMore()) {
+    if (isLfOrCrlf(text, at)) endLine();
+    else yield escapedRow();
+  }
+  while (!isEscaped && hasMore()) {
     const blank = text.charCodeAt(at) === LF || text.charCodeAt(at) === CR;
     const cells: string[] = [];
     const quoted: boolean[] | null = syntax.listsQuoted ? [] : null;
@@ -163,6 +226,27 @@ function endOfCell(text: string, from: number, delimiter: number): number {
     if (unit === delimiter || unit === LF || unit === CR) break;
   }
   return at;
+}
+
+const isLfOrCrlf = (text: string, at: number): boolean =>
+  text.charCodeAt(text.charCodeAt(at) === CR ? at + 1 : at) === LF;
+
+/**
+ * Returns the character that a backslash and `next` stand for. An escape that no known program writes is refused,
+ * because the backslash is then probably part of the value.
+ */
+function unescaped(next: string, { delimiter, quote }: CsvSyntax, line: number): string {
+  if (next === '') malformed(line, 'the file ends within an escape');
+  if (next === delimiter || ESCAPED_LITERALS.includes(next)) return next;
+  if (next === '0') return '\0';
+  const control = quote === null ? ESCAPED_CONTROLS[next] : undefined;
+  return (
+    control ??
+    malformed(
+      line,
+      'a backslash begins no known escape; "escape" is only for files that double their backslashes',
+    )
+  );
 }
 
 function malformed(line: number, reason: string): never {

@@ -49,7 +49,9 @@ export interface Dialect {
    */
   readonly quote: string | null;
   /**
-   * The escape character within quotes: a backslash, as MySQL and Spark write, or null if quotes are doubled.
+   * The escape character: a backslash, or null for none. With a `quote`, it applies only within quotes, as MariaDB
+   * and Spark write. Without one, it applies to every cell, as in the text formats of PostgreSQL, MariaDB and
+   * ClickHouse. An unknown escape is refused.
    */
   readonly escape: string | null;
   /** The decimal separator: `.` or `,`. */
@@ -220,6 +222,13 @@ export type Debits = string | DebitMarks;
 
 /** The supported cell delimiters. The last is U+0001, which Hive and FIX use. */
 export const DELIMITERS: readonly string[] = [',', ';', '\t', '|', '~', '^', '\u0001'];
+
+/**
+ * The advice that accompanies a proposed tab as the delimiter. The text format of databases also parses with that
+ * delimiter alone, but its values would keep their escapes.
+ */
+export const ESCAPED_TEXT_HINT =
+  'the text format of PostgreSQL, MariaDB, MySQL or ClickHouse also needs "quote": null, "escape": "\\\\" and "nulls": ["\\\\N"]';
 
 /** The limit on `skipLines` and `footerRows`. */
 const MAX_SKIPPED_ROWS = 1000;
@@ -441,6 +450,9 @@ export function defineDialect(json: unknown): Dialect {
     refuse('negative', 'has both "DR" and "CR": name only the suffix of negative numbers');
   if (dialect.negate.some((name) => Object.hasOwn(dialect.constants, name)))
     refuse('negate', 'names a field under "constants": write the constant with its sign');
+  for (const member of ['impliedDecimals', 'normalise', 'nulls'] as const)
+    if (Object.keys(dialect[member]).some((name) => Object.hasOwn(dialect.constants, name)))
+      refuse(member, 'names a field under "constants", on which it has no effect');
   if (dialect.minus !== null && Object.keys(dialect.debits).length === 0)
     refuse('minus', 'applies only to fields under "debits"; "negate" inverts the signs of other fields');
   return dialect;

@@ -37,6 +37,18 @@ const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^[{[]\s*["{[]/, 'JSON: convert it to CSV, or name it .json'],
 ];
 
+const conversion = (format: string): string =>
+  `${format}, which is not supported: convert it to Parquet, for example in ClickHouse with SELECT * FROM file('FILE', ${format}) INTO OUTFILE 'bank.parquet' FORMAT Parquet`;
+
+/** The patterns of formats that start with letters, so that only their control bytes tell them from a table. */
+const BINARY_KINDS: typeof KINDS = [
+  [/^Obj\cA.*avro\./s, conversion('Avro')],
+  [/^ORC.*[\0\cB-\cH]/s, conversion('ORC')],
+  [/^ARROW1\0/, conversion('Arrow')],
+  [/^.{8}DUCK.\0/s, 'a database (DuckDB): name it .duckdb'],
+  [/^PGCOPY\n\xff/, "in PostgreSQL's binary format: export the table as CSV"],
+];
+
 /**
  * Decodes a table file in its declared encoding.
  *
@@ -48,10 +60,10 @@ const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
  * for another format, such as a spreadsheet
  */
 export function decodeTable(file: string, bytes: Uint8Array, encoding: Encoding | null): TableText {
+  const raw = String.fromCharCode(...bytes.subarray(0, 400));
+  for (const [pattern, kind] of BINARY_KINDS) if (pattern.test(raw)) return notATable(file, kind);
   // Without a byte-order mark and zeros, the start of a text format looks the same in every encoding.
-  const start = String.fromCharCode(...bytes.subarray(0, 400))
-    .replace(BYTE_ORDER_MARK, '')
-    .replaceAll('\0', '');
+  const start = raw.replace(BYTE_ORDER_MARK, '').replaceAll('\0', '');
   for (const [pattern, kind] of KINDS) if (pattern.test(start.trimStart())) return notATable(file, kind);
   return decodeText(file, bytes, encoding);
 }

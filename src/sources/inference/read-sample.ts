@@ -3,7 +3,7 @@ import { isConcordatError } from '../../crypto/encoding/error.js';
 import { inputError } from '../../system/errors.js';
 import { readJson } from '../../system/input.js';
 import { dialectBeside } from '../bank-tables.js';
-import { DELIMITERS, defineDialect } from '../dialects/dialect.js';
+import { DELIMITERS, defineDialect, ESCAPED_TEXT_HINT } from '../dialects/dialect.js';
 import { isUrl, locate } from '../locate.js';
 import { csvPathOf, openSource } from '../open.js';
 import { firstRows } from '../readers/csv/header-hint.js';
@@ -72,8 +72,9 @@ function guessSyntax(
     });
     if (!('delimiter' in declared) && fitting.some((delimiter) => delimiter !== ',')) {
       dialect.delimiter = fitting[0];
+      const escapes = fitting[0] === '\t' && given.escape === null ? ` Note that ${ESCAPED_TEXT_HINT}.` : '';
       questions.push(
-        `Rows have as many cells as the header with ${fitting.map((each) => JSON.stringify(each)).join(' and with ')}. Is the "delimiter" ${JSON.stringify(fitting[0])}, as proposed?`,
+        `Rows have as many cells as the header with ${fitting.map((each) => JSON.stringify(each)).join(' and with ')}. Is the "delimiter" ${JSON.stringify(fitting[0])}, as proposed?${escapes}`,
       );
     }
     return { dialect, questions };

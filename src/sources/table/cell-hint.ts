@@ -151,7 +151,9 @@ function timeHint(text: string, dialect: Dialect): string | null {
   const { day, zone, fraction } = parts;
   const hints = parseDay(day) === null && dialect.dateFormats.length === 0 ? formatHints(day, 'its day') : [];
   if (zone === null && dialect.zone === null)
-    hints.push('"zone" names the time zone, such as "Europe/Berlin"');
+    hints.push(
+      '"zone" names the time zone in which the program wrote it ("Z" for UTC, or a place such as "Europe/Berlin")',
+    );
   if (fraction.length > 3 && !dialect.dropMicroseconds)
     hints.push('"dropMicroseconds": true drops what is finer than a millisecond');
   return hints.length === 0 ? null : `in a dialect, ${hints.join(', ')}`;

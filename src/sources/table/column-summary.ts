@@ -192,9 +192,11 @@ export function columnNotice(reading: ColumnSummary, field: Field): string | nul
 function nullNotice({ nullWords }: ColumnSummary): string | null {
   if (nullWords === null) return null;
   const { count, first } = nullWords;
+  const escapes =
+    first.text === '\\N' ? '; a file that doubles its backslashes also needs "escape": "\\\\"' : '';
   return (
     `${JSON.stringify(first.text.trim())} in line ${first.line}${count === 1 ? '' : `, and ${count - 1} more like it,`} ` +
-    'is read as a text; if it stands for an empty cell, declare it in "nulls", under the name of the field if it is quoted'
+    `is read as a text; if it stands for an empty cell, declare it in "nulls", under the name of the field if it is quoted${escapes}`
   );
 }
 

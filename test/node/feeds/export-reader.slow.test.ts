@@ -132,6 +132,16 @@ it('finds changes in an export of several blocks, whose rows span lines', async 
   expect(await read(fileOf([...changed, '100,again']))).toBe(false);
 });
 
+it('compares exports with escapes instead of quotes, unless a value has a real line end', async () => {
+  const read = exportsOf(schema, { quote: null, escape: '\\' });
+  const endingIn = (row: string) => fileOf([...rowsOf(50), row]);
+  await read(endingIn('90,a'));
+  expect(await read(endingIn('90,a\\nb'))).toBe(true);
+  expect(await read(endingIn('90,a\\nb\r91,c'))).toBe(false);
+  await read(endingIn('90,a\\\nb'));
+  expect(await read(endingIn('90,a\\\n91,c\\\nb'))).toBe(false);
+});
+
 it('writes only the changed rows of an export in a new order, until most rows have changed', async () => {
   const read = exportsOf(schema);
   const exportAt = (changes: number) => rowsOf(3000, (k) => (k < changes ? `${changes}` : 'x').repeat(50));

@@ -222,6 +222,7 @@ describe('a dialect', () => {
     ['delimiter', { delimiter: ':' }],
     ['delimiter', { delimiter: ';;' }],
     ['escape', { escape: '^' }],
+    ['impliedDecimals', { constants: { fee: 150 }, impliedDecimals: { fee: 2 } }],
     ['columns', { columns: [] }],
     ['columns', { columns: ['a', 1] }],
     ['debits', { debits: ['Debit'] }],

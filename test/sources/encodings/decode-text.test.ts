@@ -138,6 +138,8 @@ describe('a file of another kind', () => {
     ['7z\u00bc\u00af\u0027', '7z'],
     ['PAR1\u0015', 'Parquet'],
     ['SQLite format 3\0', 'SQLite'],
+    ['12345678DUCK@\0', 'DuckDB'],
+    ['PGCOPY\n\u00ff\r\n\0', 'PostgreSQL'],
     ['%PDF-1.7', 'PDF'],
     ['{\\rtf1', 'RTF'],
     ['{1:F01BANKDEFFAXXX', 'SWIFT'],

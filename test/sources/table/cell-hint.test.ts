@@ -56,11 +56,15 @@ describe('a refused cell', () => {
     ['date', '45657', '"serialDates": true makes it 2024-12-31, as spreadsheets count days'],
     ['date', '31DEC2024', '"dateFormats": ["dMMMyyyy"] makes it 2024-12-31'],
     ['date', '2-Sept-2024', 'a "replace" under "normalise" can make its month one of Jan to Dec'],
-    ['timestamp', '2024-12-31 08:30', '"zone" names the time zone, such as "Europe/Berlin"'],
+    [
+      'timestamp',
+      '2024-12-31 08:30',
+      '"zone" names the time zone in which the program wrote it ("Z" for UTC, or a place such as "Europe/Berlin")',
+    ],
     [
       'timestamp',
       '31-DEC-24 08.30.00.123456 AM',
-      '"dateFormats": ["d-MMM-yy"] makes its day 2024-12-31, "zone" names the time zone, such as "Europe/Berlin", "dropMicroseconds": true drops what is finer than a millisecond',
+      '"dateFormats": ["d-MMM-yy"] makes its day 2024-12-31, "zone" names the time zone in which the program wrote it ("Z" for UTC, or a place such as "Europe/Berlin"), "dropMicroseconds": true drops what is finer than a millisecond',
     ],
     ['boolean', 'wahr', 'a "map" under "normalise" can translate it'],
   ])('of type %s, %j, gets a hint with the dialect settings that would read it', (type, text, said) =>

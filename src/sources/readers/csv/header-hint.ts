@@ -1,7 +1,7 @@
 import { columnKey } from '../../../data/schema/normalise.js';
 import type { Schema } from '../../../data/schema/schema.js';
 import { type CsvRow, parseCsv } from '../../dialects/csv-parser.js';
-import { DELIMITERS, type Dialect } from '../../dialects/dialect.js';
+import { DELIMITERS, type Dialect, ESCAPED_TEXT_HINT } from '../../dialects/dialect.js';
 import { fieldsByColumn } from '../../table/header.js';
 
 /** The number of rows that are searched for a header. */
@@ -36,9 +36,9 @@ function likelyHeader(schema: Schema, start: string, dialect: Dialect): { hint: 
     ...(best.delimiter === dialect.delimiter ? [] : [`"delimiter": ${JSON.stringify(best.delimiter)}`]),
     ...(best.line === dialect.skipLines + 1 ? [] : [`"skipLines": ${best.line - 1}`]),
   ].join(' and ');
-  return {
-    hint: declare ? `line ${best.line} looks like the header: declare ${declare} in a dialect` : null,
-  };
+  if (!declare) return { hint: null };
+  const escapes = escapeHint(best.delimiter, start, dialect);
+  return { hint: `line ${best.line} looks like the header: declare ${declare} in a dialect${escapes}` };
 }
 
 /**
@@ -58,7 +58,16 @@ function noHeaderHint(schema: Schema, start: string, dialect: Dialect): string |
   if (!widest.cells.some((cell) => /^[-+(]?[0-9][-0-9.,:/ ]*\)?$/.test(cell.trim()))) return null;
   const delimiter =
     widest.delimiter === dialect.delimiter ? '' : ` and "delimiter": ${JSON.stringify(widest.delimiter)}`;
-  return `its first line looks like a record: where a file has no header, declare its "columns"${delimiter} in a dialect`;
+  return `its first line looks like a record: where a file has no header, declare its "columns"${delimiter} in a dialect${escapeHint(widest.delimiter, start, dialect)}`;
+}
+
+/** Returns the end of a hint for a file that may have undeclared escapes, or else an empty text. */
+function escapeHint(delimiter: string, start: string, dialect: Dialect): string {
+  if (dialect.escape !== null) return '';
+  const hasEscapes = /\\[\\N]/.test(start);
+  if (hasEscapes && /^[^\n]*"/.test(start))
+    return '; a file with quotes from MariaDB or MySQL also needs "escape": "\\\\" and "nulls": ["\\\\N"]';
+  return delimiter === '\t' || hasEscapes ? `; ${ESCAPED_TEXT_HINT}` : '';
 }
 
 /** Suggests dialect settings for a text with a quoting error, or returns null. */
