@@ -37,8 +37,9 @@ const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^[{[]\s*["{[]/, 'JSON: convert it to CSV, or name it .json'],
 ];
 
+/** Returns the advice for a format that has no reader. ClickHouse shifts the times in Spark's ORC, so it names no converter. */
 const conversion = (format: string): string =>
-  `${format}, which is not supported: convert it to Parquet, for example in ClickHouse with SELECT * FROM file('FILE', ${format}) INTO OUTFILE 'bank.parquet' FORMAT Parquet`;
+  `${format}, which is not supported: convert it to Parquet with the program that wrote it, because another may shift its times`;
 
 /** The patterns of formats that start with letters, so that only their control bytes tell them from a table. */
 const BINARY_KINDS: typeof KINDS = [
