@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { BatchPool } from '../../../src/replication/core/log/batch-pool.js';
 import { StateTransfer } from '../../../src/replication/core/log/state-transfer.js';
 import { tally } from '../../../src/replication/sim/log/payments.js';
@@ -70,6 +70,28 @@ describe('a transfer among seven replicas', () => {
     fetching.onWanted(5, positions);
     for (let i = 1; i < 48; i++) fetching.tryNextSource();
     expect(seconds).toEqual([5, 10, 20, 40, 80, 160, 320, 320].flatMap((each) => Array(6).fill(each)));
+  });
+
+  it.each([
+    [2, [5000, 10_000, 20_000]],
+    [4, [5000, 5000, 5000]],
+  ])('if %i sources deny each checkpoint and the rest are late, waits %j ms', (denying, timeouts) => {
+    const effects = { task() {}, timer: vi.fn(), suspected() {}, send: vi.fn(), unavailable() {} };
+    const fetching = new StateTransfer(0, 7, effects, () => 0);
+    function begin(): number {
+      fetching.begin({ index: 5, root: TRUE, proof: TRUE }, []);
+      fetching.onWanted(5, positions);
+      return effects.timer.mock.lastCall![1];
+    }
+    for (const timeout of timeouts) {
+      expect(begin()).toBe(timeout);
+      for (let source = 1; source <= 6; source++)
+        if (source > denying) fetching.tryNextSource();
+        else fetching.onParts(source, effects.send.mock.lastCall![1].requestId, null);
+      expect(fetching.checkpoint).toBeNull();
+    }
+    fetching.end();
+    expect(begin()).toBe(5000);
   });
 
   it('gives up a checkpoint that is gone, though two Byzantine peers answer with false parts', () => {

@@ -4,7 +4,7 @@ import type { LogEffects } from './messages.js';
 
 /** The time that a source has to answer before the next replica is asked. */
 const SOURCE_TIMEOUT_MS = 5000;
-/** That time doubles at most this often in one transfer. */
+/** That time doubles at most this often. */
 const MAX_DOUBLINGS = 6;
 export const TRANSFER_TIMER = 'log/transfer';
 
@@ -22,9 +22,9 @@ export class StateTransfer {
   #requestId: number;
   /** The number of sources that have failed since the last valid response. */
   #failedSources = 0;
-  /** Whether one of those sources no longer had the checkpoint, or sent too short a response. */
-  #isGone = false;
-  /** The number of times that the timeout has doubled in this transfer. */
+  /** The number of those sources that no longer had the checkpoint, or sent too short a response. */
+  #goneSources = 0;
+  /** The number of times that the timeout has doubled. It carries over from an abandoned checkpoint to the next. */
   #doublings = 0;
   #later: { readonly checkpoint: Checkpoint; readonly sources: readonly number[] } | null = null;
   #positions: readonly string[] = [];
@@ -54,10 +54,9 @@ export class StateTransfer {
     this.#sources = [...new Set([...sources, ...all])].filter((replica) => replica !== this.index);
     this.#checkpoint = checkpoint;
     this.#source = 0;
-    this.#doublings = 0;
     this.#positions = [];
     this.#failedSources = 0;
-    this.#isGone = false;
+    this.#goneSources = 0;
     this.effects.task({ type: 'fetch', checkpoint });
   }
 
@@ -67,7 +66,7 @@ export class StateTransfer {
     // Only verified parts count as progress. Otherwise two Byzantine peers could keep this replica asking for
     // a pruned checkpoint forever.
     this.#failedSources = 0;
-    this.#isGone = false;
+    this.#goneSources = 0;
     this.#positions = positions;
     this.#ask();
   }
@@ -81,7 +80,7 @@ export class StateTransfer {
     // A short response counts as a failure. Otherwise a Byzantine source could stall the transfer by sending
     // one part at a time.
     if (!parts || !isFullAnswer(parts, this.#positions)) {
-      this.#isGone = true;
+      this.#goneSources++;
       this.tryNextSource();
       return;
     }
@@ -103,22 +102,29 @@ export class StateTransfer {
    */
   tryNextSource(): void {
     if (this.#positions.length === 0) return;
-    if (++this.#failedSources >= this.#sources.length && this.#isGone) {
+    this.#failedSources++;
+    // An honest source was late too. Late answers are discarded, so a slow link needs a longer timeout.
+    if (this.#failedSources % this.#sources.length === 0 && 2 * this.#goneSources <= this.#sources.length)
+      this.#doublings = Math.min(this.#doublings + 1, MAX_DOUBLINGS);
+    if (this.#failedSources >= this.#sources.length && this.#goneSources > 0) {
       const later = this.#later;
-      this.end();
+      // The timeout stays, or one Byzantine source could keep it too short by denying every checkpoint.
+      this.#abandon();
       if (later) this.begin(later.checkpoint, later.sources);
       else this.effects.unavailable();
       return;
     }
-    // The honest sources have failed too. Late answers are discarded, so a slow link needs a longer timeout.
-    if (this.#failedSources % this.#sources.length === 0)
-      this.#doublings = Math.min(this.#doublings + 1, MAX_DOUBLINGS);
     this.#source = (this.#source + 1) % this.#sources.length;
     this.#ask();
   }
 
   /** Ends the transfer and cancels its timer. */
   end(): void {
+    this.#doublings = 0;
+    this.#abandon();
+  }
+
+  #abandon(): void {
     this.#checkpoint = null;
     this.#later = null;
     this.#positions = [];
