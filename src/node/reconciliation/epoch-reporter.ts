@@ -68,7 +68,9 @@ export class EpochReporter {
   get halt(): Halt | null {
     const stall = this.barrier.stalls.current(now());
     const halt = stall && this.#detector.diagnose(stall, this.machine, this.service.config, this.nameOf);
-    return halt && { ...halt, reason: halt.reason + this.#slowLinks };
+    // A recovery begins by stopping the nodes, whereas the advice for a slow link is to leave them running.
+    if (!halt || halt.remedy === 'recover') return halt;
+    return { ...halt, reason: halt.reason + this.#slowLinks };
   }
 
   /** A sentence to append to a diagnosis, which names the slow links. It is empty if there are none. */

@@ -4,6 +4,7 @@ import { orderTopUp } from '../../../src/node/oprf/top-ups.js';
 import type { Halt } from '../../../src/node/reconciliation/diagnosis.js';
 import { ReconciliationJob } from '../../../src/node/reconciliation/job.js';
 import { RecordReader } from '../../../src/node/reconciliation/record-reader.js';
+import { LinkDelays, SLOW_LINK_ADVICE } from '../../../src/node/service/link-delays.js';
 import { Bank } from '../../../src/protocol/bank.js';
 import { StartBarrier } from '../../../src/protocol/barrier/start-barrier.js';
 import { Epoch } from '../../../src/protocol/epoch.js';
@@ -121,6 +122,32 @@ function keepGrantingEvaluations(cluster: ServedCluster) {
     return usage.call(this).map((each) => ({ ...each, total: cluster.scheduler.now }));
   });
 }
+
+describe('a slow link', () => {
+  const SENTENCE = `. Messages to b still arrive, but too slowly for Δ: ${SLOW_LINK_ADVICE}`;
+
+  async function withSlowLinkToB() {
+    vi.spyOn(LinkDelays.prototype, 'isSlow').mockImplementation((peer) => peer === 1);
+    return afterFirstEpoch();
+  }
+
+  it('is named in the reasons for a wait and for a halt', async () => {
+    const cluster = await withSlowLinkToB();
+    cluster.kill('cd');
+    await cluster.request(1, 'ab');
+    await expectHalt(cluster, 'a', { cause: 'unreachable', remedy: 'start-banks' });
+    expect(cluster.node('a').handle!.status().waiting).toContain(SENTENCE);
+    expect(cluster.problems('a')).toContain(SENTENCE);
+  });
+
+  it('adds no advice to leave the nodes running if they must stop for a recovery', async () => {
+    const cluster = await withSlowLinkToB();
+    miscompute('cd');
+    await cluster.request(1);
+    await expectHalt(cluster, 'a', { cause: 'split-results', remedy: 'recover' });
+    expect(cluster.problems('a')).not.toContain(SLOW_LINK_ADVICE);
+  });
+});
 
 describe('the nodes advise a recovery', () => {
   it('after split results, also when the banks have restarted and now compute alike', async () => {
