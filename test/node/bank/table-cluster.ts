@@ -23,6 +23,7 @@ interface Options
   extends Pick<ClusterOptions['terms'], 'profile' | 'oprf'>,
     Partial<Pick<ClusterOptions, 'suite' | 'deal' | 'machine' | 'onLog' | 'onError'>> {
   readonly banks?: string;
+  readonly delta?: number;
   readonly config?: Partial<BankConfig>;
 }
 
@@ -32,13 +33,24 @@ export class TableCluster extends Cluster {
   readonly events: string[] = [];
   readonly errors: Error[] = [];
 
-  constructor({ banks = BANKS, config, profile, oprf, suite, deal, machine, onLog, onError }: Options = {}) {
+  constructor({
+    banks = BANKS,
+    delta = 200,
+    config,
+    profile,
+    oprf,
+    suite,
+    deal,
+    machine,
+    onLog,
+    onError,
+  }: Options = {}) {
     super({
       ...(suite ? { suite } : simulatedSignatures()),
       banks: [...banks],
       deal,
       machine,
-      terms: { schema, profile, oprf, parameters: { delta: 200, statistics: 'none' } },
+      terms: { schema, profile, oprf, parameters: { delta, statistics: 'none' } },
       random: new Random(1),
       startTime: Date.UTC(2026, 0, 1),
       configOf: () => ({ data: { source: 'data.csv' }, epochs: { gatherMs: 5000 }, ...config }),

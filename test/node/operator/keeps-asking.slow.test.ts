@@ -24,8 +24,8 @@ async function alertedPeers(cluster: ServedCluster): Promise<string[]> {
   return [...new Set(firing)];
 }
 
-async function afterFirstEpoch(): Promise<ServedCluster> {
-  const cluster = new ServedCluster();
+async function afterFirstEpoch(options: { delta?: number } = {}): Promise<ServedCluster> {
+  const cluster = new ServedCluster(options);
   await cluster.start();
   await cluster.seal(0);
   return cluster;
@@ -65,16 +65,19 @@ it('one restore raises no alert, and only the answers to requests count as serve
 });
 
 it.each([
-  ['keeps up', 8000, 'abcde'],
-  ['falls behind', 500, 'abcd'],
-])('a new bank that %s at %i bytes a second raises no alert', async (_, rate, sealing) => {
-  const cluster = await afterFirstEpoch();
-  await cluster.change('abcd', { add: ['e'] });
-  cluster.node('e').copyReconfigurations(cluster.node('a'));
-  cluster.node('e').write('data.csv', cluster.node('a').read('data.csv')!);
-  cluster.network.setRate('e', { down: rate });
-  await cluster.start('e');
-  for (let epoch = 1; epoch <= LIMIT + 2; epoch++) await cluster.seal(epoch, sealing);
-  await cluster.until('e', (bank) => cluster.lastLine(bank, 'sealed table fetched'));
-  expect(await alertedPeers(cluster)).toEqual([]);
-});
+  ['keeps up', 2000, 1000, 'abcde'],
+  ['falls behind', 500, 200, 'abcd'],
+])(
+  'a new bank that %s at %i bytes a second and Δ = %i ms raises no alert',
+  async (_, rate, delta, sealing) => {
+    const cluster = await afterFirstEpoch({ delta });
+    await cluster.change('abcd', { add: ['e'] });
+    cluster.node('e').copyReconfigurations(cluster.node('a'));
+    cluster.node('e').write('data.csv', cluster.node('a').read('data.csv')!);
+    cluster.network.setRate('e', { down: rate });
+    await cluster.start('e');
+    for (let epoch = 1; epoch <= LIMIT + 2; epoch++) await cluster.seal(epoch, sealing);
+    await cluster.until('e', (bank) => cluster.lastLine(bank, 'sealed table fetched'));
+    expect(await alertedPeers(cluster)).toEqual([]);
+  },
+);
