@@ -29,7 +29,7 @@ export interface SlowLinkCase {
 }
 
 /** Returns the Δ that docs/guides/links.md advises for a rate in kbit/s, in milliseconds. */
-export const advisedDelta = (kbit: number): number => 1000 * Math.ceil(4096 / kbit);
+export const advisedDelta = (kbit: number): number => 1000 * Math.ceil(8192 / kbit);
 
 /** Returns the bytes that a task takes, and the warnings of the nodes. It throws if the task never ends. */
 export async function runCase({ task, profile, banks: size, rows, kbit, delta }: SlowLinkCase) {
