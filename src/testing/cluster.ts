@@ -1,7 +1,7 @@
 /**
  * The nodes of a consortium on simulated computers, and the work of their operators. Each node is the `RunningBank` of
  * `openBank`, with its service, jobs and stores. Only the setup differs from a real one: one dealer makes all keys and
- * manifests, and keystores are not encrypted.
+ * manifests, and keystores are not encrypted. The first write-ahead log comes from the code of `concordat node init`.
  */
 
 import { dirname, join, resolve } from 'node:path';
@@ -20,14 +20,16 @@ import { RunningBank } from '../node/bank/running-bank.js';
 import type { BankHandle, OpenBankOptions } from '../node/bank/types.js';
 import { coreFactory } from '../node/epochs/node.js';
 import { suiteLoader } from '../node/jobs/inspect.js';
+import { genesisConfiguration, sideJobs } from '../node/jobs/registry.js';
 import { groupLoader } from '../node/oprf/job-pool.js';
 import { sharesBeside, writeShare } from '../node/oprf/share-file.js';
 import { bankError } from '../node/service/bank-error.js';
 import { successorKeystore } from '../node/service/config.js';
 import { keystores } from '../node/service/keyring.js';
 import type { LogFields, Logger } from '../node/service/logger.js';
-import { consentFile, reconfigurationEpochs } from '../node/service/reconfiguration.js';
+import { consentFile, latestConfiguration, reconfigurationEpochs } from '../node/service/reconfiguration.js';
 import type { RecordsRequest } from '../node/service/records-function.js';
+import { createNodeState } from '../node/setup/node-folder.js';
 import {
   type BankKeys,
   type Consortium,
@@ -74,6 +76,8 @@ export interface ClusterOptions {
   readonly records?: ((bank: string, request: RecordsRequest) => Rows | PromiseLike<Rows>) | undefined;
   /** The state machine of the replicated log. */
   readonly machine?: object | undefined;
+  /** With `new`, nodes begin without a state folder and with `--log new`. That takes other random delays than a setup. */
+  readonly firstLog?: 'new';
   readonly onLog?: (bank: string, level: keyof Logger, event: string, fields: LogFields) => void;
   readonly onError?: (bank: string, error: Error) => void;
 }
@@ -95,8 +99,11 @@ export class SimulatedNode {
   /** The handle of the latest process that has started. */
   handle: BankHandle | null = null;
   adversary: Adversary | null = null;
-  /** The value of `--log` that the operator gives, until the node has been in service with it. */
-  statedLog: 'new' | 'lost' | undefined = 'new';
+  /**
+   * The value of `--log` that the operator gives, until the node has been in service with it. With `init`, the operator
+   * sets up the state folder before the next start instead.
+   */
+  statedLog: 'init' | 'new' | 'lost' | undefined;
   /** Returns the links that a process gets. A campaign puts itself between the node and the network here. */
   wrapLinks: (links: PeerTransport, membership: Membership, process: SimulatedProcess) => PeerTransport = (
     links,
@@ -108,7 +115,8 @@ export class SimulatedNode {
     readonly name: string,
     keyName: string,
   ) {
-    const { random, configOf, machine } = cluster.options;
+    const { random, configOf, machine, firstLog = 'init' } = cluster.options;
+    this.statedLog = firstLog;
     this.computer = new SimulatedComputer(
       name,
       cluster.scheduler,
@@ -205,6 +213,11 @@ export class SimulatedNode {
     this.computer.crash('kill');
     const { process } = this.computer;
     this.#equip(process);
+    if (this.statedLog === 'init')
+      await awaitProcess(
+        process,
+        process.enter(() => this.#createState(process)),
+      );
     const starting = new Promise<RunningBank>((resolve) => {
       // A node imports its jobs while it starts, which takes real time.
       const start = () => process.enter(() => RunningBank.start(this.#optionsFor(process)));
@@ -218,6 +231,17 @@ export class SimulatedNode {
       process.enter(() => bank.opened()),
     );
     return handle;
+  }
+
+  /** Sets up the state folder under the latest manifest that the node has, unless that does not admit the bank yet. */
+  async #createState(process: SimulatedProcess): Promise<void> {
+    const { generations, options } = this.cluster;
+    const jobs = await this.#awaitIn(process, sideJobs);
+    const genesis = genesisConfiguration(generations[0]!.manifest);
+    const inForce = latestConfiguration(genesis, this.path('successors'), options.suite);
+    if (inForce.manifest.indexOf(this.name) < 0) return;
+    const { replication } = readJson(this.path('node.json')) as BankConfig;
+    await createNodeState(this.path('state'), this.name, inForce, { replication }, jobs);
   }
 
   /** Creates a folder durably, and does an operator's work in it. */
@@ -263,7 +287,7 @@ export class SimulatedNode {
           ? (request) => this.#awaitIn(process, () => this.#read(request))
           : undefined,
       transport: { links: (membership) => this.wrapLinks(transport.links(membership), membership, process) },
-      writeAheadLog: this.statedLog,
+      writeAheadLog: this.statedLog === 'init' ? undefined : this.statedLog,
       logger: { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
       onError: (error) => process.isAlive && outside(() => onError?.(name, error)),
     };

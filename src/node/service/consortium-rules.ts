@@ -45,7 +45,7 @@ export interface NewConsortium {
 }
 
 /** The members of `consortium.json` that decide what a node does. */
-interface NodeTerms {
+export interface NodeTerms {
   readonly epochs?: object | undefined;
   readonly replication?: { readonly machine?: string | undefined } | undefined;
 }

@@ -17,6 +17,7 @@ import { makeDirectory, SECRET_FOLDER } from '../../system/output.js';
 import { genesisConfiguration, sideJobs } from '../jobs/registry.js';
 import { sharesBeside } from '../oprf/share-file.js';
 import { hasLog, parseHostPort, storeFolder } from '../service/config.js';
+import type { NodeTerms, SideJob } from '../service/consortium-rules.js';
 import {
   type ConsortiumConfiguration,
   reconfigurationEpochs,
@@ -146,15 +147,10 @@ export class NewNodeFolder {
   ): Promise<void> {
     const { bank, passwordFile, pinFile } = this.options;
     const path = dirname(config);
-    const { manifest, chain } = inForce;
     const [genesis, ...later] = configurationsUpTo(inForce);
     makeDirectory(join(path, 'successors'), SECRET_FOLDER);
-    openStateFolder(join(path, 'state'));
-    const directory = storeFolder(join(path, 'state'), chain.epoch);
-    const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
-    await store.close();
     const isFirstAttempt = !existsSync(join(path, 'manifest.json'));
-    if (isFirstAttempt) for (const job of await sideJobs()) job.createState(join(path, 'state'), agreed);
+    await createNodeState(join(path, 'state'), bank, inForce, agreed, isFirstAttempt ? await sideJobs() : []);
     for (const [i, { chain }] of later.entries())
       writeOnce(
         reconfigurationFile(join(path, 'successors'), chain.epoch),
@@ -180,6 +176,24 @@ export class NewNodeFolder {
     };
     writeOnce(config, document, OTHER_SETUP);
   }
+}
+
+/**
+ * Creates a state folder with an empty write-ahead log, and the first state of these jobs. An existing log is kept. The
+ * caller must know that the bank has not lost one, which {@link NewNodeFolder} checks.
+ */
+export async function createNodeState(
+  folder: string,
+  bank: string,
+  { manifest, chain }: ConsortiumConfiguration,
+  agreed: NodeTerms,
+  jobs: readonly SideJob[],
+): Promise<void> {
+  openStateFolder(folder);
+  const directory = storeFolder(folder, chain.epoch);
+  const store = await BankStore.open({ directory, manifest, bank, chain, log: 'init' });
+  await store.close();
+  for (const job of jobs) job.createState(folder, agreed);
 }
 
 /** Refuses the folder of a node that has a manifest and no write-ahead log. */

@@ -75,6 +75,8 @@ export class BarrierSimulation {
     const random = new Random(seed).fork('world');
     const banks = [...honest, ...byzantine].map((_, bank) => nameOf(bank));
     const cluster = new Cluster({
+      // The pinned seeds were found with the delays of this start.
+      firstLog: 'new',
       ...cryptography(),
       banks,
       random,

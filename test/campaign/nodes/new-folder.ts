@@ -7,7 +7,7 @@ import { deferSignals } from '../../../src/system/signals.js';
 import type { Cluster, SimulatedNode } from '../../../src/testing/cluster.js';
 import { awaitProcess } from '../../../src/testing/handle.js';
 
-/** Leaves a node that has never started with only its keys. It will start without `--log new`. */
+/** Leaves a node that has never started with only its keys. The cluster will not create its state. */
 export function clearFolder(node: SimulatedNode): void {
   node.computer.operate(() => {
     for (const name of ['node.json', 'manifest.json']) rmSync(node.path(name));

@@ -162,6 +162,8 @@ class NodeSimulation {
     const { seed, banks, hasStatistics, replicates, source, trigger, prunes, reconcileFunction } = scenario;
     const wait = (ms: number) => new Promise<void>((resolve) => this.cluster.scheduler.after(ms, resolve));
     this.cluster = new Cluster({
+      // The pinned seeds were found with the delays of this start.
+      firstLog: 'new',
       ...cryptography(),
       banks,
       random: new Random(seed),
