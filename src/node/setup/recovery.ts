@@ -389,6 +389,7 @@ export async function confirmRecovery(node: RecoveringNode, code: string) {
     // A link that is complete without this bank is the only one, so the bank follows it whatever it has confirmed.
     if (!confirmations.collect()) {
       const secrets = await node.keyring.secretsOf(previous);
+      if (!retiredFor(previous, config.successors)) confirmations.expectValidFromIndispensable();
       await retire(node, link, code);
       await confirmations.awaitQuorum(secrets.sign(fromHex(code), suite.identity));
     }
@@ -473,6 +474,26 @@ class Confirmations {
       }
     }
     return countedConfirmers(link.recovery!, [...this.#signatures.keys()]).length >= old.quorum;
+  }
+
+  /**
+   * Refuses a file of an indispensable bank without its confirmation. The other staying banks wait for those files before they
+   * retire, and their operators cannot tell a valid one by eye.
+   */
+  expectValidFromIndispensable(): void {
+    const { old, link, node } = this;
+    const staying = link.successor.banks.map(({ id }) => old.indexOf(id)).filter((bank) => bank >= 0);
+    const indispensable = indispensableBanks(link.recovery!, staying, old.quorum);
+    const own = old.indexOf(node.config.bank);
+    if (!staying.includes(own) || indispensable.includes(own)) return;
+    for (const bank of indispensable) {
+      const file = this.#fileOf(old.banks[bank]!.id);
+      // The file may have arrived since the last reading.
+      if (existsSync(file) && !this.collect() && !this.#signatures.has(bank))
+        usageError(
+          `${file} has no valid confirmation of this code by that bank, which is indispensable: compare the codes, and ask for the file again; this bank has confirmed nothing`,
+        );
+    }
   }
 
   /** Publishes this bank's signature, and waits until the recovery is valid. */

@@ -142,9 +142,10 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
   'a bank has signed for a successor and withdrawn its consent': among('a', async (cluster) => {
     await cluster.changeManifest();
     loseFiles(cluster.a, /^(state\/from-1|successors\/(1\.succession|after-0).*)/);
-    const { lastSigned, voided } = await cluster.position();
+    const { lastSigned, voided, hasUnsignedConsent } = await cluster.position();
     expectThat(lastSigned === 1, 'a signature is overlooked');
     expectThat(voided.length === 1, 'a signed successor is not declared');
+    expectThat(!hasUnsignedConsent, 'a signed successor counts as unsigned');
     loseFiles(cluster.a, /^successors\/offered.*/);
     await expectRefusal(cluster.position(), 'has signed for the manifest');
   }),
@@ -225,6 +226,23 @@ export const RECOVERY_ATTACKS: Readonly<Record<string, () => Promise<void>>> = {
     await consentAfterLoss(cluster);
     const { code } = await cluster.prepare();
     await expectRefusal(cluster.confirm(code, 'abc'), WAITING);
+  }),
+  'the confirmation of an indispensable bank is altered': among('abcd', async (cluster) => {
+    await consentAfterLoss(cluster);
+    const { code } = await cluster.prepare();
+    for (const bank of 'cd') await expectRefusal(cluster.confirm(code, bank), WAITING);
+    const file = 'exchange/recover-from-5/d.confirmation.json';
+    const genuine = cluster.a.read(file)!;
+    cluster.attempt.deliver = () => null;
+    cluster.alter(file, { signatures: [{ bank: 3, signature: '11'.repeat(64) }] });
+    const outcome = await cluster.confirm(code).catch(String);
+    expectThat(
+      !cluster.a.read('successors/after-0.retired.json'),
+      'a forged file lures a bank into retiring',
+    );
+    expectThat(outcome?.includes('which is indispensable'), `the refusal is: ${outcome}`);
+    cluster.a.write(file, genuine);
+    await cluster.confirm(code);
   }),
   'the code is not that of the prepared recovery': among('a', async (cluster) => {
     const { file } = await cluster.prepare();

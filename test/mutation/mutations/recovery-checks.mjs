@@ -297,6 +297,16 @@ export const recoveryChecks = [
     alarm: /^violated: a signature is overlooked/,
   },
   {
+    name: 'recovery-refuses-signed-successor',
+    fault: 'takes the successor for which it has signed for an unsigned consent',
+    file: 'node/setup/recovery-position.ts',
+    find: 'signedFor ? 1 : 0',
+    replace: '0',
+    campaign: 'recovery-checks',
+    attack: 'a bank has signed for a successor and withdrawn its consent',
+    alarm: /^violated: a signed successor counts as unsigned/,
+  },
+  {
     name: 'recovery-omits-signed-successor',
     fault: 'does not declare the successor for which it has signed',
     file: 'node/setup/recovery-position.ts',
@@ -485,6 +495,16 @@ export const recoveryChecks = [
     campaign: 'recovery-checks',
     attack: 'a successor could still seal without the banks that stay',
     alarm: /^accepted: .*could still seal/,
+  },
+  {
+    name: 'recovery-trusts-indispensable-file',
+    fault: 'retires although the file of an indispensable bank has no valid confirmation',
+    file: 'node/setup/recovery.ts',
+    find: 'confirmations.expectValidFromIndispensable();',
+    replace: 'void 0;',
+    campaign: 'recovery-checks',
+    attack: 'the confirmation of an indispensable bank is altered',
+    alarm: /^violated: a forged file lures/,
   },
   {
     name: 'recovery-counts-every-confirmer',
