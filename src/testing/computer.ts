@@ -92,6 +92,11 @@ export class SimulatedComputer {
     for (const databases of this.#databases) databases.close();
   }
 
+  /** Draws the time that one sync takes, in milliseconds. */
+  syncMs(random: Random): number {
+    return random.int(MAX_SYNC_MS + 1);
+  }
+
   #boot(): void {
     const { scheduler } = this;
     const process = new SimulatedProcess(scheduler);
@@ -106,7 +111,7 @@ export class SimulatedComputer {
         if (process.isAlive) outside(() => this.onDiskChange(path));
         if (needsSpace && this.isDiskFull) throwSystemError('ENOSPC', path);
       },
-      awaitSync: () => new Promise((resolve) => process.after(random.int(MAX_SYNC_MS + 1), resolve)),
+      awaitSync: () => new Promise((resolve) => process.after(this.syncMs(random), resolve)),
     };
     const calls = new FileCalls(device);
     const sqlite = simulatedSqlite(this.#realSqlite, device);

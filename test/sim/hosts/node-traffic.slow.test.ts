@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame } from '../../../src/host/transport/channels.js';
 import { messageTypeOf } from '../../../src/protocol/wire/message-codec.js';
 import { generateDatasets, networkPreset, Simulation } from '../../../src/sim/index.js';
+import { SimulatedComputer } from '../../../src/testing/computer.js';
 import { createTestConsortium } from '../../../src/testing/index.js';
 import { SimulatedNetwork } from '../../../src/testing/network.js';
 
@@ -22,7 +23,9 @@ it.each(['shared', 'private'] as const)(
     const simulation = await Simulation.create({ schema, datasets, profile, network, seed: 1 });
 
     const latency = vi.spyOn(SimulatedNetwork.prototype, 'latency').mockReturnValue(LATENCY_MS);
-    onTestFinished(() => latency.mockRestore());
+    // The simulator has no disks, and uneven syncs would change which votes share a status.
+    vi.spyOn(SimulatedComputer.prototype, 'syncMs').mockReturnValue(0);
+    onTestFinished(() => void vi.restoreAllMocks());
     // The records arrive with the request, so that the nodes cannot fetch their OPRF outputs ahead of it.
     let isRequested = false;
     const records = () => (isRequested ? truth : []);
