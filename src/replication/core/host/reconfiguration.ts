@@ -11,6 +11,7 @@ import { concatBytes, equalBytes, equalOrAbsent, toHex } from '../../../crypto/e
 import { decode, encode, list, nullable, struct } from '../../../crypto/encoding/encoding.js';
 import { ConcordatError, unlessRefused } from '../../../crypto/encoding/error.js';
 import { type EngineFactory, peersOf } from '../engine/engine.js';
+import { ResendBackoff } from '../engine/resend-backoff.js';
 import {
   areFinalCheckpoints,
   consentOperation,
@@ -187,6 +188,7 @@ export class Reconfigurer {
   #isTimerRunning = false;
   /** The peers whose frame was handled in this period, because both kinds of frame are expensive. */
   readonly #handled = new Set<string>();
+  readonly #backoff = new ResendBackoff();
 
   /**
    * @param entries the durable {@link Reconfigurer.entries}
@@ -278,6 +280,7 @@ export class Reconfigurer {
     const { effects, replica } = this;
     const successor = this.#successor;
     this.#handled.clear();
+    this.#backoff.tick();
     this.#isTimerRunning = false;
     if (this.isJoining) for (const peer of peersOf(replica)) effects.send(peer, FRAME);
     if (successor?.setup)
@@ -300,13 +303,18 @@ export class Reconfigurer {
     if (frame[0] !== FRAME[0] || !configuration) return !isInForce || this.isJoining;
     const setup = this.#successor?.setup;
     if (frame.length === FRAME.length) {
-      if (isInForce && !this.isJoining && this.#isFirst(`request/${from}`))
-        this.effects.send(from, concatBytes(FRAME, encode(anchorsCodec, this.earlier)));
+      if (isInForce && !this.isJoining && this.#isFirst(`request/${from}`)) this.#answer(from);
     } else if (isInForce) {
       if (this.isJoining && this.#isFirst(`joining/${from}`)) this.#verify(frame, configuration, undefined);
     } else if (setup && equalBytes(manifest, setup.configuration.id) && this.#isFirst(`successor/${from}`))
       this.#verify(frame, setup.configuration, setup);
     return true;
+  }
+
+  #answer(to: number): void {
+    const frame = concatBytes(FRAME, encode(anchorsCodec, this.earlier));
+    if (this.#backoff.permits(to, `finals/${this.earlier.length}`, frame.length))
+      this.effects.send(to, frame);
   }
 
   #verify(frame: Uint8Array, configuration: LogConfiguration, setup: Successor['setup']): void {

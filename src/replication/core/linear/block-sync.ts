@@ -78,6 +78,7 @@ export class BlockSync {
     }
     context.allowances.spend(to, 'block-bytes', size);
     this.#lastServed.set(to, Math.max(lastServed, lastIndexOf(blocks.at(-1)!.block)));
-    context.send([to], { type: 'blocks', blocks });
+    // A peer discards blocks while it fetches a state. Its new stable checkpoint then ends the pause.
+    context.resend([to], `blocks/${blocks[0]!.block.first}/${status.stable}`, { type: 'blocks', blocks });
   }
 }

@@ -9,6 +9,7 @@ import { hash } from '../../../crypto/hashes/hash.js';
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import type { EngineOutput } from '../engine/engine.js';
 import { LoggingOutbox } from '../engine/engine.js';
+import { ResendBackoff } from '../engine/resend-backoff.js';
 import { MAX_BLOCK } from './block.js';
 import { type LinearMessage, type LinearRecord, linearCodecs } from './messages.js';
 
@@ -86,6 +87,7 @@ const RECOVERABLE: ReadonlySet<LinearRecord['type']> = new Set(['decided', 'stab
 export class LinearContext {
   readonly outbox = new LoggingOutbox<EngineOutput>();
   readonly allowances = new Allowances(LINEAR_ALLOWANCES);
+  readonly backoff = new ResendBackoff();
   readonly others: readonly number[];
   readonly codecs: ReturnType<typeof linearCodecs>;
   /**
@@ -115,6 +117,14 @@ export class LinearContext {
   send(to: readonly number[], message: LinearMessage): void {
     const bytes = encode(this.codecs.message, message);
     for (const replica of to) if (replica !== this.self) this.outbox.send(replica, bytes);
+  }
+
+  /** Sends a message again to those of the given replicas whose pause for this subject is over. */
+  resend(to: readonly number[], subject: string, message: LinearMessage): void {
+    const bytes = encode(this.codecs.message, message);
+    for (const replica of to)
+      if (replica !== this.self && this.backoff.permits(replica, subject, bytes.length))
+        this.outbox.send(replica, bytes);
   }
 
   write(record: LinearRecord): void {

@@ -187,9 +187,10 @@ export class HeightConsensus {
   /** Resends this round's messages, which peers may have missed or lost in a restart. */
   resend(): void {
     const { sent: said, voters } = this.#round;
-    for (const { to, message } of said.values()) {
+    for (const [kind, { to, message }] of said) {
       if (message.type === 'timeout' && this.proposal) continue;
-      this.context.send(message.type === 'proposal' ? to.filter((each) => !voters.has(each)) : to, message);
+      const receivers = message.type === 'proposal' ? to.filter((each) => !voters.has(each)) : to;
+      this.context.resend(receivers, `${kind}/${this.number}/${this.round}`, message);
     }
   }
 

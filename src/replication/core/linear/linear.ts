@@ -424,6 +424,7 @@ class LinearEngine implements Engine {
     outbox.timer(HEARTBEAT_TIMER, settings.heartbeat);
     this.#heartbeats++;
     this.context.allowances.renew();
+    this.context.backoff.tick();
     const syncPeers = this.#syncPeers;
     this.#sendStatus(syncPeers, !this.#hasMoved || this.#heartbeats === 1);
     if (wish > view || round > 0 || abstains)

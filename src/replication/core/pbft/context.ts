@@ -1,6 +1,7 @@
 import { encode } from '../../../crypto/encoding/encoding.js';
 import { Allowances, MAX_FORGERIES } from '../engine/allowances.js';
 import { type EngineOptions, type EngineOutput, LoggingOutbox, MAX_PAYLOAD } from '../engine/engine.js';
+import { ResendBackoff } from '../engine/resend-backoff.js';
 import { messageCodec, type PbftMessage } from './messages.js';
 import { areConflicting, type PbftCommittee, type PbftVote, proofOf, verifyPbftProof } from './statements.js';
 import { PbftWal } from './wal.js';
@@ -64,6 +65,7 @@ export class PbftContext {
   /** The replicas proven faulty since this engine started. */
   readonly convicted = new Set<number>();
   readonly allowances = new Allowances(ALLOWANCES);
+  readonly backoff = new ResendBackoff();
 
   /** @throws `EngineError` `ENGINE_LOG_CORRUPT` */
   constructor(
@@ -96,6 +98,14 @@ export class PbftContext {
 
   send(to: number, message: PbftMessage): void {
     if (to !== this.committee.self) this.outbox.send(to, encode(messageCodec, message));
+  }
+
+  /** Sends messages that may already be on their way to a peer, if the pause for their subject in this view is over. */
+  resend(to: number, subject: string, messages: readonly PbftMessage[]): void {
+    const encoded = messages.map((message) => encode(messageCodec, message));
+    const size = encoded.reduce((sum, { length }) => sum + length, 0);
+    if (to === this.committee.self || !this.backoff.permits(to, `${this.wal.view}/${subject}`, size)) return;
+    for (const bytes of encoded) this.outbox.send(to, bytes);
   }
 
   broadcast(message: PbftMessage): void {

@@ -243,6 +243,7 @@ class PbftEngine implements Engine {
     const stalled = this.#ordering.committed === this.#committedAtTick;
     this.#committedAtTick = this.#ordering.committed;
     this.context.allowances.renew();
+    this.context.backoff.tick();
     this.#ordering.tick();
     this.#checkpoints.tick(stalled);
     this.#views.tick();

@@ -1,7 +1,7 @@
 import { equalBytes } from '../../../crypto/encoding/bytes.js';
 import type { PbftCheckpoints } from './checkpoints.js';
 import type { PbftContext } from './context.js';
-import type { PbftStatus } from './messages.js';
+import type { PbftMessage, PbftStatus } from './messages.js';
 import type { NormalCaseOrderer } from './ordering.js';
 import type { ViewChanger } from './view-change.js';
 
@@ -67,10 +67,12 @@ export class Retransmission {
     if (!context.spendAllowance(to, 'answers')) return;
     if (other.view < view || (other.view === view && !other.active)) {
       if (other.lastViewChange < view) this.views.sendViewChange(to);
-      if (newView && other.helper) context.send(to, { type: 'new-view', ...newView });
+      if (newView && other.helper) context.resend(to, 'new-view', [{ type: 'new-view', ...newView }]);
     }
     if (other.helper && checkpoint && checkpoint.index > other.stable)
-      context.send(to, { type: 'certificate', certificate: checkpoint });
+      context.resend(to, `checkpoint/${checkpoint.index}`, [
+        { type: 'certificate', certificate: checkpoint },
+      ]);
     if (other.stalled) this.#resend(to, other);
   }
 
@@ -83,7 +85,7 @@ export class Retransmission {
         : this.context.wal.payload({ index, digest });
     if (!payload || !this.context.spendAllowance(to, 'repeats', 1, index)) return;
     if (this.context.spendAllowance(to, 'payload-bytes', payload.length))
-      this.context.send(to, { type: 'payload', index, payload });
+      this.context.resend(to, `payload/${index}`, [{ type: 'payload', index, payload }]);
   }
 
   /**
@@ -94,11 +96,13 @@ export class Retransmission {
     const { context, checkpoints } = this;
     const high = stable + context.settings.window;
     let last = Math.max(committed, stable);
+    const certificates: PbftMessage[] = [];
     for (; helper && last < high; last++) {
       const certificate = checkpoints.decided(last + 1)?.statement;
       if (!certificate) break;
-      context.send(to, { type: 'certificate', certificate });
+      certificates.push({ type: 'certificate', certificate });
     }
+    context.resend(to, `certificates/${committed}/${stable}`, certificates);
     for (const vote of [...this.ordering.votesAfter(last), ...checkpoints.pending])
       if (vote.index > stable && vote.index <= high) context.send(to, { type: 'vote', vote });
   }

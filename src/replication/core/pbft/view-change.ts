@@ -82,8 +82,9 @@ export class ViewChanger {
 
   /** Sends this replica's view change to a peer, if it is still waiting for the view. */
   sendViewChange(to: number): void {
-    if (this.#own)
-      this.context.send(to, to === this.context.primary ? this.#own : { ...this.#own, proofs: null });
+    if (!this.#own) return;
+    const message = to === this.context.primary ? this.#own : { ...this.#own, proofs: null };
+    this.context.resend(to, 'view-change', [message]);
   }
 
   /** Records that a replica, possibly this one, is in this view or wants to be. */

@@ -1,5 +1,6 @@
 import { Allowances } from '../engine/allowances.js';
 import { type EngineOptions, peersOf } from '../engine/engine.js';
+import { ResendBackoff } from '../engine/resend-backoff.js';
 import type { EntryDelivery } from './delivery.js';
 import type { RaftEntry, RaftPosition } from './log.js';
 import { MAX_ENTRIES, type RaftMessage } from './messages.js';
@@ -24,6 +25,7 @@ export const MAX_RESENDS = 16;
 export class RaftLeader {
   readonly #followers = new Map<number, FollowerProgress>();
   readonly #allowances = new Allowances({ resends: MAX_RESENDS });
+  readonly #backoff = new ResendBackoff();
 
   constructor(
     private readonly options: LeaderOptions,
@@ -49,6 +51,7 @@ export class RaftLeader {
     const { term, log } = this.wal;
     const { committed } = this.delivery;
     this.#allowances.renew();
+    this.#backoff.tick();
     for (const [replica, { match: index }] of this.#followers) {
       const match = { index, term: log.term(index) ?? 0 };
       // Beyond `match` a follower may hold another leader's entries, which it must not commit.
@@ -149,11 +152,14 @@ export class RaftLeader {
     const index = progress.next - 1;
     const previousTerm = log.term(index);
     if (previousTerm === null) return this.#sendSnapshot(to, progress);
-    const entries: readonly RaftEntry[] =
+    let entries: readonly RaftEntry[] =
       progress.state === 'replicate' && progress.isFull
         ? []
         : log.after(index, this.options.message).slice(0, MAX_ENTRIES);
     if (entries.length === 0 && !always) return false;
+    const size = entries.reduce((sum, { payload }) => sum + payload.length, 0);
+    // An earlier probe may still be on its way, and one without entries gets an answer just as well.
+    if (progress.state === 'probe' && !this.#backoff.permits(to, `probe/${index}`, size)) entries = [];
     const previous = { index, term: previousTerm };
     this.send(to, { type: 'append', term, previous, commit: committed, entries });
     progress.onSent(entries.length, committed);

@@ -162,11 +162,14 @@ export const ALLOWANCE_RULES: Record<string, () => void> = {
     cluster.isolate(3);
     const payload = new Uint8Array(MAX_PAYLOAD);
     const digest = digestOf(payload);
-    for (let index = 1; index <= 9; index++) {
+    for (let index = 1; index <= 17; index++) {
       cluster.propose(0, payload);
-      for (let i = 0; i < 5; i++) cluster.say(3, 1, { type: 'want', index, digest });
-      equal(countOf(cluster.sent, 'payload'), Math.min(2 * index, 16));
+      cluster.say(3, 1, { type: 'want', index, digest });
     }
+    equal(countOf(cluster.sent, 'payload'), 16);
+    cluster.propose(0, A);
+    for (let i = 0; i < 5; i++) cluster.say(3, 2, { type: 'want', index: 18, digest: digestOf(A) });
+    equal(countOf(cluster.sent, 'payload'), 16 + 2);
   },
   'PBFT ignores a peer that sends false signatures'() {
     const verifications = pbftVerifications((cluster) => {

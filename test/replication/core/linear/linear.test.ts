@@ -3,7 +3,6 @@ import { ProvenKey } from '../../../../src/crypto/bls/bls.js';
 import { loadBls } from '../../../../src/crypto/bls/load.js';
 import { type Block, digestOf, MAX_BLOCK } from '../../../../src/replication/core/linear/block.js';
 import { MAX_UNSTABLE } from '../../../../src/replication/core/linear/checkpoints.js';
-import { LINEAR_ALLOWANCES } from '../../../../src/replication/core/linear/context.js';
 import { verifyLinearProof } from '../../../../src/replication/core/linear/evidence.js';
 import { MAX_BUFFERED } from '../../../../src/replication/core/linear/linear.js';
 import { LEADER_TIMER } from '../../../../src/replication/core/linear/view-synchronizer.js';
@@ -292,9 +291,7 @@ describe('the linear engine limits', () => {
         asks: true,
         abstains: false,
       });
-    expect(cluster.sent.filter(({ message }) => message.type === 'blocks')).toHaveLength(
-      1 + LINEAR_ALLOWANCES.repeats,
-    );
+    expect(cluster.sent.filter(({ message }) => message.type === 'blocks')).toHaveLength(1);
   });
 });
 

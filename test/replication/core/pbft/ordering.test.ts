@@ -148,7 +148,7 @@ describe('a peer of PBFT', () => {
       c.say(3, 1, { type: 'want', index: 1, digest });
     }
     expect(c.logs[1]).toHaveLength(stored);
-    expect(c.sent.length - before).toBe(4 + 2);
+    expect(c.sent.length - before).toBe(4 + 1);
     expect(new Set(c.refusals(1))).toEqual(
       new Set(['too-many-answers', 'too-many-repeats', 'above-watermark']),
     );
