@@ -5,9 +5,10 @@ import { pathToFileURL } from 'node:url';
 import axe from 'axe-core';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sweepResult } from '../../src/report/model/sweep.js';
 import { sweepPage } from '../../src/report/sweep/page.js';
 import { launchChromium } from '../../tools/chromium.mjs';
-import { sampleSweep } from '../report/sample-sweep.js';
+import { SETTINGS, sampleRow, sampleSweep } from '../report/sample-sweep.js';
 
 const VIOLATIONS = `axe.run({ rules: { 'target-size': { enabled: true } } }).then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`;
 /** Counts the points of the first line of each plot, which is the protocol's. */
@@ -26,6 +27,24 @@ describe('the page of a sweep', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
+  it('opens with one wide logarithmic plot, which also shows a setting of zero', async () => {
+    const rows = [0, 0.001, 0.01, 0.1].map((divergence) => sampleRow(4, 100, { divergence }));
+    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+    await page.setContent(sweepPage(sweepResult(SETTINGS, rows), ''));
+    const scales = `Object.values(Chart.getChart(document.querySelector('canvas')).scales)`;
+    expect(await page.evaluate(`${scales}.map(({ type }) => type)`)).toEqual(['logarithmic', 'logarithmic']);
+    expect(await page.evaluate(`${scales}[0].ticks.map(({ label }) => label)`)).toEqual([
+      '0%',
+      '0.1%',
+      '1%',
+      '10%',
+    ]);
+    const { y, width, height } = (await page.locator('canvas').first().boundingBox())!;
+    expect(width).toBeGreaterThan(1000);
+    expect(y + height).toBeLessThan(800);
+    await page.close();
+  });
+
   it.each([
     [1280, 'light'],
     [320, 'dark'],
@@ -37,7 +56,7 @@ describe('the page of a sweep', () => {
     page.on('pageerror', (error) => events.push(error.message));
     page.on('request', (request) => events.push(request.url()));
     await page.goto(url);
-    expect(await page.evaluate(POINTS)).toEqual([3, 3, 2, 2, 2]);
+    expect(await page.evaluate(POINTS)).toEqual([3, 3, 3, 3, 3, 2, 2, 2]);
     expect(events).toEqual([url]);
     await page.evaluate(`for (const details of document.querySelectorAll('details')) details.open = true`);
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);

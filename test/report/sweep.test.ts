@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { sweepResult } from '../../src/report/model/sweep.js';
+import { type SweepRow, sweepResult } from '../../src/report/model/sweep.js';
 import { sweepLines } from '../../src/report/sweep/lines.js';
 import { sweepPage } from '../../src/report/sweep/page.js';
 import { baselineFindings, sweepCsv } from '../../src/report/sweep/words.js';
@@ -96,6 +96,36 @@ describe('a sweep over epochs', () => {
   it('plots cumulative bytes', () => {
     expect(sweepPage(result, '')).toContain('[250,300,350,390]');
   });
+});
+
+describe('the page of a sweep', () => {
+  const pageOf = (rows: SweepRow[]) => sweepPage(sweepResult(SETTINGS, rows), '');
+  const figuresOf = (rows: SweepRow[]) => JSON.parse(/id="figures">(.*?)<\/script>/.exec(pageOf(rows))![1]!);
+
+  it('leads with the axis that has most values, at the middle value of the other settings', () => {
+    const rows = [4, 7, 10, 13].flatMap((banks) =>
+      [10, 100, 1000].map((records) => sampleRow(banks, records)),
+    );
+    expect(/<h2.*?>(.*?)</.exec(pageOf(rows))![1]).toBe('Bytes by banks: 100 records');
+  });
+
+  it.each([
+    [[240, 12], '2.0× more to 10× less'],
+    [[12, 40, 60], '2.0× less to 10× less'],
+    [[121, 119], 'about equal'],
+  ])('headlines the range of runs with %j bytes as "%s"', (sizes, headline) => {
+    const rows = sizes.map((bytes, i) => sampleRow(4 + i, 10, { bytes, naiveBytes: 120 }));
+    expect(pageOf(rows)).toContain(`naive broadcast</dt><dd>${headline}</dd>`);
+  });
+
+  it('plots the messages and delays of each epoch that reached agreement, and repeats no plot', () => {
+    const figures = figuresOf([1, 2, 3].map((epoch) => sampleRow(4, 10, { epoch, agreement: epoch < 3 })));
+    expect(Object.keys(figures)).toHaveLength(3);
+    expect(figures['curves-messages'].lines[0].amounts).toEqual([40, 40, null]);
+    expect(figures['curves-rounds'].lines[0].amounts).toEqual([6, 6, null]);
+  });
+
+  it('has no plot for a single run', () => expect(figuresOf([sampleRow(4, 10)])).toEqual({}));
 });
 
 describe('the output of a sweep', () => {

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { html } from '../../dist/report/html/html.js';
-import { DARK, LIGHT } from '../../dist/report/html/style.js';
+import { BASE_STYLE } from '../../dist/report/html/style.js';
 import { bundle } from '../bundle.mjs';
 import { importTypeScript } from '../import-typescript.mjs';
 import { licenceOf } from '../licences.mjs';
@@ -29,7 +29,7 @@ assert(
   ![...packages].some((folder) => folder.includes('libsodium')),
   'the playground must not include libsodium',
 );
-const style = `:root{color-scheme:light dark;${LIGHT.markup}}@media screen and (prefers-color-scheme:dark){:root{${DARK.markup}}}${sheet}`;
+const style = `${BASE_STYLE.markup}${sheet}`;
 const allowed = (text) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 const page = `<!doctype html>
 <html lang="en">

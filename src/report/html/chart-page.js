@@ -4,6 +4,7 @@ const data = JSON.parse(document.getElementById('figures').textContent);
 const root = document.documentElement;
 const { Chart } = window;
 Object.assign(Chart.defaults, { animation: false, maintainAspectRatio: false });
+Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
 
 /** Returns a colour of the style sheet. */
 const colour = (name) => getComputedStyle(root).getPropertyValue(`--${name}`).trim();

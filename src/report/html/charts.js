@@ -1,7 +1,6 @@
 // Runs in a report page. Draws the charts with Chart.js from the page's JSON data, in the style sheet's colours.
 // It follows chart-page.js, and uses its names.
 Chart.defaults.normalized = true;
-Object.assign(Chart.defaults.font, { family: 'system-ui, -apple-system, "Segoe UI", sans-serif', size: 12 });
 
 /** Returns a colour of the style sheet with the given opacity. All colours have the form #rrggbb. */
 const faded = (name, opacity) =>

@@ -17,12 +17,12 @@ ${root === undefined ? [] : html`<p><code>${root}</code></p>`}${barChart(answer)
 const MIN_BAR_PERCENT = 0.3;
 
 /** Draws the bars as SVG, because the page's content security policy forbids a width in a `style` attribute. */
-function barChart({ bars, tone }: Answer): Html {
+function barChart({ bars }: Answer): Html {
   if (!bars) return html``;
   const most = Math.max(...bars.map(({ bytes }) => bytes));
   const rows = bars.map(({ name, bytes }, i) => {
     const percent = Math.max(MIN_BAR_PERCENT, (100 * bytes) / most).toFixed(1);
-    const picture = html`<svg class="${i === 0 ? tone : 'baseline'}" aria-hidden="true"><rect width="${percent}%" height="100%" rx="3"></rect></svg>`;
+    const picture = html`<svg class="${i === 0 ? 'blue' : 'baseline'}" aria-hidden="true"><rect width="${percent}%" height="100%" rx="3"></rect></svg>`;
     return html`<dt>${name}</dt><dd class="number">${byteSize(bytes)}</dd><dd class="bar">${picture}</dd>`;
   });
   return html`<dl class="bars">${rows}</dl>`;

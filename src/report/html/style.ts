@@ -1,35 +1,41 @@
 import { html } from './html.js';
 
 /**
- * The colours for print and light mode. The contrast ratio is at least 4.5 for text and 3 for chart marks.
+ * The colours for print and light mode. Blue is the colour of Concordat.
+ * The contrast ratio is at least 4.5 for text and 3 for chart marks.
  */
-export const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
+const LIGHT = html`--page: #f6f6f4; --card: #ffffff; --line: #dedcd4; --ink: #191914; --soft: #5b5a53;
   --blue: #2563b8; --green: #19794b; --teal: #0b7480; --amber: #965b00; --red: #bd2f2f;
   --start: #5b5a53; --inputs: #2563b8; --draft: #8a5a2b; --slices: #7a49bd; --votes: #19794b; --records: #0b7480;
   --result: #b8417f; --view: #965b00; --proof: #bd2f2f; --shade: rgb(0 0 0 / .2);`;
 
 /** The colours for dark screens, with the same contrast. */
-export const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
+const DARK = html`--page: #121211; --card: #1b1b19; --line: #383731; --ink: #f2f1ea; --soft: #aeada3;
   --blue: #6ea8f5; --green: #4fc08a; --teal: #45bccb; --amber: #e3a743; --red: #f07c7c;
   --start: #aeada3; --inputs: #6ea8f5; --draft: #cf9d6c; --slices: #b190ee; --votes: #4fc08a; --records: #45bccb;
   --result: #ee86b8; --view: #e3a743; --proof: #f07c7c; --shade: rgb(255 255 255 / .28);`;
 
-/** The style sheet of report pages. It follows the reader's light or dark mode, and is light in print. */
-export const STYLE = html`
+/** The colours and the typography that the reports and the playground share. */
+export const BASE_STYLE = html`
 :root { color-scheme: light dark; ${LIGHT} }
 @media screen and (prefers-color-scheme: dark) { :root { ${DARK} } }
-:root[data-print] { color-scheme: light; ${LIGHT} }
-/* Charts are drawn before the print layout exists, so they get a width that fits A4. */
-:root[data-print] .chart { width: 40rem; }
 * { box-sizing: border-box; }
 body {
   margin: 0; background: var(--page); color: var(--ink);
   font: 15px/1.5 system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", sans-serif;
 }
+h1 { font-size: clamp(1.4rem, 5vw, 1.9rem); line-height: 1.2; margin: 0 0 .3rem; letter-spacing: -.015em; overflow-wrap: anywhere; }
+:focus-visible { outline: 2px solid var(--blue); outline-offset: 2px; }
+`;
+
+/** The style sheet of report pages. It follows the reader's light or dark mode, and is light in print. */
+export const STYLE = html`${BASE_STYLE}
+:root[data-print] { color-scheme: light; ${LIGHT} }
+/* Charts are drawn before the print layout exists, so they get a width that fits A4. */
+:root[data-print] .chart { width: 40rem; }
 header, main { max-width: 74rem; margin: 0 auto; padding: 0 1.25rem; }
 header { padding-top: 1.8rem; }
 main { padding-bottom: 4rem; outline: none; }
-h1 { font-size: 1.9rem; line-height: 1.2; margin: 0 0 .3rem; letter-spacing: -.015em; overflow-wrap: anywhere; }
 h2 { font-size: 1.1rem; margin: 0 0 .9rem; }
 p { margin: 0 0 .8rem; }
 a { color: var(--blue); }
@@ -37,7 +43,6 @@ a { color: var(--blue); }
 section > p.soft { margin: .9rem 0 0; font-size: .9rem; max-width: 50rem; }
 .skip { position: absolute; left: -100rem; }
 .skip:focus { left: 1rem; top: 1rem; background: var(--card); padding: .4rem .8rem; z-index: 1; }
-:focus-visible { outline: 2px solid var(--blue); outline-offset: 2px; }
 .verdict { display: inline-block; padding: .1rem .75rem; border-radius: 1rem; font-weight: 600; border: 1.5px solid; }
 .good { color: var(--green); } .bad { color: var(--red); } .odd { color: var(--amber); }
 section, .tile, .answer { background: var(--card); border: 1px solid var(--line); border-radius: .6rem; }
@@ -61,8 +66,11 @@ h2.next { margin: 1.2rem 0 .3rem; } ol.next { margin: 0; padding-left: 1.3rem; m
 nav ul { display: flex; flex-wrap: wrap; gap: .25rem 1.2rem; list-style: none; margin: 1.2rem 0 0; padding: 0; font-size: .9rem; }
 nav ul { row-gap: 0; } nav a { display: inline-block; padding: .45rem 0; text-decoration: none; } nav a:hover { text-decoration: underline; }
 .chart { position: relative; width: 100%; }
-.plots { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(20rem, 100%), 1fr)); gap: 1.6rem 2rem; }
+.plots { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(20rem, 100%), 1fr)); gap: 1.6rem 2rem; }
 .plots > div { min-width: 0; break-inside: avoid; } .plots h3 { font-size: 1rem; margin: 0 0 .3rem; }
+.ranges { margin: 0 0 .75rem; } .ranges dd { font-size: clamp(1rem, 2vw, 1.45rem); }
+@media (max-width: 34rem) { .tiles.ranges { grid-template-columns: 1fr; gap: .3rem; } .ranges .tile { max-width: none; padding: .3rem .9rem; } }
+.lead-plot { margin-bottom: .75rem; } .lead-plot h2 { margin-bottom: .3rem; }
 .plots .legend, :root[data-print] .plots { display: block; }
 .legend { display: flex; flex-wrap: wrap; gap: .3rem 1.3rem; margin: 0 0 .7rem; padding: 0; list-style: none; font-size: .88rem; }
 .mark { display: inline-block; width: 1.1em; }

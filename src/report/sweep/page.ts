@@ -18,7 +18,7 @@ import {
   seriesAlong,
 } from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
-import { byteSize, counted, ratio } from '../text/numbers.js';
+import { byteSize, counted, grouped, ratio } from '../text/numbers.js';
 import {
   BASELINE_NAMES,
   baselineFindings,
@@ -53,6 +53,9 @@ const linesOf = (rows: readonly SweepRow[]) =>
 
 /** A setting or the epoch, by which plots and tables tell rows apart. */
 type Axis = SweepAxis | 'epoch';
+
+/** An axis along which a plot can run. */
+type PlotAxis = NumericAxis | 'epoch';
 
 const axisValue = (row: SweepRow, axis: Axis): string =>
   axis === 'epoch' ? String(row.epoch) : settingValue(row, axis);
@@ -90,30 +93,39 @@ export function sweepPage(result: SweepResult, command: string): string {
   const totals = runTotals(rows);
   const epochAxis = hasLaterEpochs(rows) ? (['epoch'] as const) : [];
   const varying = varyingAxes(rows);
-  const plotted = [...epochAxis, ...NUMERIC_AXES.filter((axis) => varying.includes(axis))].map((axis) =>
-    plotsAlong(rows, axis),
+  const axes = [...epochAxis, ...NUMERIC_AXES.filter((axis) => varying.includes(axis))].sort(
+    (a, b) => valuesOf(rows, b).length - valuesOf(rows, a).length,
   );
+  const lead = axes[0] && leadPlots(rows, axes[0]);
+  const plotted = axes
+    // The leading plot is not repeated if it is the only one along its axis.
+    .filter((axis, i) => i > 0 || varying.some((other) => other !== axis))
+    .map((axis) => plotsAlong(rows, axis));
   const failed = rows.filter((row) => !isSound(row));
   const verdict =
     failed.length === 0
       ? html`<p class="verdict good">✔ Agreed in every run</p>`
-      : html`<p class="verdict bad">✘ ${counted(runsOf(failed).length, 'run')} failed</p>${bulletList(failed.map(failureInWords))}`;
+      : html`<p class="verdict bad">✘ ${counted(runsOf(failed).length, 'run')} failed</p>`;
+  const failures = failed.length > 0 ? bulletList(failed.map(failureInWords)) : '';
   const findings = baselineFindings(result).map(
     ({ summary, breakEvens }) =>
       html`<p>${summary}</p>${breakEvens.length > 0 ? bulletList(breakEvens) : ''}`,
   );
-  const note = sweepNotes(rows).map((text) => html`<p>${text}</p>`);
+  const notes = [...sweepNotes(rows), ...(hasLaterEpochs(rows) ? [CHANGES_NOTE] : [])].map(
+    (text) => html`<p>${text}</p>`,
+  );
   return pageShell({
     title: 'Message sizes compared',
-    first: html`<h1>Message sizes compared</h1><p class="soft">${gridInWords(result)}</p>${verdict}${note}${tiles(totals)}`,
+    first: html`<div class="title"><h1>Message sizes compared</h1>${verdict}</div>
+<p class="soft">${gridInWords(result)}</p>${failures}${tiles(totals)}${lead?.markup ?? ''}${notes}`,
     sections: [
-      ...plotted.slice(0, 1).map(({ section }) => section),
+      ...(lead ? [lead.section] : []),
       {
         id: 'break-even',
         title: 'Break-even points',
         content: html`${findings}<p class="soft">Each break-even point is given as the two measured values between which it lies. To narrow it down, sweep more values between them.</p>`,
       },
-      ...plotted.slice(1).map(({ section }) => section),
+      ...plotted.map(({ section }) => section),
       {
         id: 'runs',
         title: 'All runs',
@@ -122,79 +134,176 @@ export function sweepPage(result: SweepResult, command: string): string {
       { id: 'counted', title: 'What is counted', content: bulletList(DEFINITIONS) },
       { id: 'again', title: 'Run it again', content: html`<pre>${command}</pre>` },
     ],
-    figures: plotted.flatMap(({ figures }) => figures),
+    figures: [lead, ...plotted].flatMap((plots) => plots?.figures ?? []),
     drawing: new URL('./plots.js', import.meta.url),
   });
 }
 
-/** Shows the best and the worst run against each baseline. */
+/** Returns the distinct values of an axis in the order of the rows, in which numbers ascend. */
+const valuesOf = (rows: readonly SweepRow[], axis: Axis) => [...new Set(rows.map((row) => row[axis]))];
+
+/** Shows the range from the worst run to the best against each baseline. */
 function tiles(rows: readonly SweepRow[]): Html {
   const shown = baselinesOf(rows).flatMap((baseline) => {
     const saving = (row: SweepRow): number => row[baseline]! / row.bytes;
-    const sorted = comparableRows(rows, baseline).sort((a, b) => saving(b) - saving(a));
+    const sorted = comparableRows(rows, baseline).sort((a, b) => saving(a) - saving(b));
     if (sorted.length === 0) return [];
-    const factor = ({ bytes, [baseline]: other }: SweepRow): string =>
-      bytes < other! ? `${ratio(other!, bytes)} less` : `${ratio(bytes, other!)} more`;
-    const range = sorted.length > 1 ? ` in the best run, and ${factor(sorted.at(-1)!)} in the worst` : '';
-    return html`<div class="tile"><dt>than ${BASELINE_NAMES[baseline]}${range}</dt><dd>${factor(sorted[0]!)}</dd></div>`;
+    const ends = [sorted[0]!, sorted.at(-1)!].map((row) => factorInWords(row.bytes, row[baseline]!));
+    return html`<div class="tile"><dt>compared with ${BASELINE_NAMES[baseline]}</dt><dd>${[...new Set(ends)].join(' to ')}</dd></div>`;
   });
-  return shown.length === 0 ? html`` : html`<dl class="tiles">${shown}</dl>`;
+  return shown.length === 0 ? html`` : html`<dl class="tiles ranges">${shown}</dl>`;
 }
 
-/** Returns a section with one plot for each combination of the other settings. Bytes are summed over the epochs. */
-function plotsAlong(
-  rows: readonly SweepRow[],
-  axis: NumericAxis | 'epoch',
-): { section: Section; figures: Figure[] } {
+function factorInWords(bytes: number, baseline: number): string {
+  const factor = ratio(Math.max(bytes, baseline), Math.min(bytes, baseline));
+  return factor === ratio(1, 1) ? 'about equal' : `${factor} ${bytes < baseline ? 'less' : 'more'}`;
+}
+
+/** A section, and the charts to draw for it. */
+interface Plots {
+  readonly section: Section;
+  readonly figures: readonly Figure[];
+}
+
+/** The rows that differ only along one axis. */
+interface Series {
+  readonly axis: PlotAxis;
+  /** The other settings in words, or an empty string if no other varies. */
+  readonly heading: string;
+  /** One row for each epoch, or else the totals of each run. */
+  readonly rows: readonly SweepRow[];
+}
+
+function seriesOf(rows: readonly SweepRow[], axis: PlotAxis): Series[] {
   const others = varyingAxes(rows).filter((other) => other !== axis);
-  const runs = runsOf(rows);
-  const all = axis === 'epoch' ? runs.map(cumulative) : seriesAlong(runTotals(rows), axis);
-  // The lower bound lies so far below the other lines that it would hide where they cross.
-  const lines = linesOf(rows).filter(({ key }) => axis !== 'epoch' || key !== 'lowerBoundBytes');
-  const title = `${hasLaterEpochs(rows) ? 'Cumulative bytes' : 'Bytes'} by ${AXIS_TITLES[axis].toLowerCase()}`;
-  // All plots of a section have the same vertical scale, so that they can be compared.
-  const values = all
-    .flat()
-    .flatMap((row) => lines.map(({ key }) => row[key] ?? 0))
-    .filter((bytes) => bytes > 0);
-  const range = [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
-  const plots = all.slice(0, MAX_PLOTS).map((series, i) => {
-    const heading = settingsInWords(series[0]!, others);
-    const last = series.at(-1)!;
-    const sizes = lines.flatMap(({ key, name }) =>
-      last[key] === null ? [] : `${name} ${byteSize(last[key])}`,
+  const groups = seriesAlong(axis === 'epoch' ? rows : runTotals(rows), axis);
+  return groups.map((own) => ({ axis, heading: settingsInWords(own[0]!, others), rows: own }));
+}
+
+/**
+ * Returns the wide plot with which the page opens, and a section with the messages and delays of the same runs.
+ * The other settings have their middle number and their first name, so the choice does not depend on the outcome.
+ */
+function leadPlots(rows: readonly SweepRow[], axis: PlotAxis): Plots & { markup: Html } {
+  let candidates = seriesOf(rows, axis);
+  for (const other of varyingAxes(rows)) {
+    const values = valuesOf(
+      candidates.map((each) => each.rows[0]!),
+      other,
     );
-    const caption = heading === '' ? title : `${title}: ${heading}`;
-    const end = axis === 'epoch' ? `epoch ${last.epoch}` : settingsInWords(last, [axis]);
-    const findings = axis === 'epoch' ? epochFindings(runs[i]!) : [];
-    const figure: Figure = {
-      name: `curves-${axis}-${i}`,
-      finding: `${caption}. At ${end}: ${sizes.join('; ')}.`,
-      data: {
-        title: AXIS_TITLES[axis].toLowerCase(),
-        values: series.map((row) => row[axis]),
-        labels: series.map((row) => axisValue(row, axis)),
-        isLinear: axis === 'epoch',
-        range,
-        lines: lines.map((line) => ({ ...line, bytes: series.map((row) => row[line.key]) })),
-      },
-      legend: html``,
-      table: rowsTable(series, [axis], `${caption}, as a table`, false),
-    };
-    return {
-      figure,
-      markup: html`<div>${heading && html`<h3>${heading}</h3>`}${figureMarkup(figure)}${findings.length > 0 ? bulletList(findings) : ''}</div>`,
-    };
-  });
-  const legend = html`<ul class="legend">${lines.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
-  const markup = plots.map((plot) => plot.markup);
+    const value = values[isNumeric(other) ? Math.floor((values.length - 1) / 2) : 0];
+    candidates = candidates.filter((each) => each.rows[0]![other] === value);
+  }
+  const series = candidates[0]!;
+  const { title, legend, plots } = bytePlots(rows, [series], 'lead');
+  const bytes = plots[0]!;
+  const counts = [
+    countPlot(series, 'messages', 'Messages'),
+    countPlot(series, 'rounds', 'Message delays to agreement'),
+  ];
+  const scope = axis !== 'epoch' && hasLaterEpochs(rows) ? ', summed over all epochs' : '';
+  return {
+    markup: html`<section class="lead-plot"><h2>${captionOf(title, series)}</h2>${legend}${bytes.markup}</section>`,
+    section: {
+      id: 'messages',
+      title: 'Messages and delays',
+      content: html`<div class="plots">${counts.map(({ markup }) => markup)}</div><p class="soft">These are Concordat’s figures for the runs of the first plot${scope}.</p>`,
+    },
+    figures: [bytes, ...counts].map(({ figure }) => figure),
+  };
+}
+
+/** Returns a section with one plot for each combination of the other settings. */
+function plotsAlong(rows: readonly SweepRow[], axis: PlotAxis): Plots {
+  const all = seriesOf(rows, axis);
+  const { title, legend, plots } = bytePlots(rows, all.slice(0, MAX_PLOTS), axis);
+  const cells = plots.map(
+    ({ heading, markup }) => html`<div>${heading && html`<h3>${heading}</h3>`}${markup}</div>`,
+  );
   const omitted =
     all.length > MAX_PLOTS
       ? html`<p class="soft">These are the first ${MAX_PLOTS} of ${all.length} plots. The table has all runs.</p>`
       : '';
-  const note = axis === 'epoch' ? html`<p>${CHANGES_NOTE}</p>` : '';
-  const content = html`${legend}${plots.length === 1 ? markup : html`<div class="plots">${markup}</div>`}${omitted}${note}`;
+  const content = html`${legend}<div class="plots">${cells}</div>${omitted}`;
   return { section: { id: `by-${axis}`, title, content }, figures: plots.map(({ figure }) => figure) };
+}
+
+const captionOf = (title: string, { heading }: Series): string =>
+  heading === '' ? title : `${title}: ${heading}`;
+
+const pointInWords = (row: SweepRow, axis: PlotAxis): string =>
+  axis === 'epoch' ? `epoch ${row.epoch}` : settingsInWords(row, [axis]);
+
+const horizontalAxis = ({ axis, rows }: Series) => ({
+  title: AXIS_TITLES[axis].toLowerCase(),
+  values: rows.map((row) => row[axis]),
+  labels: rows.map((row) => axisValue(row, axis)),
+});
+
+/** Returns the smallest and the largest of the amounts that a logarithmic scale can show. */
+function positiveRange(amounts: readonly (number | null)[]): number[] {
+  const sorted = amounts.flatMap((amount) => amount || []).sort((a, b) => a - b);
+  return [sorted[0] ?? 1, sorted.at(-1) ?? 1];
+}
+
+/** Plots the bytes of some series along one axis, summed over the epochs. The plots share their vertical scale. */
+function bytePlots(rows: readonly SweepRow[], shown: readonly Series[], id: string) {
+  const { axis } = shown[0]!;
+  // The lower bound lies so far below the other lines that it would hide where they cross.
+  const lines = linesOf(rows).filter(({ key }) => axis !== 'epoch' || key !== 'lowerBoundBytes');
+  const title = `${hasLaterEpochs(rows) ? 'Cumulative bytes' : 'Bytes'} by ${AXIS_TITLES[axis].toLowerCase()}`;
+  const sumsOf = (series: Series) => (axis === 'epoch' ? cumulative(series.rows) : series.rows);
+  const range = positiveRange(shown.flatMap(sumsOf).flatMap((row) => lines.map(({ key }) => row[key])));
+  const plots = shown.map((series, i) => {
+    const sums = sumsOf(series);
+    const last = sums.at(-1)!;
+    const sizes = lines.flatMap(({ key, name }) =>
+      last[key] === null ? [] : `${name} ${byteSize(last[key])}`,
+    );
+    const caption = captionOf(title, series);
+    const findings = axis === 'epoch' ? epochFindings(series.rows) : [];
+    const figure: Figure = {
+      name: `curves-${id}-${i}`,
+      finding: `${caption}. At ${pointInWords(last, axis)}: ${sizes.join('; ')}.`,
+      data: {
+        ...horizontalAxis(series),
+        measure: 'bytes',
+        range,
+        lines: lines.map((line) => ({ ...line, amounts: sums.map((row) => row[line.key]) })),
+      },
+      legend: html``,
+      table: rowsTable(sums, [axis], `${id === 'lead' ? 'The first plot' : caption}, as a table`, false),
+    };
+    const markup = html`${figureMarkup(figure)}${findings.length > 0 ? bulletList(findings) : ''}`;
+    return { figure, heading: series.heading, markup };
+  });
+  const legend = html`<ul class="legend">${lines.map(({ mark, colour, name }) => legendItem(mark, colour, name))}</ul>`;
+  return { title, legend, plots };
+}
+
+/** Plots the protocol's messages or delays. A run without agreement may have stopped early, so it gets no point. */
+function countPlot(series: Series, measure: 'messages' | 'rounds', title: string) {
+  const { axis, rows } = series;
+  const amounts = rows.map((row) => (row.agreement ? row[measure] : null));
+  const last = rows.at(-1)!;
+  const caption = captionOf(title, series);
+  const cells = rows.map(
+    (row) =>
+      html`<tr><td>${axisValue(row, axis)}</td>${row.agreement ? numberCell(row[measure]) : html`<td></td>`}</tr>`,
+  );
+  const figure: Figure = {
+    name: `curves-${measure}`,
+    finding: `${caption}. At ${pointInWords(last, axis)}: ${last.agreement ? grouped(last[measure]) : 'no agreement'}.`,
+    data: {
+      ...horizontalAxis(series),
+      measure,
+      range: positiveRange(amounts),
+      lines: [{ ...LINES[0], amounts }],
+    },
+    legend: html``,
+    table: dataTable([AXIS_TITLES[axis], [title]], cells, `${caption}, as a table`, { isLong: false }),
+  };
+  return { figure, markup: html`<div><h3>${caption}</h3>${figureMarkup(figure)}</div>` };
 }
 
 function rowsTable(rows: readonly SweepRow[], axes: readonly Axis[], caption: string, isLong: boolean): Html {

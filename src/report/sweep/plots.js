@@ -1,37 +1,45 @@
-// Runs in the page of a sweep. Plots bytes against one setting, from the page's JSON data.
+// Runs in the page of a sweep. Plots bytes, messages or delays against one setting, from the page's JSON data.
 // It follows chart-page.js, and uses its names.
-
-Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
 
 /** The room that one label of the horizontal axis needs, in pixels. */
 const LABEL_WIDTH = 46;
 
-/** Returns an axis with ticks at the measured values. Unless `isLinear`, it is logarithmic if they are positive and span a factor of ten. */
-function settingAxis({ title, values, labels, isLinear }) {
-  const isLogarithmic = !isLinear && values[0] > 0 && values.at(-1) >= 10 * values[0];
-  const position = isLogarithmic ? Math.log : (value) => value;
-  const span = position(values.at(-1)) - position(values[0]);
+/** Returns where ascending values lie on a logarithmic axis. Zero has no logarithm, so it stands one average step before the others. */
+function positionsOf(values) {
+  if (values[0] > 0) return values;
+  const positive = values.slice(1);
+  const step = positive.length > 1 ? (positive.at(-1) / positive[0]) ** (1 / (positive.length - 1)) : 10;
+  return [positive[0] / step, ...positive];
+}
+
+/** Returns a logarithmic axis with ticks at the positions of the measured values. */
+function settingAxis({ title, values, labels }, positions) {
+  const span = Math.log(positions.at(-1) / positions[0]);
+  const text = `${title} (log scale${values[0] > 0 ? '' : ', except 0'})`;
   return {
-    ...gridAxis((value) => labels[values.indexOf(value)], { autoSkip: false }),
-    type: isLogarithmic ? 'logarithmic' : 'linear',
-    min: values[0],
-    max: values.at(-1),
-    title: { display: true, text: isLogarithmic ? `${title} (log scale)` : title, color: colour('soft') },
+    ...gridAxis((position) => labels[positions.indexOf(position)], { autoSkip: false }),
+    ...logarithmic(positions),
+    title: { display: true, text, color: colour('soft') },
     afterBuildTicks: (scale) => {
-      // A value gets no tick if its label would overlap the one before it.
+      // A value gets no tick if its label would overlap the one after it.
       const gap = (span * LABEL_WIDTH) / Math.max(LABEL_WIDTH, scale.chart.width - 90);
-      const kept = [values[0]];
-      for (const value of values) if (position(value) - position(kept.at(-1)) >= gap) kept.push(value);
+      const kept = [positions.at(-1)];
+      for (const position of positions.toReversed())
+        if (Math.log(kept[0] / position) >= gap) kept.unshift(position);
       scale.ticks = kept.map((value) => ({ value }));
     },
   };
 }
 
+const countText = (count) => count.toLocaleString('en-US');
+
 function plot(figure, canvas) {
-  const { title, values, labels, lines, range } = figure;
-  const datasets = lines.map(({ key, name, colour: own, point, bytes }) => ({
+  const { title, values, labels, lines, range, measure } = figure;
+  const positions = positionsOf(values);
+  const text = measure === 'bytes' ? byteText : countText;
+  const datasets = lines.map(({ key, name, colour: own, point, amounts }) => ({
     label: name,
-    data: bytes.flatMap((y, i) => (y > 0 ? [{ x: values[i], y, label: labels[i] }] : [])),
+    data: amounts.flatMap((y, i) => (y > 0 ? [{ x: positions[i], y, label: labels[i] }] : [])),
     showLine: true,
     clip: false,
     borderColor: colour(own),
@@ -41,16 +49,19 @@ function plot(figure, canvas) {
     pointStyle: point,
     pointRadius: 4,
   }));
-  const label = ({ dataset, raw }) => `${dataset.label}: ${byteText(raw.y)} (${title}: ${raw.label})`;
-  const bytesAxis = { ...gridAxis(byteText, { autoSkip: false }), ...logarithmic(decades(range)) };
+  const label = ({ dataset, raw }) => `${dataset.label}: ${text(raw.y)} (${title}: ${raw.label})`;
+  const measureAxis =
+    measure === 'rounds'
+      ? { ...gridAxis(text, { precision: 0 }), min: 0, grace: 1 }
+      : { ...gridAxis(text, { autoSkip: false }), ...logarithmic(decades(range)) };
   return {
-    height: canvas.closest('.plots') ? 280 : 380,
+    height: canvas.closest('.plots') || innerWidth < 600 ? 280 : 380,
     type: 'scatter',
     data: { datasets },
     options: {
       layout: { padding: { right: 8 } },
       plugins: { tooltip: { callbacks: { label } } },
-      scales: { x: settingAxis(figure), y: bytesAxis },
+      scales: { x: settingAxis(figure, positions), y: measureAxis },
     },
   };
 }

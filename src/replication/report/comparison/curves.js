@@ -1,8 +1,6 @@
 // Runs in a comparison page. Plots each measure against the number of banks, from the page's JSON data.
 // It follows chart-page.js, and uses its names.
 
-Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
-
 const count = (value) => value.toLocaleString('en');
 
 function curves({ banks, series, isLinear, isBytes }) {
