@@ -111,5 +111,16 @@ describe('the playground, in one visit by keyboard', () => {
     ).toBe(2);
   });
 
+  it('opens with an attack, and has Play on the first screen of a laptop and of a phone', async () => {
+    await page.goto(page.url().split('#')[0]!);
+    await shows('#title', 'Equivocation: 4 banks, 1 Byzantine bank');
+    await shows('#play', 'Play');
+    for (const width of [1280, 390]) {
+      await page.setViewportSize({ width, height: 660 });
+      const bottom = `document.querySelector('#play').getBoundingClientRect().bottom + scrollY`;
+      expect(await page.evaluate(bottom)).toBeLessThan(660);
+    }
+  });
+
   it('has fetched nothing, and nothing has failed', () => expect(troubles).toEqual([]));
 });

@@ -1,5 +1,5 @@
 // The script of the playground page. The URL fragment alone decides what is run; the form and the gallery
-// only write it.
+// only write it. Without a fragment, the first attack of the gallery is run.
 import { gunzipSync } from 'fflate';
 import { maxFaults } from '../../../src/consortium/manifest/quorum.js';
 import { counted, duration } from '../../../src/report/text/numbers.js';
@@ -95,9 +95,11 @@ function run() {
   showComparison(traces);
   load(null);
   $('#problem').textContent = '';
-  for (const card of cards) card.ariaCurrent = String(card.hash === location.hash);
+  const hash = location.hash || cards[0].hash;
+  for (const card of cards) card.ariaCurrent = String(card.hash === hash);
+  $('#scene').textContent = $('.gallery [aria-current=true] .attack')?.textContent ?? '';
   try {
-    const scenario = read(location.hash.slice(1));
+    const scenario = read(hash.slice(1));
     const title = $('.gallery [aria-current=true] strong')?.textContent;
     $('#title').textContent =
       `${title ? `${title}: ` : ''}${scenario.banks} banks, ${scenario.byzantine > 0 ? counted(scenario.byzantine, 'Byzantine bank') : 'all honest'}`;

@@ -79,30 +79,25 @@ export const BODY = html`
 <header>
 <p class="brand">Concordat playground</p>
 <h1>Can banks agree when some of them lie?</h1>
-<p class="lead">Each bank keeps its own records of the same payments, and these datasets differ a little. The banks need one version, nobody is in charge,
-and some may cheat. A bank that lies, or breaks the rules in any other way, is called <em>Byzantine</em>. Agreement is possible while fewer than a third are Byzantine. Watch it happen, then try to break it.</p>
+<p class="lead">Banks hold slightly different records of the same payments, and need one version with nobody in charge.
+They can agree while fewer than a third are <em>Byzantine</em>, which means that they break the rules. Watch one attack, then pick another below.</p>
 <noscript><p>The simulator runs in your browser, and needs JavaScript.</p></noscript>
 </header>
 <main>
-<nav aria-labelledby="attacks"><h2 id="attacks">Pick an attack</h2><div class="gallery">${Object.entries(
-  GALLERY,
-).map(
-  ([title, { attack, defence, scenario }]) =>
-    html`<a href="#${fragmentOf(scenario)}"><strong>${title}</strong> ${attack} <span class="soft">${defence}</span></a>`,
-)}</div></nav>
 <section id="theatre" tabindex="-1" aria-labelledby="title">
 <div class="bar"><h2 id="title">The run</h2>
 <div id="protocols" role="radiogroup" aria-label="Protocol to watch">${PROTOCOLS.map(
   ([id, name, hint]) =>
     html`<label><input type="radio" name="protocol" value="${id}" data-hint="${hint}" disabled>${name}</label>`,
 )}</div></div>
+<p id="scene"></p>
 <p class="bad" id="problem" role="alert"></p>
 <p class="soft status"><span id="status" role="status"></span> <span id="progress"></span> <button id="stop" hidden>Stop</button></p>
 <div class="split" data-trace hidden>
 <div>
-<div id="stage" role="img" aria-label="Banks in a ring, and messages flying between them. The story and the tables tell the same in words."><canvas></canvas><canvas></canvas><div id="banks"></div></div>
 <div class="controls"><button id="play" class="primary">Play</button><button id="back">Back</button><button id="step">Step</button><button id="end">End</button>
 <label>Speed <select id="speed"><option value="0.25">¼×</option><option value="1" selected>1×</option><option value="3">3×</option><option value="10">10×</option></select></label></div>
+<div id="stage" role="img" aria-label="Banks in a ring, and messages flying between them. The story and the tables tell the same in words."><canvas></canvas><canvas></canvas><div id="banks"></div></div>
 <input id="position" type="range" min="0" value="0" aria-label="Moment of the run">
 <p id="chapter"></p>
 <p id="moment" class="hint"></p>
@@ -112,6 +107,12 @@ and some may cheat. A bank that lies, or breaks the rules in any other way, is c
 <p class="hint">Each dot is one message: the larger, the more bytes; its colour is that of its kind, below. The leader has a ring. Byzantine banks are square: you can see that, the banks cannot.</p></div>
 </div>
 </section>
+<nav aria-labelledby="attacks"><h2 id="attacks">Pick an attack</h2><div class="gallery">${Object.entries(
+  GALLERY,
+).map(
+  ([title, { attack, defence, scenario }]) =>
+    html`<a href="#${fragmentOf(scenario)}"><strong>${title}</strong> <span class="attack">${attack}</span> <span class="soft">${defence}</span></a>`,
+)}</div></nav>
 <div class="split panels" data-trace hidden>
 <section><h2>Who holds what</h2><div class="scroll" tabindex="0" role="group" aria-label="Holdings"><table id="holdings"></table></div><p class="hint" id="holdings-note"></p></section>
 <section><h2>Where the bytes go</h2><ul id="kinds"></ul><p class="hint">What has arrived so far, by kind of message.</p></section>
