@@ -116,8 +116,7 @@ export function sweepPage(result: SweepResult, command: string): string {
   );
   return pageShell({
     title: 'Message sizes compared',
-    first: html`<div class="title"><h1>Message sizes compared</h1>${verdict}</div>
-<p class="soft">${gridInWords(result)}</p>${failures}${tiles(totals)}${lead?.markup ?? ''}${notes}`,
+    first: html`<div class="title"><h1>Message sizes compared</h1>${verdict}</div><p class="soft">${gridInWords(result)}</p>${failures}${tiles(totals)}${lead?.markup ?? ''}${notes}`,
     sections: [
       ...(lead ? [lead.section] : []),
       {
@@ -289,7 +288,7 @@ function countPlot(series: Series, measure: 'messages' | 'rounds', title: string
   const caption = captionOf(title, series);
   const cells = rows.map(
     (row) =>
-      html`<tr><td>${axisValue(row, axis)}</td>${row.agreement ? numberCell(row[measure]) : html`<td></td>`}</tr>`,
+      html`<tr><td class="number" data-value="${row[axis]}">${axisValue(row, axis)}</td>${row.agreement ? numberCell(row[measure]) : html`<td></td>`}</tr>`,
   );
   const figure: Figure = {
     name: `curves-${measure}`,
@@ -301,7 +300,7 @@ function countPlot(series: Series, measure: 'messages' | 'rounds', title: string
       lines: [{ ...LINES[0], amounts }],
     },
     legend: html``,
-    table: dataTable([AXIS_TITLES[axis], [title]], cells, `${caption}, as a table`, { isLong: false }),
+    table: dataTable([[AXIS_TITLES[axis]], [title]], cells, `${caption}, as a table`, { isLong: false }),
   };
   return { figure, markup: html`<div><h3>${caption}</h3>${figureMarkup(figure)}</div>` };
 }
