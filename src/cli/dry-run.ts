@@ -1,15 +1,19 @@
 // The options and the exit code that `reconcile` and `simulate` have in common.
+import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
+import type { ReconcileFunction } from '../data/outcome/reconcile-function.js';
 import type { DryRunOptions } from '../protocol/local/options.js';
 import type { Report } from '../report/model/report.js';
 import { excessInWords } from '../report/text/bank-words.js';
 import { isSound } from '../report/text/findings.js';
 import { counted } from '../report/text/numbers.js';
+import { inputError } from '../system/errors.js';
 import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
 
 /** The parsed options of {@link addDryRunOptions}. */
 export interface DryRunFlags
   extends Pick<DryRunOptions, 'faults' | 'statistics' | 'proofs' | 'profile' | 'disclosureRateLimit'> {
+  readonly functionModule?: string;
   readonly compress?: boolean;
   readonly verbose?: boolean;
 }
@@ -22,6 +26,10 @@ export function addDryRunOptions(command: Command): Command {
       'number of Byzantine banks to tolerate (default: as many as possible)',
       wholeNumber(0),
     )
+    .option(
+      '--function-module <file.mjs>',
+      'a module whose default export is a reconcile function, for disputed keys',
+    )
     .addOption(statisticsOption())
     .addOption(proofsOption())
     .addOption(profileOption())
@@ -32,20 +40,35 @@ export function addDryRunOptions(command: Command): Command {
 
 /**
  * Converts the flags into library options. If proofs are required, it opens a prover with the development keys.
- * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`
+ * @throws `ZK_PACKAGE_MISSING`, `ZK_DEVELOPMENT_KEY_MISSING`, or an input error if the function's module cannot be loaded
  */
 export async function dryRunOptionsOf(
   flags: DryRunFlags,
   onProgress: (text: string) => void,
 ): Promise<DryRunOptions> {
-  const { faults, statistics, profile, disclosureRateLimit, proofs } = flags;
-  const given = Object.entries({ faults, statistics, profile, disclosureRateLimit, onProgress });
+  const { faults, statistics, profile, disclosureRateLimit, proofs, functionModule } = flags;
+  const reconcileFunction = functionModule === undefined ? undefined : await importFunction(functionModule);
+  const given = Object.entries({
+    faults,
+    statistics,
+    profile,
+    disclosureRateLimit,
+    reconcileFunction,
+    onProgress,
+  });
   const options = Object.fromEntries(given.filter(([, value]) => value !== undefined));
   if (proofs !== 'required') return options;
   onProgress('preparing the circuit');
   const { openProver } = await import('../zk/index.js');
   return { ...options, proofs, prover: await openProver({ keys: 'development' }) };
 }
+
+/** Loads the default export of a module. */
+const importFunction = (file: string): Promise<ReconcileFunction> =>
+  import(pathToFileURL(file).href).then(
+    (module) => module.default ?? inputError(file, 'it has no default export'),
+    (cause) => inputError(file, `it cannot be loaded: ${cause?.message}`, {}, { cause }),
+  );
 
 /**
  * Sets exit code 1 and writes the reason to stderr if the run reached no agreement or violated a guarantee. If more than f banks

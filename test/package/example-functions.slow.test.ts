@@ -40,10 +40,19 @@ const found = [
     .map((place) => ({ place, code: textOf(place) })),
 ].filter(hasFunction);
 
+/** A program that applies the function of a module to disputed amounts. */
+const CALLER = `
+const fields = { payment: { type: 'integer' }, amount: { type: 'decimal', scale: 2 } };
+const schema = concordat.defineSchema({ name: 'payments', version: 1, absence: 'vote', key: ['payment'], fields });
+const paid = (amount) => [{ payment: 1, amount }];
+const datasets = { a: paid('1.00'), b: paid('2.00'), c: paid('3.00'), d: paid('4.00') };
+await concordat.reconcile({ schema, datasets, reconcileFunction });`;
+
 /** Runs a program up to its call of `reconcile`, and returns the options. A program of another form fails the test. */
 function exampleOf(code: string): Promise<Example> {
   expect(code.match(RUN), 'an example has one function').toHaveLength(1);
-  const module = transformSync(code, { loader: 'ts' }).code;
+  const source = code.replace(/^export default (.*)/ms, `const reconcileFunction = $1${CALLER}`);
+  const module = transformSync(source, { loader: 'ts' }).code;
   const body = module.replace(/import (\{[^}]*\}) from "concordat"/, 'const $1 = concordat');
   const program = new Function('concordat', `return (async () => {${body}})()`);
   return new Promise((resolve, reject) => {

@@ -28,11 +28,13 @@ async function outputOf(command: string): Promise<string> {
     folder.path,
     ...command.split(' ').slice(2).flatMap(expand),
   );
-  expect(code, `${command}\n${stderr}`).toBe(0);
+  const showsFailure = /equivocate.* --protocol naive/.test(command);
+  expect(code, `${command}\n${stderr}`).toBe(showsFailure ? 1 : 0);
   return stdout.replaceAll(/[\s(]+/g, ' ');
 }
 
-const FIGURE = /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree|ran on \d+ keys/g;
+const FIGURE =
+  /[\d.]+ [kM]B|\d+ of \d+ raw records|\d+ message delays to agree|\d+ to the seal|\d+ different roots|ran on \d+ keys/g;
 
 const sections = ['README.md', 'docs/evaluation.md', 'docs/tutorials/message-sizes.md'].flatMap((file) =>
   textOf(file)

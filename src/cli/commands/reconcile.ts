@@ -1,9 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
 import { whyBilateral } from '../../data/diagnostics/looks-bilateral.js';
-import type { ReconcileFunction } from '../../data/outcome/reconcile-function.js';
 import { listedNames } from '../../data/resolve/bank-names.js';
 import type { Schema } from '../../data/schema/schema.js';
 import { collectTables, readTableFiles, tablesVisibleTo } from '../../node/datasets/tables.js';
@@ -39,7 +37,7 @@ import {
   tryLocate,
 } from '../../sources/bank-tables.js';
 import { readSchemaFile } from '../../sources/schema-file.js';
-import { inputError, outputError, usageError } from '../../system/errors.js';
+import { outputError, usageError } from '../../system/errors.js';
 import { expectDirectory, expectNoInput, type OutputFiles, writeDirectory } from '../../system/output.js';
 import { addDryRunOptions, type DryRunFlags, dryRunOptionsOf, failUnlessSound } from '../dry-run.js';
 import {
@@ -63,7 +61,6 @@ interface ReconcileFlags extends RowSelection, DryRunFlags, JsonFlag {
   readonly schema: string;
   readonly out: string;
   readonly state?: string;
-  readonly functionModule?: string;
   readonly adversary?: readonly Assignment[];
   readonly baseline?: boolean;
   readonly skipBadRows?: boolean;
@@ -106,10 +103,6 @@ export function define(command: Command): void {
     .addOption(asOfOption())
     .addOption(whereOption())
     .option('--out <directory>', 'directory for the result', DEFAULT_OUT)
-    .option(
-      '--function-module <file.mjs>',
-      'a module whose default export is a reconcile function, for disputed keys',
-    )
     .option(
       '--state <directory>',
       'keep private copies of CSV files, so that the next run parses only changed rows; other formats, files with bad, repeated or numbered rows or notices about rows, and files under a new header, dialect or selection are read whole',
@@ -199,9 +192,6 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
       schema,
       datasets: tables.datasets,
       ...(await dryRunOptionsOf(flags, progress.show)),
-      ...(flags.functionModule !== undefined && {
-        reconcileFunction: await importFunction(flags.functionModule),
-      }),
       ...(flags.seed !== undefined && { seed: flags.seed }),
       ...(flags.for !== undefined && { reportOf: flags.for }),
     });
@@ -245,13 +235,6 @@ async function run(bankFiles: readonly string[], flags: ReconcileFlags): Promise
     progress.clear();
   }
 }
-
-/** Loads the default export of a module. */
-const importFunction = (file: string): Promise<ReconcileFunction> =>
-  import(pathToFileURL(file).href).then(
-    (module) => module.default ?? inputError(file, 'it has no default export'),
-    (cause) => inputError(file, `it cannot be loaded: ${cause?.message}`, {}, { cause }),
-  );
 
 /** Warns before the run, because reconciling bilateral records would show each of them to all banks. */
 function warnIfBilateral(schema: Schema, { datasets }: BankTables): void {

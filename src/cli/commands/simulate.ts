@@ -77,7 +77,7 @@ function listAdversaries({ json }: SimulateFlags): void {
 }
 
 async function run(flags: SimulateFlags): Promise<void> {
-  const { report: pageFile, breaks: breaksFile, json, protocol, verbose, ...others } = flags;
+  const { report: pageFile, breaks: breaksFile, json, protocol, verbose, functionModule, ...others } = flags;
   if (breaksFile !== undefined && flags.protocol === 'naive')
     usageError('--breaks: naive broadcast reports no breaks');
   const files = [pageFile, breaksFile].filter((file) => file !== undefined);
@@ -105,7 +105,7 @@ async function run(flags: SimulateFlags): Promise<void> {
       title: `Simulation of ${report.banks} banks`,
       report,
       isSimulation: true,
-      command: commandLine('simulate', { ...others, protocol }, []),
+      command: commandLine('simulate', { ...others, functionModule, protocol }, []),
       ...pageDetails(details, defaults),
       notices: [],
       hasFiles: false,

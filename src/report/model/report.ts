@@ -281,6 +281,16 @@ export interface Report extends Omit<EpochReport, 'epoch'> {
   readonly violations: readonly string[];
   /** The cost of naive broadcast, the baseline. Null if it was not measured. */
   readonly naive: NaiveReport | null;
+  /**
+   * The size of the largest message that arrived from any bank, honest or not, without transport headers. Present if
+   * the protocol ran and naive broadcast was measured beside it.
+   */
+  readonly largestMessage?: {
+    /** The size in bytes under Concordat. */
+    readonly bytes: number;
+    /** The size in bytes under naive broadcast, which splits a table into messages of about 1 MiB. */
+    readonly naiveBytes: number;
+  };
   /** Every bank, in the order of the manifest. */
   readonly perBank: readonly BankReport[];
   /** Every epoch, in order. */

@@ -34,7 +34,11 @@ function describe(error: ConcordatError): string {
 }
 
 /** The library options that have another name on the command line. */
-const FLAGS: Readonly<Record<string, string>> = { latencyMs: 'latency', adversaries: 'adversary' };
+const FLAGS: Readonly<Record<string, string>> = {
+  latencyMs: 'latency',
+  adversaries: 'adversary',
+  reconcileFunction: 'function-module',
+};
 
 /** Returns the flag for a library option: `--actual-faults` for `actualFaults`. */
 function flagOf(option: string): string {

@@ -88,6 +88,7 @@ export function summarise(
   const facts: Fact[] = [
     ...problemFacts(report),
     ['Warning', command === 'simulate' ? slownessInWords(report) : null],
+    ['Messages', command === 'simulate' ? largestMessageInWords(report) : null],
     ...epochFacts(report),
     ...resultFacts(report, findings),
     ...(command === 'reconcile' ? listed('Next', nextSteps(report, findings)) : []),
@@ -280,10 +281,17 @@ function baselineLines(report: Report): string[] {
   ];
 }
 
-function roundsInWords({ agreement, protocol, rounds, views }: Report): string {
+function largestMessageInWords(report: Report): string | null {
+  if (!report.largestMessage || !isSound(report)) return null;
+  const { bytes, naiveBytes } = report.largestMessage;
+  return `the largest has ${byteSize(bytes)}, against ${byteSize(naiveBytes)} in naive broadcast`;
+}
+
+function roundsInWords({ agreement, protocol, rounds, roundsToSeal, views }: Report): string {
   const inViews = protocol === 'naive' ? '' : ` in ${counted(views, 'view')}`;
   if (!agreement) return `no agreement${inViews}`;
-  return `${counted(rounds, 'message delay')} to agree${inViews && `,${inViews}`}`;
+  const toSeal = roundsToSeal === null ? '' : `; ${grouped(roundsToSeal)} to the seal`;
+  return `${counted(rounds, 'message delay')} to agree${inViews && `,${inViews}${toSeal}`}`;
 }
 
 /** Returns the processor time of each honest bank in milliseconds, in ascending order. Empty if it was not measured. */
@@ -307,8 +315,7 @@ function slownessInWords(report: Report): string | null {
 
 /** Returns the facts about traffic and time beyond the total of bytes and the rounds to agreement. */
 function costFacts(report: Report): Fact[] {
-  const { bytes, certificateBytes, cryptography, messages, roundsToStart, roundsToSeal } = report;
-  const isSealed = report.agreement && report.protocol !== 'naive' && roundsToSeal !== null;
+  const { bytes, certificateBytes, cryptography, messages, roundsToStart } = report;
   return [
     ...listed('Traffic', [
       `${byteSize(bytes.total)} in ${counted(messages.total, 'message')}, at most ${byteSize(bytes.maxPerBank)} for one bank`,
@@ -318,10 +325,6 @@ function costFacts(report: Report): Fact[] {
     [
       'Certificate',
       certificateBytes > 0 ? `${byteSize(certificateBytes)}, signatures by ${backend(cryptography)}` : null,
-    ],
-    [
-      'Seal',
-      isSealed ? `${counted(roundsToSeal, 'message delay')} until every honest bank has the seal` : null,
     ],
     ['Run time', duration(report.durationMs)],
     ['Processor', processorInWords(report)],
@@ -336,6 +339,7 @@ function epochFacts(report: Report): Fact[] {
     ['Epochs', report.epochs > 1 ? 'all figures are those of the last epoch' : null],
     ['Rounds', roundsInWords(report)],
     ['Function', resolution && (resolution.problem ?? resolutionInWords(resolution))],
+    ['Error', resolution?.error],
     [
       'Disclosed',
       `${grouped(disclosed.rawRecords)} of ${counted(disclosed.ofRecords, 'raw record')} left their bank${profile}`,

@@ -30,8 +30,12 @@ export interface NaiveOptions {
   readonly network: NetworkModel;
   /** The source of the network's random delays and faults. */
   readonly random: Random;
-  /** The indices of the Byzantine banks. They stay silent, which is the cheapest fault for the others. */
+  /** The indices of the Byzantine banks that stay silent, which is the cheapest fault for the others. */
   readonly silent?: readonly number[];
+  /** The indices of the Byzantine banks that send each bank a different table: a copy of that bank's own. */
+  readonly equivocating?: readonly number[];
+  /** The indices of the Byzantine banks that follow the protocol with false records. Agreement does not cover them. */
+  readonly falsifying?: readonly number[];
   /** Transforms an encoded message of records for the wire. By default it is sent unchanged. */
   readonly pack?: (message: Uint8Array) => Uint8Array;
   /** Called for every event. */
@@ -40,10 +44,12 @@ export interface NaiveOptions {
 
 /** The outcome and the cost of a naive broadcast. */
 export interface NaiveResult {
-  /** Whether all banks that are not silent hold the same digest, and each knows that a quorum holds it. */
+  /** Whether all honest banks hold the same digest, and each knows that a quorum holds it. */
   readonly agreed: boolean;
   /** The 32-byte digest of the agreed union, or null without agreement. */
   readonly digest: Uint8Array | null;
+  /** The digest of the union that each bank computed last, or null if it computed none. */
+  readonly digests: readonly (Uint8Array | null)[];
   /** The agreed union in order of key digest. It is empty without agreement. */
   readonly records: readonly Entry[];
   readonly messages: number;
@@ -68,38 +74,55 @@ const MAX_EVENTS = 50_000_000;
  * broadcasts the union's digest until it has matching digests from a quorum.
  *
  * Nothing is signed and the result comes with no proof, so a real implementation would cost more. A bank that
- * sent different data to different banks would break agreement, but no bank does so here.
+ * sends different tables to different banks breaks agreement if it can tip the vote on any key.
  *
  * @throws `QuorumError` `TOO_MANY_FAULTS`, `NetworkError`
  */
 export function runNaive(options: NaiveOptions): NaiveResult {
-  const { datasets, faults, network, random } = options;
+  const { datasets, faults, network, random, equivocating = [], falsifying = [] } = options;
   expectTolerance(datasets.length, faults);
   const silent = new Set(options.silent ?? []);
   const messages = new NaiveMessages(options.pack);
-  const union = new NaiveUnion(datasets);
+  const sharedUnion = new NaiveUnion(datasets);
+  const unionAt = (self: number): NaiveUnion => {
+    if (equivocating.length === 0) return sharedUnion;
+    return new NaiveUnion(
+      datasets.map((dataset, bank) => (equivocating.includes(bank) ? datasets[self]! : dataset)),
+    );
+  };
   const nodes = datasets.map(
     (_, self) =>
-      new NaiveBank({ datasets, self, quorum: quorum(datasets.length, faults), network, messages, union }),
+      new NaiveBank({
+        datasets,
+        self,
+        quorum: quorum(datasets.length, faults),
+        network,
+        messages,
+        union: unionAt(self),
+      }),
   );
   const world = new World({
-    nodes: nodes.map((node, i) => (silent.has(i) ? SILENT_NODE : node)),
+    nodes: nodes.map((node, i) =>
+      silent.has(i) ? SILENT_NODE : equivocating.includes(i) ? ECHOING_NODE : node,
+    ),
     network,
     random,
     label: (bytes) => messages.read(bytes).type,
     ...(options.onTrace && { onTrace: options.onTrace }),
   });
   const end = world.run({ maxTimeMs: Number.MAX_SAFE_INTEGER, maxEvents: MAX_EVENTS });
-  const active = nodes.filter((_, i) => !silent.has(i));
-  const digest = active[0]?.agreedDigest ?? null;
+  const byzantine = new Set([...silent, ...equivocating, ...falsifying]);
+  const honest = nodes.filter((_, i) => !byzantine.has(i));
+  const digest = honest[0]?.agreedDigest ?? null;
   const holdsDigest = ({ agreedDigest }: NaiveBank) => agreedDigest && equalBytes(agreedDigest, digest!);
-  const agreed = end === 'quiet' && digest !== null && active.every(holdsDigest);
+  const agreed = end === 'quiet' && digest !== null && honest.every(holdsDigest);
   const uploads = datasets.flatMap((dataset, i) => (silent.has(i) ? [] : messages.recordMessages(dataset)));
   const { traffic } = world;
   return {
     agreed,
     digest: agreed ? digest : null,
-    records: agreed ? active[0]!.records : [],
+    digests: nodes.map((node) => node.digest),
+    records: agreed ? honest[0]!.records : [],
     ...traffic.total,
     uploadBytes: uploads.reduce((sum, { length }) => sum + length, 0),
     traffic,
@@ -108,6 +131,12 @@ export function runNaive(options: NaiveOptions): NaiveResult {
     end,
   };
 }
+
+/** A Byzantine bank that returns every message to its sender, and so confirms each bank's own table and digest. */
+const ECHOING_NODE: SimNode = {
+  ...SILENT_NODE,
+  message: (from, bytes) => ({ send: [{ to: from, bytes }], timers: [] }),
+};
 
 interface NaiveBankOptions {
   readonly datasets: readonly Dataset[];
@@ -136,9 +165,14 @@ class NaiveBank implements SimNode {
     this.#digests = datasets.map(() => undefined);
   }
 
+  /** The digest that this bank published last, or null. */
+  get digest(): Uint8Array | null {
+    return this.#digests[this.options.self]?.digest ?? null;
+  }
+
   /** This bank's digest if a quorum shares it, otherwise null. */
   get agreedDigest(): Uint8Array | null {
-    const own = this.#digests[this.options.self]?.digest;
+    const own = this.digest;
     if (!own) return null;
     const holders = this.#digests.filter((held) => held && equalBytes(held.digest, own)).length;
     return holders >= this.options.quorum ? own : null;

@@ -17,15 +17,27 @@ afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 /** The most lines that a first command prints, so that they fit on one screen. */
 const MAX_LINES = 40;
 
+const located = (word: string): string => (word.startsWith('examples/') ? join(ROOT, word) : word);
 const linesOf = (text: string): number => text.split('\n').length - 1;
 
 it('the evaluators’ command prints at most 40 lines, with each fact once and each attacker’s state', async () => {
   const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
-  const { stdout } = await concordat(cwd, .../^npx concordat (.*)/m.exec(page)![1]!.split(' '));
+  const { stdout } = await concordat(cwd, .../^npx concordat (.*)/m.exec(page)![1]!.split(' ').map(located));
   expect(linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
   const [root] = /\b[0-9a-f]{8}(?=[0-9a-f]{56})/.exec(stdout)!;
   const text = stdout.replaceAll(/\s+/g, ' ');
-  for (const fact of [root, 'less than naive', ' kB', ' MB', 'to agree', '“differs much”', 'proven faulty'])
+  const [, total] = /Concordat (\S+ kB)/.exec(text)!;
+  expect(text).toMatch(/The reconcile function ran on.*prudent-amount@1, whose output .* certified/);
+  for (const fact of [
+    root,
+    'less than naive',
+    total!,
+    ' MB',
+    'the largest',
+    'to agree',
+    '“differs much”',
+    'proven faulty',
+  ])
     expect(text.split(fact), fact).toHaveLength(2);
 });
 
@@ -45,8 +57,7 @@ it('the evaluators’ command for Shamir slices says that the dealer who withdra
 it('the evaluators’ command for mixed types gives a table with a value of every type', async () => {
   const page = readFileSync(join(ROOT, 'docs/evaluation.md'), 'utf8');
   const words = /^npx concordat (reconcile .*)/m.exec(page)![1]!.split(' ');
-  const located = words.map((word) => (word.startsWith('examples/') ? join(ROOT, word) : word));
-  const { stdout } = await concordat(cwd, ...located);
+  const { stdout } = await concordat(cwd, ...words.map(located));
   expect(linesOf(stdout)).toBeLessThanOrEqual(MAX_LINES);
   const table = readFileSync(join(cwd, 'out/reconciled.csv'), 'utf8');
   expect(table).toContain('2024-12-30,1234.50,2024-12-30T07:30:00.123Z,Müller & Söhne,true');

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -200,6 +200,21 @@ describe('simulate', () => {
     expect(JSON.parse(run.stdout).agreement).toBe(false);
     expect(run.stderr).toBe(
       'concordat: agreement was not reached: 2 banks are Byzantine but the consortium tolerates 1, so no guarantee applies\n',
+    );
+  });
+
+  it('calls the function of --function-module, shows its error, and names it in the page’s command', async () => {
+    const module = join(cwd, 'failing.mjs');
+    writeFileSync(
+      module,
+      "export default { name: 'failing', version: 1, run() { throw new Error('no rates'); } };",
+    );
+    const args = [...SMALL, '--disputed', '0.1', '--function-module', module];
+    const { stdout } = await concordat(cwd, ...args, '--report', 'failing.html');
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/keys open.* Error .*no rates/);
+    expect(readFileSync(join(cwd, 'failing.html'), 'utf8')).toMatch(/--function-module \S*failing\.mjs/);
+    expect(refusal(await concordat(cwd, ...args, '--protocol', 'naive'), 2)).toBe(
+      '--function-module cannot go with naive broadcast',
     );
   });
 

@@ -352,7 +352,7 @@ describe('the summary', () => {
       'strategy equivocate',
       '43× less than naive broadcast',
       'Naive, compressed',
-      '11 message delays until every honest bank has the seal',
+      '; 11 to the seal',
       '1,234 messages',
       '567 kB',
       'unanimous 960',

@@ -6,11 +6,14 @@ import { Random } from '../../../src/protocol/local/random.js';
 import type { Report } from '../../../src/report/model/report.js';
 import { resolveAdversary } from '../../../src/sim/adversaries/adversaries.js';
 import { defineAdversary } from '../../../src/sim/adversaries/adversary.js';
+import { NaiveMessages } from '../../../src/sim/baseline/naive-messages.js';
 import { generate, PAYMENTS } from '../../../src/sim/datasets/generate.js';
 import { SimulatedConsortium } from '../../../src/sim/hosts/simulated-consortium.js';
 import { networkPreset } from '../../../src/sim/network/presets.js';
+import { generateDatasets } from '../../../src/sim/simulate/generate-datasets.js';
 import type { GeneratedPlanOptions } from '../../../src/sim/simulate/generated-plan.js';
 import { simulationReport } from '../../../src/sim/simulate/generated-plan.js';
+import { Simulation } from '../../../src/sim/simulate/simulation.js';
 import { expectSound } from './sound-report.js';
 
 const suite = defaultSuite(await loadBls());
@@ -278,7 +281,7 @@ describe('naive broadcast', () => {
       certificateBytes: 0,
     });
     expect(Object.keys(naive)).toEqual(
-      Object.keys(beside).filter((key) => key !== 'barrier' && key !== 'processorTime'),
+      Object.keys(beside).filter((key) => !['barrier', 'largestMessage', 'processorTime'].includes(key)),
     );
     expect(naive.naive).toEqual({
       messages: naive.messages.total,
@@ -286,6 +289,25 @@ describe('naive broadcast', () => {
       compressedBytes: null,
     });
     expect(beside.naive.messages).toBe(naive.messages.total);
+  });
+});
+
+describe('the largest message', () => {
+  it('is that of the last epoch, beside one whole table of naive broadcast', async () => {
+    const { schema, datasets, truth } = generateDatasets({
+      banks: ['a', 'b', 'c', 'd'],
+      records: 60,
+      disputed: 0.5,
+    });
+    const simulation = await Simulation.create({ schema, datasets, seed: 1 });
+    const disputed = simulation.runEpoch().report;
+    simulation.runEpoch({ a: truth, b: truth, c: truth, d: truth });
+    const quiet = simulation.runEpoch().report;
+    for (const { largestMessage, bytes, messages } of [disputed, quiet])
+      for (const [step, total] of Object.entries(bytes.byStep))
+        expect(largestMessage!.bytes).toBeGreaterThanOrEqual(total / messages.byStep[step]!);
+    expect(quiet.largestMessage!.bytes).toBeLessThan(disputed.largestMessage!.bytes);
+    expect(quiet.largestMessage!.naiveBytes).toBe(new NaiveMessages().recordMessages(truth)[0]!.length);
   });
 });
 
