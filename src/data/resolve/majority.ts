@@ -42,7 +42,7 @@ export const majority: Resolver = (claims, context) => {
   if (!best) return unresolved('nobody claims a value');
   const bound = majorityBound(holders, context.faults);
   if (best.support < bound)
-    return unresolved(`best value has ${best.support} of ${holders} votes, ${bound} decide`);
+    return unresolved(`best value has ${best.support} of ${holders} votes, but needs ${bound}`);
   const winner = bestSupported(electable(claims, context), claims, context.tolerance);
   if (!winner || winner.support < bound)
     return unresolved(

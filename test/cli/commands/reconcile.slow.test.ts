@@ -168,10 +168,10 @@ describe('reconcile', () => {
     expect(code).toBe(0);
     const text = stdout.replace(/\s+/g, ' ');
     expect(text).toContain('of the disputed, 0 decided, 1 unresolved');
-    expect(text).toContain('1 × best value has 1 of 4 votes, 3 decide');
+    expect(text).toContain('1 × best value has 1 of 4 votes, but needs 3');
     expect(read('out/reconciled.csv')).toContain('\n3,Owner 3,,balance\n');
     expect(read('out/breaks.csv')).toContain(
-      '3,balance,unresolved,"best value has 1 of 4 votes, 3 decide",bank-1;bank-2;bank-3;bank-4,1,field,',
+      '3,balance,unresolved,"best value has 1 of 4 votes, but needs 3",bank-1;bank-2;bank-3;bank-4,1,field,',
     );
     const why = read('out/explain.jsonl')
       .trimEnd()

@@ -93,7 +93,7 @@ describe('where absence is a vote, existence', () => {
     for (const { state, reason, dissenters } of outcome.breaks)
       expect([state, reason, dissenters]).toEqual([
         'unresolved',
-        '2 of 4 hold it, 2 do not; 3 decide whether it exists',
+        '2 of 4 hold it, 2 do not; 3 must agree on whether it exists',
         [],
       ]);
   });

@@ -156,7 +156,7 @@ describe('a group', () => {
     const { values, breaks } = run(grouped({}), held);
     expect(values).toEqual([undefined, undefined, 1n]);
     expect(breaks[1]!.reason).toBe(
-      'amount, currency are decided together: best value has 3 of 7 votes, 4 decide',
+      'amount, currency are decided together: best value has 3 of 7 votes, but needs 4',
     );
   });
 

@@ -45,7 +45,7 @@ describe('a disputed key with unopened versions', () => {
       { field: 'amount', reason: 'median needs 3 numbers, 2 are claimed; 1 of 3 versions were not opened' },
       {
         field: 'rating',
-        reason: 'best value has 1 of 3 votes, 2 decide; 1 of 3 versions were not opened',
+        reason: 'best value has 1 of 3 votes, but needs 2; 1 of 3 versions were not opened',
       },
       {
         field: 'note',

@@ -182,7 +182,7 @@ describe('a disputed key', () => {
       {
         field: null,
         state: 'unresolved',
-        reason: 'best version has 1 of 4 votes, 3 settle it; its versions were not opened',
+        reason: 'best version has 1 of 4 votes, but needs 3; its versions were not opened',
       },
     ]);
   });
@@ -195,7 +195,7 @@ describe('a disputed key', () => {
       {
         field: 'owner',
         state: 'unresolved',
-        reason: 'best value has 2 of 4 votes, 3 decide; 1 of 4 versions were not opened',
+        reason: 'best value has 2 of 4 votes, but needs 3; 1 of 4 versions were not opened',
       },
     ]);
     expect(partly.explanations.map(({ field }) => field)).toEqual(['id', 'balance', 'branch']);

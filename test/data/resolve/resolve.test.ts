@@ -41,7 +41,7 @@ describe('majority', () => {
   it('does not decide with only half of the votes, or with at most f votes', () => {
     expect(majority(claim('a', 'a', 'b', 'b'), context(1))).toEqual({
       state: 'unresolved',
-      reason: 'best value has 2 of 4 votes, 3 decide',
+      reason: 'best value has 2 of 4 votes, but needs 3',
     });
     expect(majority(claim('a', 'a', 'b'), context(2)).state).toBe('unresolved');
     expect(majority(claim('a'), context(1)).state).toBe('unresolved');
@@ -110,7 +110,7 @@ describe('majority', () => {
   it('counts withheld holders as votes that support nothing', () => {
     expect(majority(claim('a', 'a', 'b'), context(1, { withheld: 2 }))).toEqual({
       state: 'unresolved',
-      reason: 'best value has 2 of 5 votes, 3 decide',
+      reason: 'best value has 2 of 5 votes, but needs 3',
     });
     expect(majority(claim('a', 'a', 'a'), context(1, { withheld: 2 }))).toMatchObject({
       value: 'a',

@@ -98,7 +98,7 @@ function expectAsCounted({ report, explanations, breaks, result }: ReconcileOutc
         expect(breaks.filter((each) => each.key === key && each.field === field)).toMatchObject([
           {
             state: 'unresolved',
-            reason: expect.stringMatching(/^best value has \d+ of \d+ votes, \d+ decide$/),
+            reason: expect.stringMatching(/^best value has \d+ of \d+ votes, but needs \d+$/),
           },
         ]);
         continue;
