@@ -188,6 +188,15 @@ describe('in a browser the page', () => {
     });
   });
 
+  it('fits the columns of the banks on a desktop, each below its name', async () => {
+    await withPage({ width: 1280, height: 800 }, 'light', async (page) => {
+      const name = (await page.locator('#breaks th', { hasText: 'bank-02' }).boundingBox())!;
+      expect((await page.locator('.held').first().boundingBox())!.x).toBe(name.x);
+      const box = `document.querySelector('.by-bank .scroll')`;
+      expect(await page.evaluate(`${box}.scrollWidth - ${box}.clientWidth`)).toBe(0);
+    });
+  });
+
   it('has every column and every row on A4: nothing scrolls on paper', async () => {
     // A4 at 96 dots an inch, without margins of 1 cm.
     await withPage({ width: 718, height: 1047 }, 'dark', async (page) => {

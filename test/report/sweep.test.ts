@@ -112,7 +112,7 @@ describe('the page of a sweep', () => {
   it.each([
     [[240, 12], '2.0× more to 10× less'],
     [[12, 40, 60], '2.0× less to 10× less'],
-    [[121, 119], 'about equal'],
+    [[121, 119], 'about the same'],
   ])('headlines the range of runs with %j bytes as "%s"', (sizes, headline) => {
     const rows = sizes.map((bytes, i) => sampleRow(4 + i, 10, { bytes, naiveBytes: 120 }));
     expect(pageOf(rows)).toContain(`naive broadcast</dt><dd>${headline}</dd>`);

@@ -355,9 +355,9 @@ function terminalLines(
     ? purposes.map(([name, purpose]) => `  ${name.padEnd(15)} ${purpose}`)
     : ['reconciled.csv, breaks.csv, report.html and more: see --verbose'];
   const written = isSound(outcome.report) ? [out, ...files] : ['nothing: existing files are unchanged'];
+  const breaks = isSound(outcome.report) ? breakLines(outcome, paint) : [];
   return [
-    ...summarise(outcome.report, outcome.schema.name, paint, findings, { verbose }),
-    ...(isSound(outcome.report) ? breakLines(outcome, paint) : []),
+    ...summarise(outcome.report, outcome.schema.name, paint, findings, { verbose, breaks }),
     ...notices.flatMap((notice, i) => label(i === 0 ? 'Notices' : '', notice, paint)),
     ...written.map((line, i) => `${label(i === 0 ? 'Written' : '', '', paint).join('')}${printable(line)}`),
   ];

@@ -33,6 +33,12 @@ const MAX_OPEN_MARKUP = 4_000_000;
 const MAX_NAMES = 6;
 /** The most characters of a key or a value that are shown. */
 const MAX_TEXT = 200;
+/** The width, in characters, that a desktop screen leaves for the columns of all banks. */
+const BANK_COLUMNS_WIDTH = 60;
+/** The least width of a bank's column, in characters. */
+const MIN_BANK_WIDTH = 8;
+/** The width, in characters, beyond which a bank's column wraps its text. */
+const MAX_BANK_WIDTH = 12;
 
 const STATES: Readonly<Record<NamedBreak['state'], string>> = {
   divergent: 'decided, but some bank holds another version or none',
@@ -66,8 +72,8 @@ const recordText = (record: NamedRecord): string =>
 
 /** The facts about a run that {@link breaksTable} needs besides the breaks. */
 export interface BreaksContext {
-  /** The number of banks, including those that were not inputs and so are in no side. */
-  readonly banks: number;
+  /** The names of all banks, including those that were not inputs and so are in no side. */
+  readonly banks: readonly string[];
   /** The text after "and N more" if some breaks do not fit the page, such as ` in breaks.csv`. */
   readonly rest: string;
   readonly keys: KeyCounts;
@@ -77,10 +83,10 @@ export interface BreaksContext {
 
 /**
  * Renders the breaks and their sides as a table that can be searched and filtered by state. Open breaks come
- * first.
+ * first. Each bank has a column if all fit. Otherwise one column lists the sides.
  */
 export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContext): Html {
-  const { rest, keys, reportOf } = context;
+  const { banks, rest, keys, reportOf } = context;
   const whose = html`<p class="soft">${whoseReport(reportOf)}</p>`;
   if (breaks.length === 0 && keys.total === 0) return html`<p>None: no bank has a record.</p>`;
   if (breaks.length === 0)
@@ -90,8 +96,9 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
   const isOpen = ({ state }: ShownBreak): boolean => state !== 'divergent';
   const open = breaks.filter(isOpen);
   const decided = breaks.filter((each) => !isOpen(each));
-  const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, context));
-  const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, context));
+  const hasColumns = bankColumnsFit(banks, breaks);
+  const openRows = rowsWithin(MAX_OPEN_MARKUP, breakRows(open, context, hasColumns));
+  const decidedRows = rowsWithin(MAX_MARKUP, breakRows(decided, context, hasColumns));
   const states = URGENCY.filter((state) => breaks.some((each) => each.state === state));
   const meanings = states.map((state) => html`<li><b>${state}</b>: ${STATES[state]}</li>`);
   const cut = [...open.slice(openRows.length), ...decided.slice(decidedRows.length)];
@@ -99,19 +106,54 @@ export function breaksTable(breaks: readonly ShownBreak[], context: BreaksContex
     'Key',
     'Field',
     'State',
-    ...(reportOf === null ? [] : ['Mine']),
+    ...(reportOf === null || hasColumns ? [] : ['Mine']),
     'Agreed',
-    'Who holds what',
+    ...(hasColumns ? banks.map((bank) => (bank === reportOf ? `${bank} (mine)` : bank)) : ['Who holds what']),
     ['Difference'],
     'Reason',
   ];
-  return html`${whose}<ul class="soft plain">${meanings}</ul>
-<form class="search" role="search" data-searches="breaks" hidden>
+  return html`<form class="search" role="search" data-searches="breaks" hidden>
 <label>Search the breaks <input type="search" autocomplete="off" spellcheck="false"></label>
 <label>State <select><option value="">all</option>${states.map((state) => html`<option>${state}</option>`)}</select></label>
 <output role="status" aria-live="polite"></output>
 </form>
-${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}${omitted(cut.length, rest, countsByState(cut))}`;
+<div${hasColumns ? html` class="by-bank"` : []}>${dataTable(heads, [...openRows, ...decidedRows], 'Breaks', { id: 'breaks', isLong: true, stacks: true, sortedBy: 'State' })}</div>${omitted(cut.length, rest, countsByState(cut))}
+${whose}<ul class="soft plain">${meanings}</ul>`;
+}
+
+/** Estimates from the lengths of names and values whether a desktop screen has space for a column for each bank. */
+function bankColumnsFit(banks: readonly string[], breaks: readonly ShownBreak[]): boolean {
+  let width = Math.max(MIN_BANK_WIDTH, ...banks.map(({ length }) => length));
+  for (const { sides } of breaks) for (const { value } of sides) width = Math.max(width, value?.length ?? 0);
+  return banks.length * Math.min(width, MAX_BANK_WIDTH) <= BANK_COLUMNS_WIDTH;
+}
+
+/** Renders a cell for each bank with what it holds, and marks the banks that differ from a decision. */
+function bankCells({ sides, dissenters, isRepeat }: ShownBreak, banks: readonly string[]): Html[] {
+  const held = sides.map((side) => {
+    if (side.holds === 'agreed') return html`${holdingOf({ ...side, holds: plainOf(side) }, sides)}`;
+    return html`${side.record ? 'a record' : holdingOf(side, sides)}`;
+  });
+  return banks.map((bank) => {
+    const i = sides.findIndex((side) => side.banks.includes(bank));
+    const own = held[i];
+    if (!own) return html`<td class="held soft">${isRepeat ? '' : 'no input'}</td>`;
+    // Hidden, masked or clipped versions can look alike, so a number shows which banks hold the same one.
+    const isAmbiguous = held.some((other) => other !== own && other.markup === own.markup);
+    const text = isAmbiguous ? html`${own} (version ${i + 1})` : own;
+    return html`<td class="held">${dissenters.includes(bank) ? html`<mark>${text}</mark>` : text}</td>`;
+  });
+}
+
+/** Renders the whole records of a break, one to a line, because they are too long for a bank's column. */
+function recordLines({ agreedRecord, sides }: ShownBreak): Html[] {
+  const line = (whose: Html | string, record?: NamedRecord): Html[] =>
+    record?.length ? [html`<div>${whose}: ${clipped(recordText(record))}</div>`] : [];
+  const others = sides.filter(({ holds }) => holds !== 'agreed');
+  return [
+    ...line('agreed', agreedRecord),
+    ...others.flatMap(({ banks, record }) => line(listed(banks), record)),
+  ];
 }
 
 const whoseReport = (reportOf: string | null): string =>
@@ -119,20 +161,25 @@ const whoseReport = (reportOf: string | null): string =>
     ? 'Every value and key is shown, because this run has the datasets of all banks. In a real consortium a bank sees only its own records, the agreed ones, and what was opened to all.'
     : `The report of ${reportOf}: its own records, the agreed ones, and what was opened to all. What it may not know is hidden.`;
 
-function* breakRows(breaks: readonly ShownBreak[], context: BreaksContext): Generator<Html> {
+function* breakRows(
+  breaks: readonly ShownBreak[],
+  context: BreaksContext,
+  hasColumns: boolean,
+): Generator<Html> {
   const { banks, reportOf } = context;
   for (const each of breaks) {
     const { field, state, reason, sides, difference } = each;
     const own = ownSide(each, reportOf);
     const mine =
-      reportOf === null
+      reportOf === null || hasColumns
         ? html``
         : html`<td class="value">${own === null ? 'no input' : holdingOf({ ...own, holds: plainOf(own) }, sides)}</td>`;
-    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${mine}<td class="value">${agreedOf(each)}</td><td>${sidesList(sides, banks)}</td>${distanceCell(difference)}<td class="value">${clipped(reason)}</td></tr>`;
+    const holdings = hasColumns ? bankCells(each, banks) : html`<td>${sidesList(sides, banks.length)}</td>`;
+    yield html`<tr data-state="${state}">${keyCell(each)}<td class="word">${field ?? 'whole record'}</td><td class="word" data-value="${URGENCY.indexOf(state)}">${state}</td>${mine}<td class="value">${agreedOf(each, hasColumns)}</td>${holdings}${distanceCell(difference)}<td class="value">${clipped(reason)}${hasColumns ? recordLines(each) : []}</td></tr>`;
   }
 }
 
-/** Drops the note "as agreed" from the reader's own value, because the agreed value is in the next column. */
+/** Drops the note "as agreed" from a bank's value, because the agreed value has its own column. */
 const plainOf = ({ holds, value }: NamedSide): NamedSide['holds'] =>
   value !== null && holds !== 'empty' ? 'other' : holds;
 
@@ -148,11 +195,14 @@ function keyCell({ key, isId, keyText = null }: ShownBreak): Html {
   return html`<td${value}><code>${clipped(key)}</code></td>`;
 }
 
-function agreedOf({ field, state, agreed, agreedRecord, sides }: ShownBreak): Html | string {
+function agreedOf(
+  { field, state, agreed, agreedRecord, sides }: ShownBreak,
+  hasColumns: boolean,
+): Html | string {
   if (state !== 'divergent') return html`<b class="odd">open</b>`;
   if (field !== null)
     return agreed === '' ? 'empty' : agreed ? html`<q>${clipped(agreed)}</q>` : 'as decided';
-  if (agreedRecord) return clipped(recordText(agreedRecord));
+  if (agreedRecord) return hasColumns ? 'a record' : clipped(recordText(agreedRecord));
   return isAgreedAbsent(sides) ? 'no record' : 'the record in the table';
 }
 

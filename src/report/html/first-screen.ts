@@ -7,16 +7,18 @@ import {
   fewNames,
   fieldsInWords,
   isSound,
+  leadsWithResult,
   openKeys,
   type ResultSummary,
   restOfRows,
   verdictOf,
 } from '../text/findings.js';
 import { nextSteps } from '../text/next-steps.js';
-import { byteSize, comparedWith, counted, grouped, percent } from '../text/numbers.js';
+import { byteSize, comparison, counted, grouped, percent } from '../text/numbers.js';
 import type { Answer } from '../text/overview.js';
 import { bulletList, type Html, html } from './html.js';
 import { overviewCards } from './overview-cards.js';
+import { type Section, section } from './page-shell.js';
 
 /** The warning on the page of a dry run that its seal proves nothing. */
 export const DRY_RUN_NOTE =
@@ -38,14 +40,18 @@ export interface FirstScreen {
   readonly assurance: string | null;
 }
 
-/** Returns the top of a result page: the verdict, the main figures and the next steps. */
+/** Returns the top of a result page: the verdict, the overview after a failure or an attack, the main figures and the next steps. */
 export function firstScreen(screen: FirstScreen): Html {
   const { summary, findings } = screen;
-  return html`${pageHeading(screen)}
+  return html`${pageHeading(leadsWithResult(summary) ? { ...screen, overview: [] } : screen)}
 ${resultTiles(summary, findings)}
 <h2 class="next">What to do next</h2>
 <ol class="next">${nextSteps(summary, findings).map((step) => html`<li>${step}</li>`)}</ol>`;
 }
+
+/** Returns the overview as a section, or no section if {@link firstScreen} shows it. */
+export const overviewSections = ({ summary, overview }: FirstScreen): Section[] =>
+  section('overview', 'How the banks agreed', leadsWithResult(summary) && overviewCards(overview));
 
 /** Returns the title of a result page, the verdict, any violations, and the overview. */
 export function pageHeading({ title, summary, findings, overview, origin, assurance }: FirstScreen): Html {
@@ -58,7 +64,7 @@ export function pageHeading({ title, summary, findings, overview, origin, assura
 <p class="verdict ${tone}">${mark} ${text[0]!.toUpperCase()}${text.slice(1)}${suffix}</p></div>
 <p class="soft">${toleranceInWords(banks, faults)}; a quorum is ${quorum}${seed === null ? '' : `, seed ${seed}`}; profile ${profileInWords(profile)}</p>
 ${excess === null ? [] : html`<p class="odd">${excess}.</p>`}${violations.length === 0 ? [] : html`<div class="bad">${bulletList(violations)}</div>`}
-${overviewCards(overview)}
+${overview.length === 0 ? [] : overviewCards(overview)}
 ${origin === null ? [] : html`<p class="soft origin">${origin}</p>`}`;
 }
 
@@ -150,6 +156,6 @@ export function costTiles(report: Report): Html {
 
 /** Returns the tile "43× less", "than naive broadcast", or none if the baseline was not measured. */
 function comparisonTile(bytes: number, baseline: number, name: string): [string, string][] {
-  const figure = comparedWith(bytes, baseline, name)?.split(' than ')[0];
-  return figure ? [[figure, `than ${name} (${byteSize(baseline)})`]] : [];
+  const [figure, link] = comparison(bytes, baseline) ?? [];
+  return figure ? [[figure, `${link} ${name} (${byteSize(baseline)})`]] : [];
 }

@@ -13,7 +13,7 @@ import { differingInWords, NO_FINDINGS, type ResultSummary } from '../text/findi
 import { overviewOfSeal } from '../text/overview.js';
 import { parametersTable } from './dry-run-tables.js';
 import { figureMarkup, keysFigure } from './figures.js';
-import { DRY_RUN_NOTE, firstScreen } from './first-screen.js';
+import { DRY_RUN_NOTE, firstScreen, overviewSections } from './first-screen.js';
 import { type Html, html } from './html.js';
 import { pageShell, type Section } from './page-shell.js';
 import { resultSections, shownResultOf, statisticsSections } from './result-sections.js';
@@ -38,7 +38,7 @@ export function outcomePage({ manifest, bank, seal, outcome }: BankResult, detai
   const summary = summaryOf(manifest, seal, outcome);
   const shown = { ...shownResultOf(details), reportOf: bank, hasFiles: true };
   const figure = keysFigure(summary.keys);
-  const first = firstScreen({
+  const screen = {
     title,
     summary,
     findings: { ...NO_FINDINGS, differences: shown.differences, reportOf: bank },
@@ -55,15 +55,16 @@ export function outcomePage({ manifest, bank, seal, outcome }: BankResult, detai
       ? DRY_RUN_NOTE
       : `The result of epoch ${seal.header.epoch}, as ${bank} holds it. seal.json proves its root to anyone who has the manifest.`,
     assurance: `sealed in epoch ${seal.header.epoch}`,
-  });
+  };
   const sections: Section[] = [
     ...resultSections(summary, shown),
+    ...overviewSections(screen),
     ...(figure ? [{ id: 'keys', title: 'Keys by class', content: figureMarkup(figure) }] : []),
     { id: 'banks', title: 'Banks', content: partsTable(manifest, seal, shown.differences) },
     ...statisticsSections(summary),
     { id: 'seal', title: 'Seal', content: sealTable(manifest, seal) },
   ];
-  return pageShell({ title, first, sections, figures: [figure] });
+  return pageShell({ title, first: firstScreen(screen), sections, figures: [figure] });
 }
 
 /** Returns the banks that signed the root which the page shows. */

@@ -2,7 +2,7 @@ import { byteSize } from '../text/numbers.js';
 import type { Answer } from '../text/overview.js';
 import { type Html, html } from './html.js';
 
-/** Renders the answers with which a page opens, one card each. They need no script. */
+/** Renders the answers of an overview, one card each. They need no script. */
 export const overviewCards = (answers: readonly Answer[]): Html =>
   html`<div class="answers">${answers.map(card)}</div>`;
 

@@ -17,7 +17,14 @@ import {
   proofsTable,
 } from './dry-run-tables.js';
 import { banksFigure, type Figure, figureMarkup, keysFigure, stepsFigure } from './figures.js';
-import { costTiles, DRY_RUN_NOTE, firstScreen, pageHeading, resultTiles } from './first-screen.js';
+import {
+  costTiles,
+  DRY_RUN_NOTE,
+  firstScreen,
+  overviewSections,
+  pageHeading,
+  resultTiles,
+} from './first-screen.js';
 import { bulletList, type Html, html } from './html.js';
 import { pageShell, type Section, section } from './page-shell.js';
 import { resultSections, type ShownResult, shownResultOf, statisticsSections } from './result-sections.js';
@@ -98,7 +105,11 @@ export function reportPage(page: ReportPage): string {
     origin: report.protocol === 'naive' ? null : DRY_RUN_NOTE,
     assurance: report.invariantsChecked ? 'all guarantees held' : null,
   };
-  const sections = sectionsOf(page, figures);
+  const sections = [
+    ...resultSections(report, page),
+    ...(page.isSimulation ? [] : overviewSections(screen)),
+    ...sectionsOf(page, figures),
+  ];
   const common = { title, figures: Object.values(figures) };
   if (!page.isSimulation) return pageShell({ ...common, first: firstScreen(screen), sections });
   const scope =
@@ -136,7 +147,6 @@ function sectionsOf(page: ReportPage, figures: Figures): Section[] {
   const parameters = { ...page.parameters, ...report.parameters, ...ownParameters(report) };
   const again = html`<div id="command"><pre>${command}</pre></div><p><button type="button" data-copies="command" hidden>Copy the command</button></p>`;
   return [
-    ...resultSections(report, page),
     ...section('keys', 'Keys by class', chart(figures.keys, keysNote(report))),
     ...section('banks', 'Banks', banks),
     ...section('suspicions', 'Unproven suspicions', suspected.length > 0 && bulletList(suspected)),

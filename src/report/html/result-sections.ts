@@ -51,22 +51,25 @@ export function statisticsSections({ statistics, statisticsWithheld }: ResultSum
   return content ? [{ id: 'statistics', title: 'Column statistics', content }] : [];
 }
 
-/** Returns the sections on totals, patterns, breaks and decisions. Sections without content are left out. */
-export function resultSections({ agreement, banks, keys }: ResultSummary, result: ShownResult): Section[] {
+/** Returns the sections on breaks, totals, patterns and decisions. Sections without content are left out. */
+export function resultSections(
+  { agreement, banks, keys, perBank }: ResultSummary,
+  result: ShownResult,
+): Section[] {
   const { patterns = [], decided, differences, reportOf = null, hasFiles } = result;
   // Without agreement there is no result for a bank to differ from.
   const breaks = agreement ? result.breaks : null;
   const breaksFile = hasFiles ? 'breaks.csv' : result.breaksFile;
   const rest = breaksFile ? ` in ${breaksFile}` : '; `--breaks FILE.csv` writes all';
-  const table = breaks && breaksTable(breaks, { banks, rest, keys, reportOf });
+  const table = breaks && breaksTable(breaks, { banks: perBank.map(({ id }) => id), rest, keys, reportOf });
   const totals = differences?.byField.length ? totalsTables(differences) : null;
   const decisions = decided?.length
     ? decisionsTable(decided, banks, hasFiles ? ' in explain.jsonl' : '')
     : null;
   return [
+    ...section('differences', `Breaks (${grouped(breaks?.length ?? 0)})`, table),
     ...section('totals', 'Differences by bank and field', totals),
     ...section('patterns', 'Patterns in the breaks', patterns.length > 0 && patternsList(patterns)),
-    ...section('differences', `Breaks (${grouped(breaks?.length ?? 0)})`, table),
     ...section('decided', `Disputed fields, decided (${grouped(decided?.length ?? 0)})`, decisions),
   ];
 }

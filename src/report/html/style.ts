@@ -125,6 +125,23 @@ td b, .word { white-space: nowrap; overflow-wrap: normal; }
 td[data-id] { min-width: 10rem; }
 .number { text-align: right; font-variant-numeric: tabular-nums; white-space: nowrap; min-width: 0; }
 .sides { list-style: none; margin: 0; padding: 0; min-width: 13rem; }
+/* With a column for each bank, the columns share the width, and the reason takes a line of its own below them. */
+@media screen and (min-width: 40.01rem) {
+  .by-bank table, .by-bank thead, .by-bank tbody { display: block; min-width: 62rem; font-size: .85rem; }
+  .by-bank thead { position: sticky; top: 0; background: var(--card); }
+  .by-bank tr { display: flex; flex-wrap: wrap; column-gap: .5rem; padding: .35rem 0; border-bottom: 1px solid var(--line); }
+  .by-bank #breaks tr > * { flex: 1 1 0; min-width: 0; padding: 0; border: 0; }
+  .by-bank #breaks tr > :first-child { flex-grow: 1.4; }
+  .by-bank #breaks tr > :last-child { flex-basis: 100%; color: var(--soft); font-size: .8rem; }
+  .by-bank td, .by-bank .word { white-space: normal; overflow-wrap: anywhere; }
+}
+.by-bank th { white-space: normal; overflow-wrap: anywhere; }
+#grid th { white-space: normal; vertical-align: bottom; }
+#grid { width: auto; } #grid .number { width: 7rem; padding: .4rem .5rem; text-align: center; }
+#grid td { border: 2px solid var(--card); }
+.shade-0 { background: var(--page); color: var(--soft); }
+.shade-1 { --share: 14%; } .shade-2 { --share: 26%; } .shade-3 { --share: 38%; } .shade-4 { --share: 50%; }
+.shade-1, .shade-2, .shade-3, .shade-4 { background: color-mix(in srgb, var(--red) var(--share), var(--card)); font-weight: 650; print-color-adjust: exact; }
 .rows li + li { margin-top: .4rem; } .rows span { display: inline-block; margin-right: .5rem; } .rows i { font-style: normal; color: var(--soft); }
 mark { background: none; color: var(--red); font-weight: 700; }
 .plain { list-style: none; margin: 0 0 .9rem; padding: 0; font-size: .9rem; }
@@ -138,6 +155,8 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
 .records { color: var(--records); } .result { color: var(--result); } .view { color: var(--view); } .proof { color: var(--proof); }
 @media (max-width: 34rem) {
   header, main { padding-left: .8rem; padding-right: .8rem; } header { padding-top: 1.4rem; }
+  nav ul { flex-wrap: nowrap; overflow-x: auto; white-space: nowrap; margin-top: .5rem; }
+  .tile:last-child:nth-child(odd) { grid-column: 1 / -1; max-width: none; } #grid .number { padding: .4rem .2rem; }
   .answer { padding: .7rem .9rem .8rem; } .answer .headline { font-size: 1.2rem; }
   .bars { grid-template-columns: 1fr auto; row-gap: .15rem; } .bars .bar { grid-column: 1 / -1; } .bars svg { height: 1rem; }
   section { padding: 1rem .9rem; } .tiles { grid-template-columns: 1fr 1fr; }
@@ -161,6 +180,7 @@ pre { white-space: pre-wrap; overflow-wrap: anywhere; background: var(--page); b
   table { font-size: 8.5px; } .long table { border-collapse: collapse; } thead { display: table-header-group; }
   th, td { padding: .2rem .5rem .2rem 0; } .long thead th { position: static; } tr { break-inside: avoid; }
   td, .wide, .value, .sides { min-width: 0; } th, td b, .word { white-space: normal; } td:first-child { min-width: 5.5rem; } td[data-id] { min-width: 7rem; }
+  #grid th { overflow-wrap: anywhere; } #grid .number { padding: .2rem 0; }
   /* A name wraps as a whole, and breaks only if it is longer than a line. */
   span.word { display: inline-block; max-width: 100%; }
   code, pre { font-size: 8px; } section { padding: .8rem; } details:not([open]) { display: none; }

@@ -1,20 +1,16 @@
-import type { Differences, FieldTotal, Tally } from '../model/differences.js';
+import type { BankTotal, Differences, FieldTotal } from '../model/differences.js';
 import { distance, grouped } from '../text/numbers.js';
 import { type Html, html } from './html.js';
 import { dataTable, numberCell } from './table.js';
 
-/** The most names that are listed with their counts in one cell. */
-const MAX_LISTED = 4;
+/** The number of shades in the grid. The style sheet has a class for each. */
+const SHADES = 4;
 
-/** Renders the totals of the breaks: one table by bank and one by field. */
+/** Renders the totals of the breaks: a grid of banks against fields, and a table by field. */
 export function totalsTables({ byBank, byField, tolerated }: Differences): Html {
-  const banks = byBank.map(
-    ({ bank, keys, fields }) =>
-      html`<tr><td><b>${bank}</b></td>${numberCell(keys)}<td class="wide">${tallies(fields)}</td></tr>`,
-  );
   const fields = byField.map(
     (each) =>
-      html`<tr><td class="word">${each.field ?? 'whole record'}</td>${numberCell(each.open)}${numberCell(each.decided)}${tolerated > 0 ? numberCell(each.tolerated) : html``}${largestCell(each)}<td class="wide">${tallies(each.banks)}</td></tr>`,
+      html`<tr><td class="word">${each.field ?? 'whole record'}</td>${numberCell(each.open)}${numberCell(each.decided)}${tolerated > 0 ? numberCell(each.tolerated) : html``}${largestCell(each)}</tr>`,
   );
   const heads = [
     'Field',
@@ -22,25 +18,27 @@ export function totalsTables({ byBank, byField, tolerated }: Differences): Html 
     ['Keys divergent'],
     ...(tolerated > 0 ? ([['Within tolerance']] as const) : []),
     ['Largest difference'],
-    'Who differs',
   ] as const;
   return html`${
-    banks.length === 0
-      ? html`<p>No bank is known to differ from what was agreed.</p>`
-      : dataTable(['Bank', ['Keys'], 'In what'], banks, 'On how many keys each bank differs, and in what', {
-          isLong: banks.length > 12,
-        })
+    byBank.length === 0 ? html`<p>No bank is known to differ from what was agreed.</p>` : bankGrid(byBank)
   }${fields.length === 0 ? html`` : dataTable(heads, fields, 'Breaks of each field', { isLong: fields.length > 12, stacks: true })}`;
 }
 
-function tallies(found: readonly Tally[]): Html {
-  const rest = found.length - MAX_LISTED;
-  const shown = found
-    .slice(0, MAX_LISTED)
-    .map(
-      ({ name, keys }, i) => html`${i === 0 ? '' : ', '}<span class="word">${name}</span> ${grouped(keys)}`,
-    );
-  return html`${shown}${rest > 0 ? ` and ${grouped(rest)} more` : ''}`;
+/** Renders on how many keys each bank differs in each field. A cell is shaded by its share of the largest count. */
+function bankGrid(byBank: readonly BankTotal[]): Html {
+  const tallies = byBank.flatMap(({ fields }) => fields).sort((a, b) => b.keys - a.keys);
+  const names = [...new Set(tallies.map(({ name }) => name))];
+  const rows = byBank.map(({ bank, keys, fields }) => {
+    const cells = names.map((name) => {
+      const count = fields.find((field) => field.name === name)?.keys ?? 0;
+      const shade = Math.ceil((SHADES * count) / tallies[0]!.keys);
+      return html`<td class="number shade-${shade}" data-value="${count}">${grouped(count)}</td>`;
+    });
+    return html`<tr><td><b>${bank}</b></td>${cells}${numberCell(keys)}</tr>`;
+  });
+  const heads = ['Bank', ...names.map((name) => [name] as const), ['In all']] as const;
+  const table = dataTable(heads, rows, 'Banks against fields', { id: 'grid', isLong: rows.length > 12 });
+  return html`<p>Each cell counts the keys on which a bank is known to differ from what was agreed.</p>${table}`;
 }
 
 function largestCell({ largest }: FieldTotal): Html {

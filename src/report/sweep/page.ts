@@ -18,7 +18,7 @@ import {
   seriesAlong,
 } from '../model/sweep.js';
 import { isSound } from '../text/findings.js';
-import { byteSize, counted, grouped, ratio } from '../text/numbers.js';
+import { byteSize, comparison, counted, grouped } from '../text/numbers.js';
 import {
   BASELINE_NAMES,
   baselineFindings,
@@ -147,15 +147,10 @@ function tiles(rows: readonly SweepRow[]): Html {
     const saving = (row: SweepRow): number => row[baseline]! / row.bytes;
     const sorted = comparableRows(rows, baseline).sort((a, b) => saving(a) - saving(b));
     if (sorted.length === 0) return [];
-    const ends = [sorted[0]!, sorted.at(-1)!].map((row) => factorInWords(row.bytes, row[baseline]!));
+    const ends = [sorted[0]!, sorted.at(-1)!].map((row) => comparison(row.bytes, row[baseline]!)?.[0]);
     return html`<div class="tile"><dt>compared with ${BASELINE_NAMES[baseline]}</dt><dd>${[...new Set(ends)].join(' to ')}</dd></div>`;
   });
   return shown.length === 0 ? html`` : html`<dl class="tiles ranges">${shown}</dl>`;
-}
-
-function factorInWords(bytes: number, baseline: number): string {
-  const factor = ratio(Math.max(bytes, baseline), Math.min(bytes, baseline));
-  return factor === ratio(1, 1) ? 'about equal' : `${factor} ${bytes < baseline ? 'less' : 'more'}`;
 }
 
 /** A section, and the charts to draw for it. */

@@ -4,7 +4,7 @@ import type { Answer } from '../text/overview.js';
 import type { Paint } from '../text/paint.js';
 import { printable } from '../text/printable.js';
 
-/** Returns the terminal lines of the answers with which a summary opens, with an empty line between answers. */
+/** Returns the terminal lines of the answers of an overview, with an empty line between answers. */
 export function overviewLines(answers: readonly Answer[], paint: Paint): string[] {
   return answers.flatMap((answer, i) => [...(i === 0 ? [] : ['']), ...answerLines(answer, paint)]);
 }

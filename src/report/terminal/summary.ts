@@ -23,6 +23,7 @@ import {
   type Findings,
   fewNames,
   isSound,
+  leadsWithResult,
   NO_FINDINGS,
   openInWords,
   rowsInWords,
@@ -72,6 +73,8 @@ export interface SummaryOptions {
   readonly command?: DryRunCommand;
   /** Whether to add the tables of all banks and of the messages, and the facts that few readers need. */
   readonly verbose?: boolean | undefined;
+  /** The finished lines on the breaks, which follow the count of rows. */
+  readonly breaks?: readonly string[];
 }
 
 /**
@@ -83,25 +86,32 @@ export function summarise(
   title: string,
   paint: Paint,
   findings: Findings = NO_FINDINGS,
-  { command = 'reconcile', verbose = false }: SummaryOptions = {},
+  { command = 'reconcile', verbose = false, breaks = [] }: SummaryOptions = {},
 ): string[] {
   const facts: Fact[] = [
     ...problemFacts(report),
     ['Warning', command === 'simulate' ? slownessInWords(report) : null],
     ['Messages', command === 'simulate' ? largestMessageInWords(report) : null],
     ...epochFacts(report),
-    ...resultFacts(report, findings),
-    ...(command === 'reconcile' ? listed('Next', nextSteps(report, findings)) : []),
   ];
+  const result = [
+    ...labelledLines(resultFacts(report, findings), paint),
+    ...breaks,
+    ...(verbose ? labelledLines(differenceFacts(report, findings), paint) : []),
+    ...(command === 'reconcile' ? labelledLines(listed('Next', nextSteps(report, findings)), paint) : []),
+    ...(report.keys.total > 0 ? keyLines(report.keys, paint) : []),
+  ];
+  const isResultFirst = command === 'reconcile' && leadsWithResult(report);
   // The answer on the attack already gives the state of each attacker.
   const troubled = report.perBank.filter((bank) => !isAttacker(bank) && isNotable(bank, findings));
   const blocks = [
     headline(report, title, paint, findings),
+    isResultFirst ? result : [],
     overviewLines(overviewOfDryRun(report, findings, command), paint),
     ...(verbose
       ? detailBlocks(report, findings, command, paint)
       : [bankTable(troubled, findings, COLUMNS[command], paint)]),
-    [...labelledLines(facts, paint), ...(report.keys.total > 0 ? keyLines(report.keys, paint) : [])],
+    [...labelledLines(facts, paint), ...(isResultFirst ? [] : result)],
   ];
   return blocks.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }
@@ -113,7 +123,7 @@ function detailBlocks(report: Report, findings: Findings, command: DryRunCommand
     bankTable(report.perBank, findings, COLUMNS[command], paint),
     hasNote ? wrapped(BYZANTINE_STATE_NOTE, PAGE_WIDTH - 2).map((line) => paint.dim(`  ${line}`)) : [],
     stepTable(report, paint),
-    labelledLines([...costFacts(report), ...differenceFacts(report, findings)], paint),
+    labelledLines(costFacts(report), paint),
   ];
 }
 

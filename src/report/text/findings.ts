@@ -3,7 +3,7 @@ import { URGENCY } from '../model/break-order.js';
 import { type BankTotal, type Differences, WHOLE_RECORD } from '../model/differences.js';
 import type { NamedBreak } from '../model/outcome-details.js';
 import type { BankReport, Report } from '../model/report.js';
-import { excessInWords } from './bank-words.js';
+import { excessInWords, isAttacker } from './bank-words.js';
 import { counted, fewInWords, grouped } from './numbers.js';
 import type { ParseWarning } from './parse-warnings.js';
 
@@ -33,6 +33,10 @@ export function isSound({
 }: Pick<ResultSummary, 'agreement' | 'violations'>): boolean {
   return agreement && violations.length === 0;
 }
+
+/** Returns true if a report on real data opens with the rows and the breaks. A failure or a known attacker comes before them. */
+export const leadsWithResult = (summary: ResultSummary): boolean =>
+  isSound(summary) && !summary.perBank.some((bank) => isAttacker(bank) || bank.state === 'faulty');
 
 /**
  * The findings of a run that are not in its report: the totals of the breaks, and problems with the input

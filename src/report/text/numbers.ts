@@ -45,12 +45,21 @@ export function ratio(more: number, less: number): string | null {
   return `${ratio < 9.95 ? ratio.toFixed(1) : grouped(Math.round(ratio))}×`;
 }
 
-/** Compares bytes with a baseline: `43× less than naive broadcast`. Returns null unless both are positive. */
-export function comparedWith(bytes: number, baseline: number, name: string): string | null {
-  return bytes <= baseline
-    ? (ratio(baseline, bytes)?.concat(` less than ${name}`) ?? null)
-    : (ratio(bytes, baseline)?.concat(` more than ${name}`) ?? null);
+/**
+ * Compares bytes with a baseline. Returns the figure and the word that links it to the baseline's name, such as
+ * `43× less` and `than`, or `about the same` and `as` if the ratio rounds to 1.0. Returns null unless both are positive.
+ */
+export function comparison(bytes: number, baseline: number): [figure: string, link: string] | null {
+  const more = Math.max(bytes, baseline);
+  const less = Math.min(bytes, baseline);
+  if (less <= 0) return null;
+  if (more / less < 1.05) return ['about the same', 'as'];
+  return [`${ratio(more, less)} ${bytes < baseline ? 'less' : 'more'}`, 'than'];
 }
+
+/** Puts a {@link comparison} into a phrase: `43× less than naive broadcast`. */
+export const comparedWith = (bytes: number, baseline: number, name: string): string | null =>
+  comparison(bytes, baseline)?.concat(name).join(' ') ?? null;
 
 /** Formats a count with its noun in singular or plural: `1 view`, `3 views`. */
 export function counted(count: number, noun: string, nouns = `${noun}s`): string {

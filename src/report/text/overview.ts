@@ -1,4 +1,4 @@
-// The three answers with which every report opens: who attacked, whether the honest banks hold one root, and what that
+// The three answers that every report gives: who attacked, whether the honest banks hold one root, and what that
 // cost. The terminal and the page show the same words. Each answer says only what its source can know: a dry run knows
 // its attackers, whereas a node knows only what a seal proves.
 import { quotedName } from '../../data/resolve/bank-names.js';
@@ -210,7 +210,7 @@ function bytesAnswer(report: Report): Answer {
   const { compressedBytes } = naive;
   return {
     topic: 'Bytes',
-    headline,
+    headline: headline[0]!.toUpperCase() + headline.slice(1),
     tone: bytes < naive.bytes ? 'good' : 'odd',
     bars: [
       { name: 'Concordat', bytes },

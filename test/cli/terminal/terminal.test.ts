@@ -68,6 +68,9 @@ describe('amounts', () => {
     expect([ratio(43, 1), ratio(1.7, 1), ratio(1, 0), ratio(0, 1)]).toEqual(['43×', '1.7×', null, null]);
     expect(comparedWith(10, 430, 'naive')).toBe('43× less than naive');
     expect(comparedWith(20, 10, 'naive')).toBe('2.0× more than naive');
+    for (const bytes of [96, 100, 104])
+      expect(comparedWith(bytes, 100, 'naive')).toBe('about the same as naive');
+    expect(comparedWith(105, 100, 'naive')).toBe('1.1× more than naive');
     expect(comparedWith(0, 10, 'naive')).toBeNull();
   });
 

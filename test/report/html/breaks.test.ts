@@ -4,10 +4,58 @@ import { differencesOf } from '../../../src/report/model/differences.js';
 import { aBreak, outside, page } from './report-page-fixture.js';
 import { sampleBank, sampleReport } from './sample-report.js';
 
+/** Returns the report of up to eight banks, which are named a, b, c and so on. */
+const consortium = (banks: number) =>
+  sampleReport({ banks, perBank: [...'abcdefgh'].slice(0, banks).map((id) => sampleBank(id)) });
+
+describe('the columns of the banks', () => {
+  function pageOf(banks: number, agreed: string, other: string): string {
+    const sides = [
+      { banks: ['a', 'c'], holds: 'agreed', hasRecord: true, value: agreed },
+      { banks: ['b'], holds: 'other', hasRecord: true, value: other },
+    ];
+    return outside(
+      page(consortium(banks), { breaks: [{ ...aBreak, field: 'amount', sides }], reportOf: 'b' }),
+    );
+  }
+  const cellsOf = (markup: string) =>
+    [...markup.matchAll(/<td class="held.*?>(.*?)<\/td>/g)].map(([, cell]) => cell);
+
+  it('show what each bank holds, and mark the one that differs', () => {
+    const markup = pageOf(4, '7', '<9');
+    expect(markup).toMatch(/>Agreed<.*>a<.*>b \(mine\)<.*>c<.*>d<.*>Difference</);
+    expect(cellsOf(markup)).toEqual(['<q>7</q>', '<mark><q>&lt;9</q></mark>', '<q>7</q>', 'no input']);
+  });
+
+  it('number different versions that look alike', () => {
+    expect(cellsOf(pageOf(3, '***', '***')).join()).toMatch(/version 1.*version 2.*version 1/);
+  });
+
+  it.each([
+    [5, 100, 5],
+    [7, 8, 7],
+    [7, 9, 0],
+    [8, 1, 0],
+  ])('of %i banks with values of %i characters are %i in number', (banks, length, columns) => {
+    expect(cellsOf(pageOf(banks, '7', '9'.repeat(length)))).toHaveLength(columns);
+  });
+});
+
+it('the grid counts the keys of each bank and field, and shades them in proportion', () => {
+  const breaks = [
+    ...[...'12345678'].map((id) => ({ ...aBreak, id, field: 'amount' })),
+    ...[...'123'].map((id) => ({ ...aBreak, id, field: 'city', dissenters: ['a', 'b'] })),
+  ] as never;
+  const differences = differencesOf({ breaks, tolerated: [], rowCounts: { all: 8, complete: 8 } });
+  const [grid] = /<thead>.*?<\/table>/.exec(page(undefined, { differences }).split('id="grid"')[1]!)!;
+  expect(grid.replace(/(<[^>]+>)+/g, ' ')).toBe(' Bank amount city In all b 8 3 8 a 0 3 3 ');
+  expect(grid.match(/shade-\d/g)).toEqual(['shade-4', 'shade-2', 'shade-0', 'shade-2']);
+});
+
 describe('the breaks', () => {
   /** The text of "Who holds what" of one break. */
   const sidesOf = (changes: object): string => {
-    const markup = outside(page(undefined, { breaks: [{ ...aBreak, ...changes }] }));
+    const markup = outside(page(consortium(8), { breaks: [{ ...aBreak, ...changes }] }));
     return /<ul class="sides">(.*?)<\/ul>/
       .exec(markup)![1]!
       .replace(/<[^>]+>/g, ' ')
@@ -65,13 +113,15 @@ describe('the breaks', () => {
       sides,
       difference: { units: 1n, text: '9000.00' },
     };
-    const text = outside(page(undefined, { breaks: [each, { ...each, agreed: null, state: 'unresolved' }] }));
+    const text = outside(
+      page(consortium(8), { breaks: [each, { ...each, agreed: null, state: 'unresolved' }] }),
+    );
     expect(text).toContain('<td class="value"><q>7.00</q></td>');
     expect(text).toContain('<td class="number" data-value="9000">9,000.00</td>');
     expect(text).toContain('<td class="value"><b class="odd">open</b></td>');
     expect(text).toContain('<li>hidden: <span');
     expect(text).not.toContain('>Mine<');
-    const own = (reportOf: string) => outside(page(undefined, { breaks: [each], reportOf }));
+    const own = (reportOf: string) => outside(page(consortium(8), { breaks: [each], reportOf }));
     expect(own('b')).toContain('<td class="value"><q>9007.00</q></td><td class="value"><q>7.00</q></td>');
     expect(own('b')).toContain('The report of b: its own records');
     expect(own('away')).toContain('<td class="value">no input</td>');

@@ -41,6 +41,30 @@ describe('a report opens with the attacker, the root and the bytes', () => {
   });
 });
 
+describe('a report without an attacker opens with the rows and the breaks', () => {
+  it('in the terminal', () => {
+    const lines = summarise(report(), 't', plain, found({ differences: mostly }), { breaks: ['  Breaks'] });
+    expect(lines[4]).toMatch(/^ {2}Rows/);
+    expect(lines.join(' ')).toMatch(/Breaks.*Next.*Keys.*No attacker.*the same root/);
+  });
+
+  it('on the page', () => {
+    const [header, main] = outside(page(report(), { differences: mostly })).split('<main');
+    expect(header).toMatch(/A dry run.*rows agreed/s);
+    expect(header).not.toMatch(/No attacker|the same root/);
+    expect(main).toMatch(/^[^<]*<section id="differences".*No attacker.*the same root/s);
+  });
+
+  it.each([{ agreement: false }, { violations: ['x'] }, { perBank: [sampleBank('a', { state: 'faulty' })] }])(
+    'unless the run failed or a bank is proven faulty (%#)',
+    (changes) => {
+      const [header, main] = outside(page(report(changes))).split('<main');
+      expect(header).toContain('<h2>Agreement');
+      expect(main).not.toContain('<h2>Agreement');
+    },
+  );
+});
+
 describe('the answer on the attack', () => {
   it('says that there was none, names the option, and calls no bank honest', () => {
     const { attack, agreement } = answersOf(report());
