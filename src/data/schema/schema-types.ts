@@ -72,6 +72,8 @@ export interface BreakPolicy {
  * Every schema is assignable to the plain type. A schema is also a [Standard Schema](https://standardschema.dev)
  * that validates one row, so any library that accepts such validators accepts it.
  *
+ * `JSON.stringify(schema)` gives the text of a `schema.json` file, which defines a schema with the same digest.
+ *
  * @category Schemas and rows
  * @stable
  */

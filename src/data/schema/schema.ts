@@ -25,6 +25,7 @@ import { partitionCodec, partitionProblem } from './key-range.js';
 import { columnKey, isNfc } from './normalise.js';
 import type { BreakPolicy, Schema, SchemaBody } from './schema-types.js';
 import { validateRow } from './standard-schema.js';
+import { schemaToJson } from './to-json.js';
 
 export type { AbsencePolicy, Schema, SchemaBody } from './schema-types.js';
 
@@ -54,7 +55,7 @@ export const DEFAULT_REASONS = ['timing', 'own-error', 'their-error', 'rounding'
 export const reasonsOf = ({ breaks }: SchemaBody): readonly string[] => breaks?.reasons ?? DEFAULT_REASONS;
 
 /**
- * Adds the Standard Schema interface and freezes the schema. The interface is not enumerable, so that equal
+ * Adds the Standard Schema interface and `toJSON`, and freezes the schema. Neither is enumerable, so that equal
  * schemas compare as equal, and a copy does not validate under the original's fields.
  */
 function completeSchema(members: Omit<Schema, '~standard'>): Schema {
@@ -64,6 +65,7 @@ function completeSchema(members: Omit<Schema, '~standard'>): Schema {
     vendor: 'concordat',
     validate: (row) => validateRow(schema, row),
   };
+  Object.defineProperty(schema, 'toJSON', { value: () => schemaToJson(schema) });
   return Object.freeze(Object.defineProperty(schema, '~standard', { value: Object.freeze(standard) }));
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../src/crypto/encoding/bytes.js';
 import { decode, encode } from '../../../src/crypto/encoding/encoding.js';
 import { ConcordatError } from '../../../src/crypto/encoding/error.js';
-import { parseSchema } from '../../../src/data/definition/schema-json.js';
+import { fieldShape, parseSchema, schemaShape } from '../../../src/data/definition/schema-json.js';
 import { schemaCodec } from '../../../src/data/schema/schema.js';
 import { everyType, everyTypeJson, schemaWith } from './schemas.js';
 
@@ -281,6 +281,62 @@ describe('schemaCodec', () => {
     same[at] = 0x33;
     expect(() => decode(schemaCodec, same)).toThrow(
       expect.objectContaining({ code: 'ENCODING_NOT_CANONICAL' }),
+    );
+  });
+});
+
+describe('JSON.stringify of a schema', () => {
+  const everySetting = {
+    name: 'payments',
+    version: 3,
+    absence: 'abstain',
+    key: ['id', 'nth'],
+    asOf: 'day',
+    occurrence: 'nth',
+    questions: [],
+    partition: { index: 1, count: 2, bounds: ['500'] },
+    breaks: { reasons: ['late'] },
+    fields: {
+      id: { type: 'integer', columns: ['Payment'], min: '0', max: '99999999999999999999' },
+      nth: { type: 'integer' },
+      day: { type: 'date', formats: ['d.M.yy'], pivot: 50, tolerance: '2' },
+      amount: { type: 'decimal', scale: 3, resolve: 'median', tolerance: '0.01', min: '-0.5' },
+      currency: { type: 'enum', values: ['USD', 'EUR'], resolve: { with: 'amount' } },
+      changed: { type: 'timestamp' },
+      open: { type: 'boolean', resolve: { latest: 'changed' } },
+      note: {
+        type: 'string',
+        maxLength: 40,
+        optional: true,
+        empty: 'abstain',
+        sensitive: true,
+        resolve: { authority: ['south', 'north'] },
+        normalise: [
+          'trim',
+          { map: { ['__proto__']: 'a', toJSON: 'b', 7: 'c' } },
+          { dropPrefix: 'x' },
+          { replace: '-', with: '' },
+          { pad: 4, with: '0' },
+        ],
+      },
+    },
+  };
+
+  it.each([
+    ['every type', everyTypeJson],
+    ['every setting', everySetting],
+    ['a partition by hash', { ...everySetting, partition: { index: 0, count: 4 } }],
+  ])('defines the same schema with %s, also after it was decoded from bytes', (_, json) => {
+    const schema = parseSchema(json);
+    for (const original of [schema, decode(schemaCodec, encode(schemaCodec, schema))])
+      expect(parseSchema(JSON.parse(JSON.stringify(original)))).toEqual(schema);
+  });
+
+  it('is tested with every member that a schema file may have', () => {
+    const membersOf = (objects: object[]) => new Set(objects.flatMap(Object.keys));
+    expect(membersOf([everySetting])).toEqual(membersOf([schemaShape.entries]));
+    expect(membersOf(Object.values(everySetting.fields))).toEqual(
+      membersOf(fieldShape.options.map(({ entries }) => entries)),
     );
   });
 });
