@@ -18,7 +18,7 @@ export async function bundle(
   project: Installed,
   program: string,
   outdir: string,
-  options: Pick<BuildOptions, 'splitting'> = {},
+  options: Pick<BuildOptions, 'splitting' | 'platform' | 'format' | 'external'> = {},
 ): Promise<Bundle> {
   const { warnings, metafile } = await build({
     entryPoints: [project.write('main.js', program)],

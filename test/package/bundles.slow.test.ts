@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type AuditCase, onDemandCases, ordinaryCases, runningCases } from '../protocol/seal/audit-cases.js';
 import { type Bundle, bundle, gzippedSize } from './bundler.js';
+import { textOf } from './documents.js';
 import { Installed } from './installed.js';
 
 /** The limits in bytes, gzipped. */
@@ -34,15 +35,65 @@ async function run(program: string): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
-it.each(['', '/verify', '/crypto', '/protocol', '/replication', '/sim', '/sources'])(
-  'concordat%s bundles for a browser without configuration or warning, and loads',
-  async (subpath) => {
-    const { warnings, outputs } = await bundle(project, `export * from 'concordat${subpath}';`, directory);
+const reference = textOf('docs/reference/library.md');
+
+/** Returns the entry points in the passages of the reference that match a pattern, and throws if there are none. */
+function entryPointsIn(passage: RegExp): string[] {
+  const names = reference
+    .match(passage)
+    ?.join()
+    .match(/(?<=`)concordat[/\w]*(?=`)/g);
+  if (!names) throw new Error(`the reference names no entry point in ${passage}`);
+  return names;
+}
+
+const nodeOnly = entryPointsIn(/except .* also runs in a browser/);
+
+it.each(entryPointsIn(/^\| `\S+/gm).filter((entry) => !nodeOnly.includes(entry)))(
+  '%s bundles for a browser without configuration or warning, and loads',
+  async (entry) => {
+    const { warnings, outputs } = await bundle(project, `export * from '${entry}';`, directory);
     expect(warnings).toEqual([]);
     expect(outputs.get('main.js')!.imports).toEqual([]);
     expect(await run(`console.log(Object.keys(await import('./main.js')).length);`)).toBeGreaterThan(0);
   },
 );
+
+describe('a bundle for Node.js', () => {
+  const importing = (entries: readonly string[]): string =>
+    entries.map((entry, i) => `export * as entry${i} from '${entry}';`).join('\n');
+
+  it('loads the entry points that the reference lists, and reconciles, with no package installed', async () => {
+    const program = `${importing(entryPointsIn(/.* can be bundled for Node/))}
+      import { defineSchema, reconcile } from 'concordat';
+      const fields = { id: { type: 'string' } };
+      const schema = defineSchema({ name: 'ids', version: 1, absence: 'vote', key: ['id'], fields });
+      const held = [{ id: 'x' }];
+      reconcile({ schema, datasets: { a: held, b: held, c: held, d: [] } })
+        .then(({ rows }) => console.log(JSON.stringify(rows)));`;
+    const { warnings } = await bundle(project, program, directory, { platform: 'node', format: 'cjs' });
+    expect(warnings).toEqual([]);
+    writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }');
+    expect(await run(`require('./main.js');`)).toEqual([{ id: 'x' }]);
+  });
+
+  it.each([
+    ['cjs', 'commonjs'],
+    ['esm', 'module'],
+  ] as const)(
+    'loads the other entry points as %s if Concordat is installed beside it',
+    async (format, type) => {
+      const entries = entryPointsIn(/.* cannot be bundled.*/);
+      const program = `${importing(entries)}
+      import { openBank } from 'concordat/node';
+      console.log(JSON.stringify(typeof openBank));`;
+      await bundle(project, program, directory, { platform: 'node', format, external: ['concordat'] });
+      writeFileSync(join(directory, 'package.json'), JSON.stringify({ type }));
+      symlinkSync(join(project.directory, 'node_modules'), join(directory, 'node_modules'), 'dir');
+      expect(await run(`import('./main.js');`)).toBe('function');
+    },
+  );
+});
 
 describe('concordat/verify', async () => {
   const program = `export * from 'concordat/verify';`;
