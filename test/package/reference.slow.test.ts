@@ -171,6 +171,13 @@ describe('the pages of a sample package', () => {
     );
   });
 
+  it('show the example of a function once, before its options', () => {
+    expect(textOfPage('functions/shop.open.html').match(/north|on the door/g)).toEqual([
+      'north',
+      'on the door',
+    ]);
+  });
+
   it('show the options of a function on its page, the required first and the inherited too', () => {
     expect(textOfPage('functions/shop.open.html')).toContain(
       'title : string required The name on the door. seed ?: number The seed of the run.',

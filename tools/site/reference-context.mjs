@@ -1,5 +1,5 @@
 // The parts of the site's theme that render the API reference: stability badges, the line that says how to import a
-// name, the options of a function, and the one-sentence summaries in a module's index.
+// name, the examples and options of a function, and the one-sentence summaries in a module's index.
 import { DefaultThemeRenderContext, JSX, ReflectionKind } from 'typedoc';
 import { commentsOf, targetOf, UNEXPORTED } from './modules.mjs';
 
@@ -15,7 +15,7 @@ export class ReferenceContext extends DefaultThemeRenderContext {
   constructor(...args) {
     super(...args);
     // The partials are properties of the instance, so they cannot be overridden as methods.
-    const { header, reflectionFlags, typeDetailsIfUseful } = this;
+    const { commentSummary, header, reflectionFlags, typeDetailsIfUseful } = this;
     this.header = (page) => element(JSX.Fragment, null, header(page), importHint(this, page.model));
     this.reflectionFlags = (reflection) =>
       element(
@@ -25,6 +25,10 @@ export class ReferenceContext extends DefaultThemeRenderContext {
         !reflection.isSignature() && badge(reflection),
       );
     this.typeDetailsIfUseful = (owner, type) => optionList(this, owner) ?? typeDetailsIfUseful(owner, type);
+    this.commentSummary = (reflection) =>
+      reflection.isSignature()
+        ? element(JSX.Fragment, null, commentSummary(reflection), examples(this, reflection))
+        : commentSummary(reflection);
     this.moduleMemberSummary = (member) => indexEntry(this, member);
   }
 }
@@ -53,6 +57,20 @@ function importHint(context, model) {
     .flatMap(({ children = [] }) => children.filter((child) => targetOf(child) === exported))
     .map(({ name, parent }) => element('code', null, `${keyword} { ${name} } from '${parent.name}';`));
   return element('p', { class: 'imports' }, statements);
+}
+
+/** Renders the examples of a signature, and keeps TypeDoc from repeating them after the parameters. */
+function examples(context, { comment }) {
+  return (comment?.getTags('@example') ?? []).map((tag) => {
+    tag.skipRendering = true;
+    const title = tag.name ? `Example: ${tag.name}` : 'Example';
+    return element(
+      'div',
+      { class: 'tsd-tag-example' },
+      element('h4', { id: context.slugger.slug(title) }, title),
+      context.displayParts(tag.content),
+    );
+  });
 }
 
 /** Renders the members of a parameter whose type is an interface named `…Options`, including the inherited ones. */

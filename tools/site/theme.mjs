@@ -62,7 +62,12 @@ export function load(app) {
       buildNavigation(project) {
         const link = ({ title, document }) =>
           document ? [{ text: title, path: this.router.getFullUrl(document), kind: document.kind }] : [];
+        const [start, ...others] = sections.map(({ text, entries }) => ({
+          text,
+          children: entries.flatMap(link),
+        }));
         return [
+          start,
           {
             text: 'API reference',
             path: 'modules.html',
@@ -71,7 +76,7 @@ export function load(app) {
           },
           ...link(order[0]),
           { text: 'Playground', path: PLAYGROUND, kind: order[0].document.kind },
-          ...sections.map(({ text, entries }) => ({ text, children: entries.flatMap(link) })),
+          ...others,
         ];
       }
     },
