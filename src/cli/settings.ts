@@ -16,7 +16,15 @@ import {
 import { DEFAULT_PROFILE } from '../consortium/manifest/profile.js';
 import { DEFAULT_PROOF_LIMITS, MAX_PROVEN_ROWS, PROOFS_MODES } from '../consortium/manifest/proof-terms.js';
 import type { SettingName, Settings, Spelling } from '../node/service/consortium-rules.js';
-import { profileOption, proofsOption, rateLimitOption, statisticsOption, wholeNumber } from './options.js';
+import {
+  bankName,
+  names,
+  profileOption,
+  proofsOption,
+  rateLimitOption,
+  statisticsOption,
+  wholeNumber,
+} from './options.js';
 
 const MAX_U32 = 2 ** 32 - 1;
 
@@ -42,12 +50,14 @@ const choice = <const T extends readonly string[]>(option: () => Option, choices
 });
 
 function parseAllowances(list: string): Record<string, number> {
-  const entries = list.split(',').map((entry) => {
-    const [, bank, allowance] = /^(.+)=(.*)$/.exec(entry) ?? [];
+  const allowances = new Map<string, number>();
+  for (const entry of names(list)) {
+    const [, bank, allowance] = /^(.+)=(.*)$/.exec(bankName(entry)) ?? [];
     if (!bank) throw new InvalidArgumentError('Write it as north=100000,south=250000.');
-    return [bank, wholeNumber(1, MAX_ALLOWANCE)(allowance!)];
-  });
-  return Object.fromEntries(entries);
+    if (allowances.has(bank)) throw new InvalidArgumentError(`It names ${bank} twice.`);
+    allowances.set(bank, wholeNumber(1, MAX_ALLOWANCE)(allowance!));
+  }
+  return Object.fromEntries(allowances);
 }
 
 /** Every setting, by its name in consortium.json. The option has the same name, with hyphens. */
