@@ -625,6 +625,8 @@ describe.skipIf(!POSTGRES_BIN)('a feed from PostgreSQL', { timeout: 60_000 }, ()
     ['not a view', "CREATE VIEW t AS SELECT 1 AS k, 'a' AS v"],
     ['unique index on (k)', `CREATE TABLE t (k int, v text, UNIQUE (k, v)); ${FULL}; ${PUBLISH}`],
     ['not a file or a query', READY, { source: { table: undefined, query: 'SELECT * FROM t' } }],
+    ['"rowSecurity" does not apply', READY, { source: { rowSecurity: true } }],
+    ['"memoryMiB" does not apply', READY, { source: { memoryMiB: 512 } }],
     ['cannot number', READY, { schema: numbered }],
     [
       'declare "minus"',
