@@ -16,10 +16,13 @@ export interface TableText {
   readonly notices: readonly string[];
 }
 
-/** The patterns that start other file formats, each with a description and advice. */
+/** The patterns that start other file formats, each with a description and advice. A sheet saved as CSV is rounded as shown. */
 const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
-  [/^PK\cC\cD/, 'a ZIP archive, as spreadsheets (.xlsx, .ods) are: name it .xlsx, or save the sheet as CSV'],
-  [/^\xd0\xcf\cQ\xe0/, 'an old spreadsheet (.xls): save the sheet as CSV'],
+  [
+    /^PK\cC\cD/,
+    'a ZIP archive, as spreadsheets (.xlsx, .ods) are: name it .xlsx if it is one, or else save it as .xlsx',
+  ],
+  [/^\xd0\xcf\cQ\xe0/, 'an old spreadsheet (.xls): save it as .xlsx'],
   [/^(.\x8b\cH|BZh|\xfd7zXZ|\(\xb5\/\xfd|7z\xbc\xaf)/, 'packed by gzip, bzip2, xz, zstd or 7z: unpack it'],
   [/^PAR1/, 'Parquet: name it .parquet, or export it as CSV'],
   [/^SQLite format 3/, 'a database (SQLite): export the table as CSV'],
@@ -27,7 +30,10 @@ const KINDS: readonly (readonly [pattern: RegExp, kind: string])[] = [
   [/^\{1:F01/, 'a SWIFT message: name it .sta if it is an MT940'],
   [/^<\?xml|^<Document[\s>]/, 'XML: convert it to CSV, or name it .xml if it is camt.053'],
   [/^<(!doctype |html|head|body|meta|style|div)/i, 'HTML, perhaps a page that says why there is no file'],
-  [/^<table/i, 'HTML, as some programs call a spreadsheet: open it in one, and save the sheet as CSV'],
+  [
+    /^<table/i,
+    'HTML, as some programs call a spreadsheet: export the table as CSV, because a spreadsheet that opens it may drop zeros and digits',
+  ],
   [/^OFXHEADER|^<OFX>/, 'an OFX statement: convert it to CSV'],
   [/^!(Type|Account|Option):/i, 'QIF: convert it to CSV'],
   [/^01,[^,\n]*,[^,\n]*,[0-9]{6},[0-9]{4},/, 'BAI2: convert it to CSV, or name it .bai'],

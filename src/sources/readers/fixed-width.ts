@@ -21,7 +21,7 @@ const SIGNED_DIGITS = '{ABCDEFGHI}JKLMNOPQRpqrstuvwxy';
 /** The byte with which DOS ends a text file. */
 const DOS_END = 0x1a;
 const SHIFTED =
-  'it is not ASCII and not all lines end with their last column, so its columns may be shifted: convert the file to an "encoding" of single bytes, or pad it by bytes and add any filler as a column';
+  'it is not ASCII and not all lines end with their last column, so its columns may be shifted: if its widths count characters, convert the file to an "encoding" of single bytes; if they count bytes, pad every line to its full length, and add any filler as a column';
 
 interface FixedRecord {
   readonly line: number;

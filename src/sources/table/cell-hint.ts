@@ -46,14 +46,19 @@ function numberHint(field: NumberField, text: string, dialect: Dialect): string 
   if (directionSuffix(text) !== null)
     return 'a number may have one sign only; in a dialect, "negative": ["DR"] or ["CR"] names the suffix that is a minus';
   if (/^\d+[{}A-Rp-y]$/.test(text) && (dialect.fixedWidth || !DIRECTION_WORD.test(text.at(-1)!)))
-    return 'its last character may be a digit with a sign, so do not remove it: "signed" under "fixedWidth" reads such columns';
+    return 'its last character may be a digit with a sign, so do not remove it: "signed" under "fixedWidth" reads such columns, and "impliedDecimals" places a point that is not written';
   const bare = text.replace(/^[\p{L}\p{Sc}'\s]+|[\p{L}\p{Sc}%\s]+$/gu, '');
   const isNumber =
     bare !== text && (plainNumber(dialect, bare) ?? otherNumbers(field, bare, dialect)[0]) !== undefined;
   if (!isNumber) return null;
-  return DIRECTION_WORD.test(text.replace(bare, '').trim())
-    ? 'its letters may be its sign: in a dialect, a "replace" under "normalise" can turn those of debits into a minus'
-    : 'in a dialect, a "replace" under "normalise" can remove the non-numeric characters';
+  const words = text.replace(bare, ' ').trim().split(/\s+/);
+  if (words.some((word) => DIRECTION_WORD.test(word)))
+    return 'its letters may be its sign: in a dialect, a "replace" under "normalise" can turn those of debits into a minus';
+  const marks = words.map((word) => JSON.stringify(word)).join(' and ');
+  const removal = `in a dialect, a "replace" under "normalise" can remove ${marks}`;
+  return /[\p{L}%]/u.test(marks)
+    ? `${removal}, but removing a sign or a factor, such as k or %, would change the value`
+    : removal;
 }
 
 /**

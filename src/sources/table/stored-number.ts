@@ -42,7 +42,7 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
   if (units >= PRECISION[kind].units)
     valueError(
       field.name,
-      `${quoteText(text)} is too large for its float to hold ${precision}: store it as a decimal or a text`,
+      `${quoteText(text)} is too large for its float to hold ${precision}: store it as a decimal or a text, from its original digits`,
     );
   const rounded = value.toFixed(scale);
   const distance = Math.abs(value - Number(rounded)) * 10 ** scale;
@@ -62,7 +62,10 @@ export function roundFloat(field: Field, text: string, kind: FloatKind, scale: n
 export function exactFloat(field: Field, text: string, kind: FloatKind): string {
   return isShortDecimal(text, kind)
     ? text
-    : valueError(field.name, `${quoteText(text)} is a float that may have lost digits: store it as a text`);
+    : valueError(
+        field.name,
+        `${quoteText(text)} is a float that may have lost digits: store it as a text, from its original digits`,
+      );
 }
 
 /** Returns whether a text is a plain decimal all of whose digits the float is sure to have kept. */

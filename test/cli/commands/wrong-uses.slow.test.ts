@@ -191,7 +191,7 @@ const WRONG: readonly (readonly [string[], string])[] = [
   [withFile('twice.csv'), 'twice.csv:1: more than one column for "id"'],
   [withFile('utf16.csv'), 'declare "encoding": "utf-16" in a dialect'],
   [withFile('stray.csv'), 'stray.csv:2: byte 0xe9 at offset 13 is not UTF-8'],
-  [withFile('sheet.csv'), 'save the sheet as CSV'],
+  [withFile('sheet.csv'), 'save it as .xlsx'],
   [withFile('page.csv'), 'the file is HTML'],
   [withFile('open-quote.csv'), 'open-quote.csv:3: a quoted cell opens here and does not end'],
   [

@@ -45,7 +45,7 @@ describe('a refused cell', () => {
     ['decimal', "1'234", `"thousands": "'" makes it 1234.00`],
     ['decimal', '(7)', '"negative": ["parentheses"] makes it -7.00'],
     ['integer', '1.000', '"decimal": "," with "thousands": "." makes it 1000'],
-    ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove the non-numeric characters'],
+    ['decimal', '€ 5.00', 'a "replace" under "normalise" can remove "€"'],
     [
       'date',
       '11/12/2024',
@@ -82,6 +82,16 @@ describe('a refused cell', () => {
       expect(first).toBe(`if it means ${plain}, the schema needs a decimal with "scale": ${scale}`);
       expect(second).toMatch(new RegExp(`^otherwise, in a dialect, .* makes it ${other}$`));
     },
+  );
+
+  it.each([
+    ['1.5 Mio', 'would change the value'],
+    ['5%', 'would change the value'],
+    ['5.00 Débit', 'would change the value'],
+    ['EUR 5.00 D', 'its letters may be its sign'],
+    ['0012J', '"impliedDecimals"'],
+  ])('%j gets no advice that would change its value without a warning', (text, warning) =>
+    expect(remedy('decimal', text)).toContain(warning),
   );
 
   it('that is a date with a time of day needs consent to drop the time', () =>

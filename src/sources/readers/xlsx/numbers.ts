@@ -14,7 +14,7 @@ export type NumberFormat = 'day' | 'moment' | 'time' | 'pattern' | number;
 const DIGITS = 15;
 /** The fault of a number that no short decimal stands for. Only rounding can give it a value. */
 export const TOO_MANY_DIGITS = {
-  fault: `is a number of more than the ${DIGITS} digits that a spreadsheet keeps: store it as text, ROUND it, or declare "floats": "round" in a dialect`,
+  fault: `is a number of more than the ${DIGITS} digits that a spreadsheet keeps: export an id again as text, because its last digits may be lost; ROUND an amount, or declare "floats": "round" in a dialect`,
 };
 const DAYS_TO_1904 = 1462;
 const DAY = Number(DAY_MS);
