@@ -21,6 +21,8 @@ export interface SourceRow {
   readonly quoted?: readonly boolean[];
   /** @internal Set if a quoted cell of a CSV file has a line end. */
   readonly spansLines?: boolean;
+  /** @internal Set if a cell of a CSV file seems to have escapes that its dialect does not read. */
+  readonly keepsEscapes?: boolean;
   /**
    * Whether each column was stored as a number, date or time rather than as text. Such a cell is in plain
    * form (`-1234.5`, ISO 8601), and the dialect's decimal and thousands separators do not apply to it.

@@ -19,6 +19,12 @@ async function infer(tables: readonly string[], dialect = {}) {
   return { ...proposed, asked: proposed.questions.map(({ question }) => question).join('\n') };
 }
 
+it('inference asks about a doubled backslash beyond the sample and the first chunk', async () => {
+  const rows = Array.from({ length: 9000 }, (_, i) => `${i},Maple`).join(' ');
+  const { asked } = await infer([`id,name ${rows} 9000,DOM\\\\user`]);
+  expect(asked).toMatch(/look like escapes.*line 9002/);
+});
+
 describe('the inferred key', () => {
   const CLEAN = 'id,name 1,Ash 2,Elm 4,Oak';
 

@@ -108,6 +108,23 @@ describe('a text export', () => {
 });
 
 describe('escapes', () => {
+  it.each([
+    ['DOM\\\\user', {}, true],
+    ['"DOM\\\\user"', {}, true],
+    ['DOM\\\\user', { escape: '\\' }, true],
+    ['a\\nb', { delimiter: '\t' }, true],
+    ["O\\'Neil", { quote: null }, true],
+    ['DOM\\tom', {}, false],
+    ['\\\\host\\share', {}, false],
+    ['\\N', { delimiter: '\t' }, false],
+    ['"a\\\\\\\\b"', { escape: '\\' }, false],
+    ['a\\\\\\\\b', { escape: '\\', quote: null }, false],
+  ])('in %s under %j have a notice that they were not read: %s', (cell, dialect, isDue) => {
+    const text = `reference,booked,amount,name\nA,2024-12-30,1,${cell}\n`;
+    const { notices } = read(Buffer.from(text.replaceAll(',', defineDialect(dialect).delimiter)), dialect);
+    expect(/look like escapes.*line 2/.test(notices.join())).toBe(isDue);
+  });
+
   it('give the same rows and lines if a chunk ends at every line end', () => {
     const text = readFileSync(written('mariadb-text.csv'), 'utf8');
     const chunks = text.split(/(?<=[\r\n])/);

@@ -27,6 +27,8 @@ export interface WholeRecords {
   readonly skipped: number;
   /** The number of rows that were passed over because they belong to other partitions. */
   readonly otherPartitionRows: number;
+  /** Whether a notice says that rows seem to keep their escapes. */
+  readonly keepsEscapes: boolean;
   /** Returns whether the export is unchanged and not too old. Always true for a source that is not a file. */
   readonly isCurrent: () => boolean;
   /** The time after which the export is too old, in Unix milliseconds, or null if it has no age limit. */
@@ -176,11 +178,12 @@ export async function readLocated(
   expectNoRepeats(table.file, repeats);
   const { dataset } = datasets[0]!;
   expectProvable(manifest, dataset);
-  const { hasIndependentRows, otherPartitionRows } = readings[0]!.table!;
+  const { hasIndependentRows, otherPartitionRows, keepsEscapes } = readings[0]!.table!;
   return {
     dataset,
     hasIndependentRows,
     otherPartitionRows,
+    keepsEscapes,
     isCurrent,
     expiresAt,
     notices: notices.map(({ text }) => text),

@@ -19,6 +19,8 @@ export interface CsvRow {
   readonly quoted?: readonly boolean[];
   /** Set if a quoted cell has a line end. */
   spansLines?: boolean;
+  /** With {@link CsvSyntax.marksEscapes}, set if a cell seems to have escapes that the syntax does not read. */
+  keepsEscapes?: boolean;
 }
 
 /** The maximum length of a cell in UTF-16 units. */
@@ -36,6 +38,8 @@ export interface CsvSyntax {
   readonly escape?: string | null;
   /** Whether rows say which of their cells were in quotes. */
   readonly listsQuoted?: boolean;
+  /** Whether rows say that they seem to have escapes which were not read. */
+  readonly marksEscapes?: boolean;
 }
 
 const RFC_4180: CsvSyntax = { delimiter: ',', quote: '"' };
@@ -90,6 +94,13 @@ export function* parseCsv(
   let text = firstChunk;
   let at = 0;
   let line = 1;
+  // One search of each chunk spares a file without backslashes a search of each cell.
+  let hasBackslash = text.includes('\\');
+  const nextChunk = (): string | null => {
+    const next = more();
+    hasBackslash ||= next?.includes('\\') === true;
+    return next;
+  };
 
   /**
    * Returns whether any input is left, and loads the next chunk if needed. It discards the old chunk, which
@@ -97,7 +108,7 @@ export function* parseCsv(
    */
   const hasMore = (): boolean => {
     for (; at >= text.length; at = 0) {
-      const next = more();
+      const next = nextChunk();
       if (next === null) return false;
       text = next;
     }
@@ -116,7 +127,7 @@ export function* parseCsv(
     for (let from = ++at; ; ) {
       if (at >= text.length) {
         cell += text.slice(from);
-        text = more() ?? malformed(opened, 'a quoted cell opens here and does not end');
+        text = nextChunk() ?? malformed(opened, 'a quoted cell opens here and does not end');
         from = at = 0;
       }
       if (at - from + cell.length > MAX_CELL_LENGTH) tooLarge(opened, 'cell', MAX_CELL_LENGTH);
@@ -209,7 +220,10 @@ export function* parseCsv(
       if (row.cells.length === MAX_CELLS) tooLarge(row.line, 'row', MAX_CELLS);
       const isQuoted = text.charCodeAt(at) === quote;
       quoted?.push(isQuoted);
-      cells.push(isQuoted ? quotedCell() : plainCell());
+      const cell = isQuoted ? quotedCell() : plainCell();
+      cells.push(cell);
+      if (hasBackslash && syntax.marksEscapes && keepsEscapes(cell, isQuoted, syntax))
+        row.keepsEscapes = true;
       if (text.charCodeAt(at) !== delimiter) break;
       at++;
     }
@@ -217,6 +231,16 @@ export function* parseCsv(
     if (at < text.length) endLine();
     if (!blank) yield row;
   }
+}
+
+/**
+ * Returns whether every backslash of a parsed cell could begin an escape, which rules out a path such as `\\host\share`.
+ * `DOM\tom` is an ordinary value in CSV, so `\t` alone counts only in a file that is laid out like the text format.
+ */
+function keepsEscapes(cell: string, isQuoted: boolean, syntax: CsvSyntax): boolean {
+  if (!cell.includes('\\') || (isQuoted && syntax.escape)) return false;
+  const isLikeText = !isQuoted && (syntax.delimiter === '\t' || syntax.quote === null);
+  return (isLikeText || cell.includes('\\\\')) && !cell.replace(/\\[\\'nrt\n]/g, '').includes('\\');
 }
 
 function endOfCell(text: string, from: number, delimiter: number): number {

@@ -114,6 +114,8 @@ async function sourceSample(
   } finally {
     await source.close();
   }
-  const questions = source.notices.map((notice) => `Is this as it should be: ${notice}?`);
+  const questions = [...source.notices, ...sampler.notices].map(
+    (notice) => `Is this as it should be: ${notice}?`,
+  );
   return { bank, ...table, hasLayout: source.footer !== undefined, inexact, ...sampler.end(), questions };
 }

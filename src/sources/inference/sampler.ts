@@ -33,6 +33,11 @@ export class Sampler {
     if (this.#rows.length < this.limit || this.#isOutlier(row)) this.#rows.push(row);
   }
 
+  /** The notices about the rows that were added, whether or not they are in the sample. */
+  get notices(): string[] {
+    return this.#layout.escapeNotices;
+  }
+
   /** Returns the sample of the rows that were added. */
   end(): { rows: readonly SourceRow[]; last: SourceRow | undefined; isComplete: boolean } {
     return { rows: this.#rows, last: this.#last, isComplete: this.#tests === null };

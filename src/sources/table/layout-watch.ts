@@ -5,13 +5,17 @@ import { RowCounter } from './row-loader.js';
 
 const initialOf = (text: string): string => text.trimStart().charAt(0);
 
-/** Finds the rows of a file that parse, but are not one record each: repeated headers, and rows joined by stray quotes. */
+/**
+ * Finds the rows of a file that parse, but not as they were meant: repeated headers, rows joined by stray quotes,
+ * and rows that keep their escapes.
+ */
 export class LayoutWatch {
   readonly #columns: readonly string[];
   /** The first letters of the columns' names in both cases, which rule out nearly every row at one look. */
   readonly #initials: ReadonlySet<string>;
   readonly #headers = new RowCounter();
   readonly #joined = new RowCounter();
+  readonly #escaped = new RowCounter();
 
   constructor(
     private readonly info: TableInfo,
@@ -27,7 +31,8 @@ export class LayoutWatch {
    * Looks at a row, and returns whether it repeats the header.
    * @throws `CSV_MALFORMED` if it has the header's names in another order
    */
-  passesOver({ line, cells, spansLines }: SourceRow): boolean {
+  passesOver({ line, cells, spansLines, keepsEscapes }: SourceRow): boolean {
+    if (keepsEscapes) this.#escaped.add(line);
     if (spansLines && this.#looksLikeRecords(cells)) this.#joined.add(line);
     // Only files with a layout have a footer. A row of a database is a record, whatever it holds.
     if (!this.info.footer || cells.length !== this.#columns.length) return false;
@@ -55,6 +60,15 @@ export class LayoutWatch {
         .notice('row has', 'rows have', 'a quoted cell whose lines look like records')
         .map((notice) => `${notice}; ${remedy}`),
     ];
+  }
+
+  /** The notice about escapes, if it is due. Unlike the others, it leaves no doubt where rows begin and end. */
+  get escapeNotices(): string[] {
+    const remedy =
+      'if the program doubles backslashes, declare "escape": "\\\\", and also "quote": null if it never quotes cells';
+    return this.#escaped
+      .notice('row has', 'rows have', 'backslashes that look like escapes but are read as they stand')
+      .map((notice) => `${notice}; ${remedy}`);
   }
 
   /** Returns whether several lines of a row would have enough cells for a record, without its quotes. */

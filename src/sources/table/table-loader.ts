@@ -47,6 +47,8 @@ export interface ReadTable<S extends Schema = Schema> {
   readonly hasIndependentRows: boolean;
   /** @internal The number of rows that were passed over because they belong to other partitions. */
   readonly otherPartitionRows: number;
+  /** @internal Whether a notice says that rows seem to keep their escapes. */
+  readonly keepsEscapes: boolean;
   /** @internal The facts behind the notices, or null if a notice is about particular rows. */
   readonly noticeFacts: NoticeFacts | null;
 }
@@ -145,7 +147,16 @@ export class TableLoader<S extends Schema = Schema> {
     const explained = ofHeader.length + excluded.length + (dataset.size === 0 ? 1 : 0);
     const noticeFacts =
       findings.notices.length === explained ? { ofHeader, excluded, rulesOutThousands } : null;
-    return { dataset, ...findings, repeats, hasIndependentRows, otherPartitionRows, noticeFacts };
+    const keepsEscapes = this.#layout.escapeNotices.length > 0;
+    return {
+      dataset,
+      ...findings,
+      repeats,
+      hasIndependentRows,
+      otherPartitionRows,
+      keepsEscapes,
+      noticeFacts,
+    };
   }
 
   #findings(size: number): Pick<ReadTable, 'notices' | 'badRows' | 'columns'> {
@@ -158,6 +169,7 @@ export class TableLoader<S extends Schema = Schema> {
       ...columns.flatMap((column, i) => columnNotice(column, schema.fields[i]!) ?? []),
       ...this.#filter.notices,
       ...this.#layout.notices,
+      ...this.#layout.escapeNotices,
       ...ofRows,
       ...this.#footerNotice(),
       ...(size === 0 ? ['has no records'] : []),

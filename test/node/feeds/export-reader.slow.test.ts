@@ -142,6 +142,13 @@ it('compares exports with escapes instead of quotes, unless a value has a real l
   expect(await read(endingIn('90,a\\\n91,c\\\nb'))).toBe(false);
 });
 
+it('reads an export whole for the notice about its first undeclared escapes, and compares later ones', async () => {
+  const read = exportsOf(schema);
+  await read(fileOf(rowsOf(50)));
+  expect(await read(fileOf([...rowsOf(50), '90,a\\\\b']))).toBe(false);
+  expect(await read(fileOf([...rowsOf(50), '90,a\\\\c']))).toBe(true);
+});
+
 it('writes only the changed rows of an export in a new order, until most rows have changed', async () => {
   const read = exportsOf(schema);
   const exportAt = (changes: number) => rowsOf(3000, (k) => (k < changes ? `${changes}` : 'x').repeat(50));

@@ -138,7 +138,7 @@ function* rowsOf(
   try {
     yield* parseCsv(
       text,
-      { ...dialect, listsQuoted: nullWords(dialect).length > 0 },
+      { ...dialect, listsQuoted: nullWords(dialect).length > 0, marksEscapes: true },
       dialect.skipLines,
       more,
     );
